@@ -241,8 +241,10 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		       "the kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds",
 		       grace_s);
 	else
-		append(status, ". To give later drains more time, raise the Helm value %s",
-		       "terminationGracePeriodSeconds");
+		append(status,
+		       ". To give later drains more time, raise the Helm value "
+		       "terminationGracePeriodSeconds above %lld",
+		       grace_s);
 }
 
 /* Advises the user to delete the pod that blocks this drain. TiCDC starts no new drain until the
@@ -295,8 +297,8 @@ static void advise_on_standstill(const struct td_outcome_input *input,
 	if (input->standstill.stuck.count)
 		append(status, ": check %s",
 		       input->standstill.stuck.count == 1 ? "its sink" : "their sinks");
-	else if (status->phase != TD_PHASE_DRAINING)
-		append(status, ". %s", "See TiCDC's log for why the work did not move");
+	else
+		append(status, ". %s", "See TiCDC's log for why the work stays");
 	if (status->phase == TD_PHASE_DRAINING)
 		append(status,
 		       ". To let the pod stop undrained: kubectl delete pod %s --grace-period=5",

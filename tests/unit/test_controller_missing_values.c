@@ -226,8 +226,8 @@ static void the_message_says_which_clusters_its_command_covers(void **state)
 	(void)state;
 	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_non_null(strstr(condition.message, "(a, b, c, d, e, f)"));
-	assert_non_null(strstr(condition.message,
-			       "covers only the first 4 clusters. Do the same for the rest, from \"e\" on. Run: helm "));
+	assert_non_null(
+		strstr(condition.message, "covers only 4 clusters. Do the same for the rest, from \"e\" on. Run: helm "));
 	assert_string_equal(strrchr(condition.message, '='), "=d-tls'");
 }
 

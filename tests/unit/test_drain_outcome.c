@@ -224,8 +224,8 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	start(&test, TD_STATE_TIMED_OUT);
 	read_tables(&test, 3, 40);
 	assert_non_null(strstr(summary(&test)->message, "timed out after 50 s"));
-	assert_ends_with(
-		&test, "were not moved. To give later drains more time, raise the Helm value terminationGracePeriodSeconds");
+	assert_ends_with(&test, "were not moved. To give later drains more time, raise the Helm value "
+				"terminationGracePeriodSeconds above 600");
 	test.ending.grace_ms = 30000;
 	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. Check the changefeeds' lag "
 				"now. To give later drains more time, raise the "
@@ -268,11 +268,12 @@ static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 	(void)state;
 	start(&test, TD_STATE_TIMED_OUT);
 	stand_still(&test, 60000);
-	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work did not move");
+	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work stays");
 	stand_still(&test, 30000);
-	assert_ends_with(&test, "To give later drains more time, raise the Helm value terminationGracePeriodSeconds");
+	assert_ends_with(&test,
+			 "To give later drains more time, raise the Helm value terminationGracePeriodSeconds above 600");
 	test.input.standstill.has_old_checkpoint = true;
-	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work did not move");
+	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work stays");
 }
 
 static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)

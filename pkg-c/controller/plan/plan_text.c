@@ -240,7 +240,7 @@ static void describe_futile(const struct facts *facts, char *message)
 	append(message,
 	       "the rollout has replaced %s, but the new pod's sidecar still does not match the "
 	       "SidecarTemplate. ",
-	       pod->is_target ? pod->name : "a pod");
+	       pod->is_target ? pod->name : "a pod (now the youngest TiCDC pod)");
 	if (has_given_up)
 		append(message,
 		       "The rollout has given up after %d attempts. To retry after a fix, set "

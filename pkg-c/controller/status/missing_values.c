@@ -285,7 +285,8 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 		(void)td_buf_append_format(
 			text,
 			"), but each needs its own Helm release. Narrow this release's "
-			"podSelector to %s, and install one more release for each other cluster.",
+			"podSelector to %s, and install one more release for each other cluster, "
+			"with a unique Helm value \"cluster\".",
 			own->origin->cluster);
 		explain_shut_out(input, groups + 1, count - 1, text);
 	}
@@ -329,15 +330,15 @@ static void append_commands(const struct td_missing_values_input *input, const s
 		covered++;
 	}
 	if (covered > 0 && covered < count)
-		(void)td_buf_append_format(text,
-					   " The command below covers only the first %zu clusters. "
-					   "Do the same for the rest, from \"%s\" on.",
-					   covered, groups[covered].origin->cluster);
+		(void)td_buf_append_format(
+			text,
+			" The SidecarTemplate's command covers only %zu clusters. "
+			"Do the same for the rest, from \"%s\" on.",
+			covered, groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(text,
-					" The command below does all this. New releases inherit "
-					"the rollout mode (AllPods replaces their pods). If an "
-					"Event cuts the command, see the SidecarTemplate.");
+		(void)td_buf_append_str(
+			text, " The command in the SidecarTemplate's status does all this. New "
+			      "releases inherit the rollout mode (AllPods replaces their pods).");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
