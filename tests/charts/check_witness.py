@@ -67,7 +67,8 @@ class Witness(Managed):
         done = self.run_plugin("check")
         self.assertEqual((done.returncode, "lack permission" in done.stdout), (0, False), done)
         self.api.objects["pods"] = [self.own_pod]
-        self.assertRegex(self.run_plugin("check").stdout, "NOTE   .*you lack permission to read the chart's ClusterRole")
+        self.assertRegex(self.run_plugin("check").stdout,
+                         "NOTE   .*you lack permission to read the chart's ClusterRole")
 
     def test_only_a_sidecartemplate_needs_the_token_secret(self):
         self.install_complete()
