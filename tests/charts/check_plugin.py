@@ -789,11 +789,13 @@ class Explain(Managed):
     def test_ticdc_does_not_end_after_its_drain(self):
         self.install()
         self.use_real_clock()
-        for former, drained, is_over in ({}, 5, False), ({}, 60, True), ({"drain.ticdc.dev/former-grace-period-seconds": "120"}, 60, False):
+        longer = {"drain.ticdc.dev/former-grace-period-seconds": "120"}
+        for former, drained, is_over in ({}, 5, False), ({}, 60, True), (longer, 60, False), (longer, 150, True):
             self.pod(ready=True, deletionTimestamp=ago(-400), deletionGracePeriodSeconds=600, annotations=former)
             self.drain("ProvenEmpty", phase="Drained", completionTime=ago(drained))
             said = self.explain()
             self.assertEqual(bool(re.search("(?s)SIGTERM does not reach TiCDC.*start TiCDC with exec", said)), is_over, said)
+            self.assertEqual(f"has not stopped within {120 if former else 30} s" in said, is_over, said)
             self.assertNotRegex(said, "undrained|preStop hook")
             self.assertEqual("one of these containers ignores SIGTERM: log-shipper\n" in said, is_over, said)
         self.event("TiCDCStillRunning", "TiCDC's port refuses connections. The pod's other containers are: log-shipper.")
