@@ -284,6 +284,7 @@ static void wait_for_lease(struct td_managed *managed)
 	bool is_fresh = was_read && now_ms - lease->read_ms < POLL_MS + TICK_MS;
 	int64_t outage_ms =
 		lease->failing_ms < managed->entered_ms ? managed->entered_ms : lease->failing_ms;
+	bool is_api_down = now_ms - outage_ms >= API_OUTAGE_MS;
 
 	if (!is_fresh)
 		td_lease_read(managed->lease);
@@ -300,9 +301,9 @@ static void wait_for_lease(struct td_managed *managed)
 		probe_captures(managed);
 	if (!is_ready_to_move(managed))
 		return;
-	if (now_ms - outage_ms >= API_OUTAGE_MS || has_queued_too_long(managed)) {
+	if (is_api_down || has_queued_too_long(managed)) {
 		td_log(TD_LOG_WARN, "drain_without_lease", "holder", lease->holder, "message",
-		       now_ms - outage_ms >= API_OUTAGE_MS
+		       is_api_down
 			       ? "this pod drains without waiting for its turn, because the "
 				 "Kubernetes API fails. Another pod may drain at the same time. If "
 				 "this repeats, check the API server"

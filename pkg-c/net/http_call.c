@@ -56,8 +56,8 @@ static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int r
 	if (call->state != TD_CALL_RUNNING)
 		return CURL_PREREQFUNC_ABORT;
 	if (!is_allowed_peer(call, remote_ip, local_ip)) {
-		(void)td_error_set(&call->abort_error, TD_ERR_CONNECT,
-				   "%s is not an address of this pod", remote_ip);
+		(void)td_error_set(&call->abort_error, TD_ERR_CONNECT, "%s " TD_ERROR_OUTSIDE_POD,
+				   remote_ip);
 		return CURL_PREREQFUNC_ABORT;
 	}
 	if (call->is_sent && !call->may_resend) {

@@ -313,7 +313,7 @@ static const char *describe_status_error(const struct td_error *err)
 	if (strstr(err->text, TD_ERROR_WANTS_TLS))
 		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
 		       "value ticdc.tls.secretName, and roll out new pods";
-	if (strstr(err->text, "is not an address of this pod"))
+	if (strstr(err->text, TD_ERROR_OUTSIDE_POD))
 		return "the sidecar looks for TiCDC at an address outside this pod. Set the host "
 		       "in ticdc-address to 127.0.0.1: in the sidecar's arguments if it is there, "
 		       "else in the Helm release's ConfigMap";

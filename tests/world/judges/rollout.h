@@ -37,11 +37,11 @@ struct pod_record {
 	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
 	bool is_requested;	  /* the controller has asked for its drain */
 	int64_t requested_ms;	  /* when it last did */
+	int requested_capture;	  /* the pod's last TiCDC process at that time */
 	int surveyed_coordinator; /* TiCDC's coordinator at that time */
 	int64_t interregnum_ms;	  /* how long a survey could have found another since */
 	int readiness_changes;	  /* since it was last Ready for long */
 	bool was_ready;
-	int requested_capture; /* the pod's last TiCDC process at that time */
 	bool has_met_obstacle;
 	struct span unreported, unfinished, headless, drifted;
 };
