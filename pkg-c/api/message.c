@@ -60,6 +60,18 @@ void td_message_sanitize(char *text)
 		memset(text, ' ', control_length((const unsigned char *)text));
 }
 
+/* True if kubectl's arguments begin with "-n NAMESPACE" or with "get KIND -A". */
+static bool selects_namespace(const char *arguments)
+{
+	static const char get[] = "get ";
+	const char *kind;
+
+	if (strncmp(arguments, get, strlen(get)) != 0)
+		return strncmp(arguments, "-n ", 3) == 0;
+	kind = arguments + strlen(get);
+	return strncmp(kind + strcspn(kind, " "), " -A", 3) == 0;
+}
+
 json_t *td_message_with_namespace(const char *text, const char *namespace_)
 {
 	/* kubectl accepts options for a plugin only after the plugin's name. */
@@ -74,7 +86,7 @@ json_t *td_message_with_namespace(const char *text, const char *namespace_)
 	for (const char *at; (at = strstr(text, kubectl)); text = at) {
 		at += strlen(strncmp(at, plugin, strlen(plugin)) == 0 ? plugin : kubectl);
 		(void)td_buf_append(&out, text, (size_t)(at - text));
-		if (strncmp(at, "-n ", 3) != 0 && strncmp(at, "get pods -A ", 12) != 0)
+		if (!selects_namespace(at))
 			(void)td_buf_append_format(&out, "-n %s ",
 						   td_message_argument(namespace_, "NAMESPACE"));
 	}

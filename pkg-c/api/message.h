@@ -24,7 +24,7 @@ void td_message_sanitize(char *text);
 
 /* Returns a new, sanitized JSON string in which each kubectl command has "-n NAMESPACE". Users copy
  * these commands, and their current namespace may have a pod of the same name. A command that
- * already names a namespace is not changed. */
+ * already names a namespace, or all of them, is not changed. */
 json_t *td_message_with_namespace(const char *text, const char *namespace_);
 
 /* Names for a message: the first three, and the number of the others. The struct starts zeroed. */

@@ -50,12 +50,34 @@ static void a_namespace_that_is_no_name_stays_out_of_a_command(void **state)
 	json_decref(message);
 }
 
+static void a_command_gets_one_namespace_option(void **state)
+{
+	static const struct {
+		const char *text, *message;
+	} cases[] = {
+		{"kubectl get drains", "kubectl -n db get drains"},
+		{"kubectl ticdc-drain check", "kubectl ticdc-drain -n db check"},
+		{"kubectl -n other get drains", "kubectl -n other get drains"},
+		{"kubectl get pods -A -l app=webhook", "kubectl get pods -A -l app=webhook"},
+		{"kubectl get sidecartemplates -A", "kubectl get sidecartemplates -A"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *message = td_message_with_namespace(cases[i].text, "db");
+
+		assert_string_equal(json_string_value(message), cases[i].message);
+		json_decref(message);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_a_dns_name_stands_in_a_command),
 		cmocka_unit_test(a_message_is_one_line_without_control_characters),
 		cmocka_unit_test(a_namespace_that_is_no_name_stays_out_of_a_command),
+		cmocka_unit_test(a_command_gets_one_namespace_option),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
