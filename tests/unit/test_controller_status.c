@@ -12,6 +12,8 @@ struct test {
 	struct td_stored_status cached;
 	struct td_kube_object object;
 	int accepted_writes;
+	/* True if the last accepted write had status.sidecarRefusedGeneration. */
+	bool wrote_refusal_mark;
 
 	struct td_context context;
 	struct td_queue queue;
@@ -42,6 +44,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 		return;
 	}
 	test->accepted_writes++;
+	test->wrote_refusal_mark = json_is_integer(td_json_get_path(template, "status.sidecarRefusedGeneration"));
 	store(test, atoi(test->version) + 100, template);
 	(void)json_object_set_new(template, "metadata", json_pack("{s:s}", "resourceVersion", test->version));
 	peer_reply_json(request, 200, template);
@@ -133,12 +136,39 @@ static void a_verdict_waits_for_a_list_that_confirms_the_watch(void **state)
 	}
 }
 
+/* A controller that has just started has no result of the admission check yet. */
+static void the_refusal_mark_stays_until_admission_is_checked(void **state)
+{
+	static const struct td_condition admitted = {.status = TD_STATUS_TRUE};
+	struct test test = {0};
+
+	(void)state;
+	start(&test);
+	test.cached.template.mode = TD_ROLLOUT_ALL_PODS;
+	test.cached.template.sidecar_refused = true;
+	test.snapshot.values_suit_other_pods = true;
+	test.plan.situation = TD_SITUATION_POD_TERMINATING;
+	td_queue_add(&test.queue);
+	peer_run_for(&test.peer, 10000);
+	assert_int_equal(test.accepted_writes, 2);
+	assert_true(test.wrote_refusal_mark);
+
+	test.cached.template.mode = TD_ROLLOUT_ALL_PODS;
+	test.cached.template.sidecar_refused = true;
+	test.snapshot.checks.conditions[TD_CONDITION_POD_ADMITTED] = &admitted;
+	td_queue_add(&test.queue);
+	peer_run_for(&test.peer, 10000);
+	assert_false(test.wrote_refusal_mark);
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_status_is_written_after_etcd_was_restored),
 		cmocka_unit_test(an_unchanged_status_is_written_again_after_etcd_was_restored),
 		cmocka_unit_test(a_verdict_waits_for_a_list_that_confirms_the_watch),
+		cmocka_unit_test(the_refusal_mark_stays_until_admission_is_checked),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
