@@ -415,12 +415,15 @@ expect() {
 }
 
 check_release() {
-  crd_cure=$system_cure
+  crd_cure="install the system chart: $system_cure"
   [ -z "$is_before_1_30" ] ||
-    crd_cure="in the unpacked chart or a checkout, $kubectl apply -f manifests/crd.yaml"
-  expect "DrainRequests can be read" "DrainRequests cannot be read" \
-    "see the error with $kubectl get drains. Only if the CRD is missing: $crd_cure" \
-    kube get drainrequests.drain.ticdc.dev
+    crd_cure="run this in the unpacked chart or a checkout: $kubectl apply -f manifests/crd.yaml"
+  if kube get drainrequests.drain.ticdc.dev >/dev/null 2>&1; then
+    ok "DrainRequests can be read"
+  else
+    report_wrong "DrainRequests cannot be read. To see why: $kubectl get drains\
+${BREAK}If their CRD is missing, $crd_cure"
+  fi
   if [ "$policies" ]; then
     ok "the API server can add the sidecar to new pods"
   elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
@@ -449,7 +452,7 @@ If sidecarTemplate.rollout is now missing from helm get values $helm_release$hel
 undo that whole upgrade: helm rollback $helm_release$helm_options"
     [ -z "$release_owner" ] ||
       cure="If sidecarTemplate.rollout is missing from the values of $release_owner, \
-add it back with its former mode: Look, NewPods or AllPods (which also replaces outdated pods)."
+restore that value. With AllPods, outdated pods are then replaced."
     report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
 $BREAK$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
 outdated pods: $plugin rollout"
@@ -574,7 +577,7 @@ END
     note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
   elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
-    hint=${likely:+". The command below sets those of a StatefulSet with a container $container"}
+    hint=${likely:+". A StatefulSet with a container $container gives its pods $likely"}
     hint=${hint:-". Put a label of your TiCDC pods in place of TICDC_POD_LABEL=VALUE below"}
     wrong "no pod has the labels $selector$hint" \
       "$(how_to_set "podSelector=${likely:-TICDC_POD_LABEL=VALUE}")"
@@ -623,10 +626,9 @@ because $manager manages that StatefulSet. Instead:$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
     *) report_wrong "a rollout would replace the preStop hook of the container $container: \
-$(its_hook)${BREAK}1. If you still need your command, put it into the Helm value ticdc.hook, \
-together with ticdc-drain's curl command (copy that from preStop in ticdc-drain's file \
-manifests/statefulset.yaml).\
-${BREAK}2. In either case, remove your hook from the StatefulSet \
+$(its_hook)${BREAK}1. To keep your command, put both it and ticdc-drain's curl command into the \
+Helm value ticdc.hook. The curl command is in ticdc-drain's manifests/statefulset.yaml.\
+${BREAK}2. Remove your hook from the StatefulSet \
 (with RollingUpdate, that restarts the pods undrained): $kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as the ServiceAccount $account" \
@@ -804,7 +806,7 @@ END
     service=$(of_set .spec.serviceName)
     case $(get "$(fields .kind .spec.publishNotReadyAddresses)" \
       service "${service:-$set}" --ignore-not-found) in
-      'Service|true') ok "the Service $service publishes pods that are not ready yet" ;;
+      'Service|true') ok "the Service $service has publishNotReadyAddresses: true" ;;
       Service*) wrong "the Service $service hides each new TiCDC pod from the other TiCDC pods \
 until it is Ready" \
         "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
@@ -1182,7 +1184,8 @@ $kubectl logs $pod -c ticdc-drain"
 too old (see $plugin check). If the Helm value image.tag pins an old image, reset that value: \
 $(how_to_follow_chart)"
   else
-    response="no sidecar picked up the DrainRequest. First let the controller drain the pod: \
+    response="no sidecar picked up the DrainRequest. The controller can drain this pod, but is \
+turned off. Turn it on before you retry: \
 $(how_to_set preflight.enabled=true)"
   fi
   case $response in
@@ -1271,11 +1274,12 @@ END
   manager=${manager:-${helm:+the Helm release $helm}}
   origin=${maker:+the $maker}
   origin=${origin:-"the StatefulSet's source (such as Git or a chart)"}
-  manager_cure="${BREAK}1. Print the sidecar's YAML: \
+  manager_cure="${BREAK}1. In $origin, set the update strategy of the TiCDC pods to OnDelete, \
+so that no pod restarts undrained.\
+${BREAK}2. Print the sidecar's YAML: \
 $kubectl get configmap $release -o jsonpath='{.data.pod\\.yaml}'\
-${BREAK}2. Set the update strategy of the TiCDC pods to OnDelete in $origin, \
-so that no pod restarts undrained. Then merge that YAML into their pod spec there.\
-${BREAK}3. Drain and replace the pods: $plugin rollout $set"
+${BREAK}3. Merge it into TiCDC's pod spec in $origin.\
+${BREAK}4. Drain and replace the pods: $plugin rollout $set"
   [ -z "$remove$unmerge" ] ||
     manager_cure="${BREAK}1. Remove the sidecar's YAML from $origin, \
 and set the update strategy OnDelete there.${BREAK}2. Drain and replace the pods: \
@@ -1435,9 +1439,9 @@ To install it: $system_cure"
     sets_to_merge=$sets
   fi
   [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $sets_to_merge)" ] ||
-    say "Writing the sidecar into the StatefulSet$sets_to_merge. Its pods are then drained and \
-replaced, one at a time. No action is needed. \
-(SidecarTemplates cannot be used: the system chart is not in use, or you may not read them.)"
+    say "Writing the sidecar into the StatefulSet$sets_to_merge, because the system chart is not \
+in use or you lack permission to read SidecarTemplates. The pods are then drained and replaced, \
+one at a time. No action is needed."
   for set in $sets_to_merge; do
     [ "$remove$unmerge" ] || added_patch=$(addition)
     roll_merged
@@ -1451,8 +1455,9 @@ replaced, one at a time. No action is needed. \
 require_whole_removal() {
   while each_pod; do
     ! has_sidecar || [ "$target_value" = "$target_name" ] || has_word "$owner" "$merged" ||
-      die "Nothing was changed: $pod would lose the sidecar, too, because a removal applies to \
-all pods of the release $release. To remove it from all of them: $plugin rollout --remove"
+      die "Nothing was changed: --remove cannot be limited to $target_name, and $pod would lose \
+the sidecar, too. To remove it from all pods of the release $release, leave out the name: \
+$plugin rollout --remove"
   done <<END
 $all_pods
 END

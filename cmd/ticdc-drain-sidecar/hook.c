@@ -30,9 +30,9 @@ int wait_at_gate(const char *port)
 	if (code != CURLE_OK)
 		(void)fprintf(
 			stderr,
-			"ticdc-drain-sidecar: the container ticdc-drain stops now, because its "
-			"preStop hook got no response from %s (%s). This hook does not stop TiCDC. "
-			"To see whether the pod was drained: kubectl get drains\n",
+			"ticdc-drain-sidecar: the sidecar's preStop hook got no response from %s "
+			"(%s), so the sidecar stops without waiting for a drain. This does not "
+			"stop TiCDC. To see whether the pod was drained: kubectl get drains\n",
 			url, curl_easy_strerror(code));
 	curl_easy_cleanup(curl);
 	return code == CURLE_OK ? 0 : 1;

@@ -62,8 +62,8 @@ static const char *advise_on_last_error(const struct td_core *core)
 		return ". TiCDC needs a valid user and password: check the Secret named in the "
 		       "Helm value ticdc.basicAuth.secretName";
 	if (strstr(error, TD_ERROR_NOT_LISTED))
-		return ". Check that the Helm value podSelector selects the pods of only one TiCDC "
-		       "cluster";
+		return ". The pods may belong to different TiCDC clusters: check that the Helm "
+		       "value podSelector selects only one";
 	if (strstr(error, TD_ERROR_NOT_RUNNING))
 		return ". The changefeed named in the error's URL is not running: check it with "
 		       "cdc cli changefeed query";
@@ -73,8 +73,8 @@ static const char *advise_on_last_error(const struct td_core *core)
 		return ". TiCDC has probably restarted: the log of its previous container shows "
 		       "why";
 	if (strstr(error, TD_ERROR_NOT_SENT))
-		return ". Check ticdc-address in the Helm release's ConfigMap. If it is TiCDC's "
-		       "host:port, report a bug with the sidecar's log";
+		return ". In the Helm release's ConfigMap, ticdc-address must be TiCDC's "
+		       "host:port. If it already is, report a bug with the sidecar's log";
 	/* A TiCDC that has never told its capture ID may not be at the configured address. */
 	if (!core->status.id[0])
 		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
@@ -133,6 +133,23 @@ static void describe_no_destination(const struct td_core *core, const char *pod,
 	}
 }
 
+/* Writes the message for a drain that waits for a drained pod, which TiCDC counts as draining. */
+static void describe_drained_slot_pod(const struct td_core *core, const char *pod,
+				      struct td_drain_status *ret)
+{
+	if (core->desired.pod_terminating)
+		set_message(ret,
+			    "the drain of %s begins when the sidecar has cleared the finished "
+			    "drain of %s, which TiCDC still counts as active. No action is needed",
+			    pod, core->peers.slot_pod);
+	else
+		set_message(ret,
+			    "the drain of %s waits for %s, which was drained but has not "
+			    "restarted. TiCDC drains one capture at a time, and counts that pod as "
+			    "draining until it restarts",
+			    pod, core->peers.slot_pod);
+}
+
 /* How long a request to TiCDC must keep failing before the status reports it. Shorter failures are
  * normal during an election or TiCDC's start. */
 #define TRANSIENT_MS 5000
@@ -151,14 +168,7 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 	} else if (peers->slot_pod[0] && peers->slot_pod_stays) {
 		ret->reason = "WaitingForSlot";
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
-		set_message(ret,
-			    "the drain of %s waits for %s, which was drained but has not "
-			    "restarted. TiCDC drains one capture at a time, %s",
-			    pod, peers->slot_pod,
-			    core->desired.pod_terminating
-				    ? "and still treats that finished drain as active. The sidecar "
-				      "will clear the old drain. No action is needed"
-				    : "and counts that pod as draining until it restarts");
+		describe_drained_slot_pod(core, pod, ret);
 	} else if (peers->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
 		set_message(ret,
@@ -215,7 +225,7 @@ static const char *format_last_read(const struct td_core *core, char into[96])
 	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
 		return "How much work it held is not known";
 	if (td_core_looks_empty(core))
-		return "It looked empty, but that was not confirmed";
+		return "All its work seemed to have moved, but that was not confirmed";
 	(void)snprintf(into, 96, "When it was last asked, it held %s",
 		       format_work(core->family, &core->counts, work));
 	return into;
@@ -229,7 +239,7 @@ static const char *undrained_verdict(const struct td_core *core)
 /* The verdict for a pod that looked empty, but was not proven empty. */
 static const char *unproven_verdict(const struct td_core *core)
 {
-	return core->desired.pod_terminating ? "stops, possibly undrained" : "counts as undrained";
+	return core->desired.pod_terminating ? "stops, possibly undrained" : "may still hold work";
 }
 
 static const char *undrained_effect(const struct td_core *core)
@@ -475,9 +485,8 @@ static void describe_drained(const struct td_core *core, const char *pod,
 		core->desired.requested
 			? "is empty. A drained pod must restart before TiCDC makes full use of it "
 			  "again"
-			: "was being drained when its DrainRequest was deleted, and may still hold "
-			  "work. TiCDC may not make full use of it until it restarts. To restart "
-			  "it";
+			: "was being drained when its DrainRequest was deleted. It may still hold "
+			  "some work, and may get no new work until it restarts. To restart it";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)

@@ -193,17 +193,17 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 			    "%s was drained, and is checked again to confirm that it is still "
 			    "empty. %s%s",
 			    input->pod_name,
-			    is_waiting ? "You need not wait for this check. It repeats the steps "
-					 "of a drain, and now reports: "
+			    is_waiting ? "You need not wait for this check, which repeats the "
+					 "drain. The check's progress: "
 				       : "No action is needed",
 			    is_waiting ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
 		describe_last_proof(input->pod_name, status);
 		if (td_core_looks_empty(input->core) && !has_ended_unwatched(input))
-			set_message(
-				status,
-				"%s was drained earlier, and still looked empty at the last check",
-				input->pod_name);
+			set_message(status,
+				    "%s was drained earlier, and the last check found no work in "
+				    "it. No action is needed",
+				    input->pod_name);
 	}
 }
 
@@ -301,7 +301,8 @@ static void advise_on_standstill(const struct td_outcome_input *input,
 		append(status, ". %s", "See TiCDC's log for why the work stays");
 	if (status->phase == TD_PHASE_DRAINING)
 		append(status,
-		       ". To let the pod stop undrained: kubectl delete pod %s --grace-period=5",
+		       ". If you cannot wait, let the pod stop undrained: kubectl delete pod %s "
+		       "--grace-period=5",
 		       td_message_argument(input->pod_name, "POD"));
 }
 

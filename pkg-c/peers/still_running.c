@@ -87,8 +87,8 @@ static void append_other_containers(const json_t *pod, const char *list, const c
 }
 
 #define EXEC_ADVICE                                                                                \
-	"You can wait for that kill. To prevent this next time, check TiCDC's start script: it "   \
-	"must start TiCDC with exec, or forward SIGTERM to TiCDC"
+	"To prevent this next time, check TiCDC's start script: it must start TiCDC with exec, "   \
+	"or forward SIGTERM to TiCDC"
 
 static void describe_cause(enum ticdc_state ticdc, const char *others, char into[TD_MESSAGE_MAX])
 {
@@ -109,12 +109,12 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 			"TiCDC's port refuses connections, but its container has not ended. See "
 			"TiCDC's log: its shutdown may hang, or its start script may keep running");
 	else if (others[0])
-		td_snprintf_utf8(into, TD_MESSAGE_MAX,
-				 "TiCDC could not be reached, so it is not known which container "
-				 "ignores SIGTERM: TiCDC's, or %s. You can wait for that kill. To "
-				 "prevent this next time, see in the pod's status which container "
-				 "still runs, and make it end on SIGTERM",
-				 others);
+		td_snprintf_utf8(
+			into, TD_MESSAGE_MAX,
+			"A container has not ended on SIGTERM: either TiCDC's, which could not be "
+			"reached, or %s. The pod's status shows which still runs. To prevent this "
+			"next time, make that container end on SIGTERM",
+			others);
 	else
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "TiCDC's container has not ended on SIGTERM. " EXEC_ADVICE);
@@ -129,8 +129,8 @@ static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)
 
 	describe_cause(ticdc, entry->other_containers, cause);
 	td_snprintf_utf8(message, sizeof(message),
-			 "%s still runs %lld s after its drain, and Kubernetes kills it only when "
-			 "the grace period of %lld s is over. %s",
+			 "%s still runs %lld s after its drain. You can wait: Kubernetes kills it "
+			 "when the grace period of %lld s is over. %s",
 			 entry->name, waited_s, (long long)entry->grace_ms / 1000, cause);
 	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
 	td_event_warn_once(context,

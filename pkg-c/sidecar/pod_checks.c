@@ -106,13 +106,12 @@ bool td_check_hook_pod_name(const json_t *pod, char into[TD_TEXT_MAX])
 			if (!json_is_string(argument) ||
 			    !names_another_pod(json_string_value(argument), namespace_, name))
 				continue;
-			(void)snprintf(
-				into, TD_TEXT_MAX,
-				"this pod's preStop hook names another pod (%.50s), so "
-				"deleting this pod would not drain it. Create a "
-				"DrainRequest for it (docs/operations.md), wait for Drained, "
-				"then run: kubectl delete pod %.80s",
-				json_string_value(argument) + 5, pod_argument(pod));
+			(void)snprintf(into, TD_TEXT_MAX,
+				       "deleting this pod would not drain it: its preStop hook "
+				       "names another pod (%.50s). Drain this pod with a "
+				       "DrainRequest (docs/operations.md), wait for Drained, then "
+				       "run: kubectl delete pod %.80s",
+				       json_string_value(argument) + 5, pod_argument(pod));
 			return true;
 		}
 	}

@@ -116,9 +116,9 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 		"which uses the same port on the host network. Give each Helm release its own port "
 		"with the Helm value ports.hook\n";
 	static const char unknown[] =
-		"the drain has not begun: the sidecar cannot ask the Kubernetes API whether this "
-		"preStop hook belongs to its pod. The hook retries "
-		"by itself. If this lasts, check the API server\n";
+		"the drain has not begun: the sidecar needs the Kubernetes API to check that this "
+		"request does not come from another pod. The preStop hook retries by itself. If "
+		"this lasts, check the API server\n";
 	enum td_network network =
 		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);
 

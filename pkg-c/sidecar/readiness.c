@@ -314,9 +314,9 @@ static const char *describe_status_error(const struct td_error *err)
 		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
 		       "value ticdc.tls.secretName, and roll out new pods";
 	if (strstr(err->text, TD_ERROR_OUTSIDE_POD))
-		return "the sidecar looks for TiCDC at an address outside this pod. Set the host "
-		       "in ticdc-address to 127.0.0.1: in the sidecar's arguments if it is there, "
-		       "else in the Helm release's ConfigMap";
+		return "the sidecar looks for TiCDC at an address outside this pod. Change the "
+		       "host to 127.0.0.1 in the sidecar's argument --ticdc-address, and in the "
+		       "settings file if that has ticdc-address";
 	if (err->http_status)
 		return "TiCDC does not give the sidecar a valid status, although the port "
 		       "responds. Check the Helm value ticdc.port, and see TiCDC's log";
@@ -368,7 +368,7 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 		readiness->step = CHECK_TICDC;
 		retry(readiness,
 		      "TiCDC has not joined its cluster yet. The pod waits up to a minute for "
-		      "that, and then goes on without it. No action is needed yet");
+		      "that, and then becomes Ready anyway. No action is needed yet");
 	} else {
 		record(readiness, "Warning", "NotRegistered",
 		       "TiCDC runs in this pod, but has not joined the cluster for a minute. The "

@@ -309,7 +309,8 @@ static enum td_mutation apply_templates(json_t *pod, const json_t *templates,
 	}
 	if (!is_left_out || get_annotation(pod, ANNOTATION_LEFT_OUT))
 		return TD_MUTATION_NONE;
-	annotate(pod, ANNOTATION_LEFT_OUT, "refused with its sidecar");
+	annotate(pod, ANNOTATION_LEFT_OUT,
+		 "created without the sidecar: the SidecarTemplate says why");
 	return TD_MUTATION_LEFT_OUT;
 }
 

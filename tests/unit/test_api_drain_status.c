@@ -240,7 +240,7 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	assert_says(&core,
 		    "ticdc-1 was NOT drained: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.counts = (struct td_work_counts){0};
-	assert_says(&core, "ticdc-1 counts as undrained: it looked empty, but the drain timed out after 60 s, before the "
+	assert_says(&core, "ticdc-1 may still hold work: it looked empty, but the drain timed out after 60 s, before the "
 			   "sidecar could confirm that. The pod keeps running. To try again, create a new DrainRequest");
 }
 
@@ -267,8 +267,8 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 		 "Upgrade TiCDC "
 		 "to a version that can be drained, such as v8.5.8"},
 		{TD_STATE_DIED, TD_FAMILY_NATIVE,
-		 "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. It looked empty, but that was "
-		 "not confirmed. See TiCDC's log for the cause"},
+		 "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. All its work seemed to have "
+		 "moved, but that was not confirmed. See TiCDC's log for the cause"},
 	};
 
 	(void)state;
@@ -355,7 +355,7 @@ static void the_advice_fits_the_last_error(void **state)
 	} cases[] = {
 		{"401: " TD_ERROR_CREDENTIALS,
 		 "ticdc.basicAuth.secretName. To try again, create a new DrainRequest. The last error: 401"},
-		{TD_ERROR_NOT_LISTED, "Check that the Helm value podSelector"},
+		{TD_ERROR_NOT_LISTED, "check that the Helm value podSelector"},
 		{TD_ERROR_UNEXPECTED "GET /: " TD_ERROR_NOT_RUNNING, "cdc cli changefeed query"},
 		{TD_ERROR_NO_CAPTURE_ID, "TiCDC may still be starting"},
 		{TD_ERROR_NOT_SENT, "report a bug with the sidecar's log. To try again"},

@@ -157,8 +157,8 @@ static void a_dry_run_that_fails(void **state)
 		{.error = "400 unsigned image",
 		 .control = TD_CONTROL_OPTED_OUT,
 		 .control_response = OPTS_OUT,
-		 .admitted =
-			 IS(FALSE, "Refused", "meet that rule. The error: 400 unsigned", .cause = TD_CAUSE_SIDECAR_REFUSED)},
+		 .admitted = IS(FALSE, "Refused", "change the cluster's rule. The error: 400 unsigned",
+				.cause = TD_CAUSE_SIDECAR_REFUSED)},
 		{.error = "400 unsigned image",
 		 .control = TD_CONTROL_OPTED_OUT,
 		 .control_error = POD_QUOTA("3"),
@@ -172,7 +172,7 @@ static void a_dry_run_that_fails(void **state)
 		{.error = "403 minimum memory usage per Container is 128Mi, but request is 32Mi.",
 		 .control = TD_CONTROL_OPTED_OUT,
 		 .control_response = OPTS_OUT,
-		 .admitted = IS(FALSE, "Refused", "set the Helm values resources.requests.memory=128Mi,",
+		 .admitted = IS(FALSE, "Refused", "Set the Helm values resources.requests.memory=128Mi,",
 				"resources.requests.memory=128Mi,resources.limits.memory=128Mi", TD_CAUSE_SIDECAR_REFUSED)},
 		{.error = "403 minimum $(id) usage per Container is 1,",
 		 .removes = true,
@@ -300,9 +300,8 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage",
-		    "to v2. Check now that you want that change: a rollout applies it without asking. "
-		    "If you do not want it, stop the rollout (docs/operations.md#stop-the-rollout). Replacing the pod "
-		    "also changes the user")},
+		    "to v2. A rollout applies that change without asking. If you do not want it, do not start the rollout, "
+		    "or stop it now (docs/operations.md#stop-the-rollout). Replacing the pod also changes the user")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
 		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image after the change is v1")},
 		{RUNS("v1"), NULL, REVISION("r1"), IS(UNSET, NULL, "")},
@@ -341,9 +340,9 @@ static void a_replacement_that_changes_ticdcs_user(void **state)
 	} cases[] = {
 		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
 		 IS(FALSE, "NewUser",
-		    "from the image's default to user 1000680000. Check now that you want that change: a rollout applies it "
-		    "without asking. If you do not want it, stop the rollout "
-		    "(docs/operations.md#stop-the-rollout). The pod's present SCC",
+		    "from the image's default to user 1000680000. A rollout applies that change without asking. If you do "
+		    "not want it, do not start the rollout, or stop it now (docs/operations.md#stop-the-rollout). The "
+		    "cause: OpenShift picks another SCC",
 		    "securityContext.seccompProfile=null")},
 		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's default")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},

@@ -109,7 +109,7 @@ static const struct row {
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "as"}},
 	 .has_tls = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" rejects this release's requests, so check the TLS values for its release",
+	 .says = "cluster \"a\" rejects this release's requests, so its own release may need other TLS values",
 	 .wanted = UPGRADE(SELECT("b"))
 		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
 	{{{V1("a"), PLAIN, "u"}},
@@ -227,7 +227,7 @@ static void the_message_says_which_clusters_its_command_covers(void **state)
 	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_non_null(strstr(condition.message, "(a, b, c, d, e, f)"));
 	assert_non_null(
-		strstr(condition.message, "covers only 4 clusters. Do the same for the rest, from \"e\" on. Run: helm "));
+		strstr(condition.message, "skips \"e\" and later clusters: add their releases yourself. Run: helm "));
 	assert_string_equal(strrchr(condition.message, '='), "=d-tls'");
 }
 

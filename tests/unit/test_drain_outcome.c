@@ -154,7 +154,7 @@ static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
 	read_tables(&test, 0, 0);
 	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
-	assert_ends_with(&test, "ticdc-1 was drained earlier, and still looked empty at the last check");
+	assert_ends_with(&test, "ticdc-1 was drained earlier, and the last check found no work in it. No action is needed");
 	test.core.desired.pod_terminating = false;
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
@@ -170,7 +170,7 @@ static void a_pod_that_was_read_until_its_end_was_checked(void **state)
 	test.input.is_gone = true;
 	test.core.clock.now_ms = 90000;
 	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 87000;
-	assert_non_null(strstr(summary(&test)->message, "still looked empty at the last check"));
+	assert_non_null(strstr(summary(&test)->message, "the last check found no work in it"));
 	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 80000;
 	assert_non_null(strstr(summary(&test)->message, "no later check was possible"));
 }
@@ -256,8 +256,8 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	stand_still(&test, 60000);
 	test.input.standstill.stuck = (struct td_name_list){.count = 1, .text = "b"};
 	assert_ends_with(&test, "40 tables). No work has left the pod since 1970-01-01T00:00:05Z. It holds work of 2 "
-				"changefeeds: a, b. The checkpoint stands still for b: check its sink. To let the pod stop "
-				"undrained: kubectl delete pod ticdc-1 --grace-period=5");
+				"changefeeds: a, b. The checkpoint stands still for b: check its sink. If you cannot wait, "
+				"let the pod stop undrained: kubectl delete pod ticdc-1 --grace-period=5");
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 }
 
@@ -283,10 +283,8 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 	(void)state;
 	start(&test, TD_STATE_ASKING);
 	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
-	assert_ends_with(
-		&test,
-		"waits for ticdc-0, which was drained but has not restarted. TiCDC drains one capture at a time, "
-		"and still treats that finished drain as active. The sidecar will clear the old drain. No action is needed");
+	assert_ends_with(&test, "begins when the sidecar has cleared the finished drain of ticdc-0, which TiCDC still "
+				"counts as active. No action is needed");
 	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "TiCDC drains one capture at a time, and counts that pod as draining until it restarts");
 	test.input.slot_pod_is_safe_to_delete = true;

@@ -156,8 +156,8 @@ static void describe_budget_refusal(struct td_condition *ret, const struct td_er
 	td_condition_set(ret, TD_STATUS_FALSE, "Refused",
 			 "a PodDisruptionBudget forbids the eviction of a TiCDC pod. %s%s", text,
 			 has_full_stop ? "" : ".");
-	td_cure(ret, "It needs a pod to spare, so lower its minAvailable or raise its "
-		     "maxUnavailable: kubectl edit poddisruptionbudgets");
+	td_cure(ret, "An eviction needs a pod to spare, so lower the budget's minAvailable or "
+		     "raise its maxUnavailable: kubectl edit poddisruptionbudgets");
 }
 
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err)
@@ -422,10 +422,10 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong
 		 * port, running sidecars still use the old one, and only new pods fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
-				 "the sidecar uses port %u, which TiCDC's container does not "
-				 "declare. Compare it with TiCDC's --addr: if they agree, do "
-				 "nothing. If TiCDC listens on another port, new pods do not "
-				 "become Ready until you set ticdc.port",
+				 "the sidecar looks for TiCDC at port %u, which TiCDC's container "
+				 "does not declare. If TiCDC listens there (see its --addr), do "
+				 "nothing. Otherwise set the Helm value ticdc.port to TiCDC's "
+				 "port, or new pods do not become Ready",
 				 tried_port(input));
 		suggest_port(ret, input);
 	} else if (input->several_clusters) {

@@ -67,10 +67,11 @@ static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial
 		if (!trial->usage_is_uncertain && !find_exceeded_quota(trial, trial->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
-				 "a ResourceQuota is full until the old pod is gone, so the "
-				 "controller cannot test in advance whether a new pod gets the "
-				 "sidecar. The rollout can continue, and no action is needed");
+		td_condition_set(
+			ret, TD_STATUS_UNKNOWN, "QuotaFull",
+			"the controller cannot test in advance whether a new pod gets the sidecar, "
+			"because a ResourceQuota has no room for that pod while the old pod "
+			"exists. The rollout can continue, and no action is needed");
 	}
 	json_decref(pod);
 }
@@ -109,13 +110,12 @@ static void describe_refused_sidecar(struct td_condition *ret, const struct td_e
 	struct td_condition fix = {0};
 
 	suggest_resources(&fix, err);
-	td_condition_set(
-		ret, TD_STATUS_FALSE, "Refused",
-		"the API server refuses a new pod because of its sidecar. Change the rule that "
-		"refuses it only if you must. It is simpler to set %s%s. The error: %s",
-		fix.set[0] ? "the Helm values "
-			   : "Helm values that make the sidecar meet that rule",
-		fix.set, err->text);
+	td_condition_set(ret, TD_STATUS_FALSE, "Refused",
+			 "the API server refuses a new pod because of its sidecar. Set %s%s. Only "
+			 "if you cannot, change the cluster's rule. The error: %s",
+			 fix.set[0] ? "the Helm values "
+				    : "Helm values that correct what the error names",
+			 fix.set, err->text);
 	ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 }
 
@@ -181,9 +181,8 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_tr
 {
 	static const char add_to_pods[] =
 		"To cover such pods, add these labels to the Helm value \"pods\" of the system "
-		"chart "
-		"ticdc-drain-system. The command is in docs/system-chart.md, under \"Which pods it "
-		"is asked about\"";
+		"chart ticdc-drain-system. The command is in docs/system-chart.md, under \"Which "
+		"pods it is asked about\"";
 	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
 	bool default_label_was_tried = has_default_label(trial->request) || trial->control_response;
 
@@ -401,8 +400,8 @@ static bool is_anyuid(const json_t *pod)
 }
 
 #define GOES_ON                                                                                    \
-	"Check now that you want that change: a rollout applies it without asking. If you do not " \
-	"want it, stop the rollout (docs/operations.md#stop-the-rollout)"
+	"A rollout applies that change without asking. If you do not want it, do not start the "   \
+	"rollout, or stop it now (docs/operations.md#stop-the-rollout)"
 
 /* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
  * cause that although the owner's pod template has not changed. */
@@ -432,9 +431,9 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 				 td_json_get_string_or(trial->old_pod, "metadata.name", ""), change,
 				 leaves_anyuid ? "." : "");
 	if (leaves_anyuid) {
-		td_cure(condition, "The pod's present SCC, anyuid, forbids the sidecar's seccomp "
-				   "profile, so OpenShift picks another SCC. To keep the user, "
-				   "set the Helm value " NO_SECCOMP);
+		td_cure(condition, "The cause: OpenShift picks another SCC, because anyuid forbids "
+				   "the sidecar's seccomp profile. To keep the user, set the Helm "
+				   "value " NO_SECCOMP);
 		td_cure_values(condition, NO_SECCOMP);
 	}
 }

@@ -68,10 +68,9 @@ static bool is_drained(const struct td_pod_snapshot *pod)
 	return pod->drain.phase == TD_DRAIN_DONE && !pod->drain.process_changed;
 }
 
-static void append_idle_pod(const struct td_pod_snapshot *pod, char *message)
+static const char *drain_progress(const struct td_pod_snapshot *pod)
 {
-	append(message, "%s is %s and gets no work, but cannot be replaced by the controller",
-	       pod->name, is_drained(pod) ? "drained" : "being drained");
+	return is_drained(pod) ? "drained" : "being drained";
 }
 
 /* Appends a sentence that says why the pod cannot be replaced, and whether it is already drained.
@@ -81,7 +80,9 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 	if (!pod)
 		append(message, "the controller has found a problem");
 	else if (is_drained(pod) || td_replacement_started(pod))
-		append_idle_pod(pod, message);
+		append(message,
+		       "the controller cannot replace %s, which is %s and gets no work. The cause",
+		       pod->name, drain_progress(pod));
 	else
 		append(message, "the rollout is blocked at %s", pod->name);
 	append(message, ": %s", cause);
@@ -89,10 +90,10 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
 {
-	append(message, "the rollout waits, because TiCDC has not returned its list of captures. "
-			"Check that TiCDC runs and responds. The pods' labels name several TiDB "
-			"clusters, and that list shows whether the pods form one TiCDC cluster. If "
-			"they do not, narrow podSelector to one");
+	append(message, "the rollout waits: podSelector selects pods of several TiDB clusters, and "
+			"TiCDC has not confirmed that they form a single TiCDC cluster. If you run "
+			"several TiCDC clusters, narrow podSelector to one of them. Otherwise "
+			"check that TiCDC runs and responds");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, ". The error: %s", snapshot->ticdc.captures_error);
 }
@@ -132,23 +133,22 @@ static void describe_failed_check(const struct facts *facts, char *message)
 	bool lacks_coordinator = is_started && td_only_restart_helps(snapshot, pod);
 	bool may_bypass = pod && !is_started && is_budget && td_pod_is_broken(pod);
 
+	if (lacks_coordinator)
+		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
 	if (is_started && would_be_recreated) {
-		if (lacks_coordinator) {
-			append(message,
-			       "TiCDC has no coordinator until %s restarts, and the controller "
-			       "cannot replace that pod. Restart it yourself now",
-			       pod->name);
-		} else {
-			append_idle_pod(pod, message);
-			append(message, ". To let it take work again, restart it yourself now");
-		}
-		append(message, "%s: kubectl delete pod %s. ",
-		       is_budget ? ", which bypasses any PodDisruptionBudget" : "", pod->name);
+		if (!lacks_coordinator)
+			append(message, "%s is %s and gets no work until it restarts. ", pod->name,
+			       drain_progress(pod));
+		append(message,
+		       "The controller cannot replace that pod%s. Restart it yourself now: kubectl "
+		       "delete pod %s. ",
+		       is_budget
+			       ? " because of a PodDisruptionBudget, but you can bypass the budget"
+			       : "",
+		       pod->name);
 		append(message, "Then fix what blocks the rollout: %s", plan->check->message);
 		return;
 	}
-	if (lacks_coordinator)
-		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
 	if (may_bypass)
 		append(message, "%s is not Ready, and ", pod->name);
 	append_refusal(pod, plan->check->message, message);
@@ -242,10 +242,8 @@ static void describe_futile(const struct facts *facts, char *message)
 	       "SidecarTemplate. ",
 	       pod->is_target ? pod->name : "a pod (now the youngest TiCDC pod)");
 	if (has_given_up)
-		append(message,
-		       "The rollout has given up after %d attempts. To retry after a fix, set "
-		       "sidecarTemplate.rollout to Look, then back to %s. ",
-		       TD_REPLACEMENTS_MAX, td_rollout_mode_name(snapshot->mode));
+		append(message, "The rollout has given up after %d attempts. ",
+		       TD_REPLACEMENTS_MAX);
 	else
 		append(message, "The rollout tries again after %s, and stops after %d attempts. ",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s",
@@ -254,6 +252,11 @@ static void describe_futile(const struct facts *facts, char *message)
 	       "First test ticdc-drain's own installation: kubectl ticdc-drain check. If that "
 	       "passes, check whether an admission policy or another Helm release changes new "
 	       "pods: kubectl get sidecartemplates,mutatingwebhookconfigurations");
+	if (has_given_up)
+		append(message,
+		       ". To retry after the fix, set sidecarTemplate.rollout to Look, then back "
+		       "to %s",
+		       td_rollout_mode_name(snapshot->mode));
 }
 
 static void describe_awaited_progress(const struct facts *facts, char *message)
@@ -383,10 +386,9 @@ static void describe_kept_image(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *pod, char *message)
 {
 	append(message,
-	       "%s runs an outdated sidecar image, which cannot be updated. Lift the restriction "
-	       "that the error names, so that the controller can change that image. If you cannot, "
-	       "set sidecarTemplate.rollout to AllPods, which replaces "
-	       "the pod. New pods get the current sidecar",
+	       "%s keeps an outdated sidecar image, because the controller's update was refused. "
+	       "Only new pods get the current image. Allow that update (see the error), or set "
+	       "sidecarTemplate.rollout to AllPods, which replaces the pod",
 	       pod->name);
 	append_opted_out(snapshot, message);
 	append(message, ". The error: %s", pod->image_refusal);
@@ -404,8 +406,8 @@ static void describe_only_new_pods(const struct facts *facts, char *message)
 	}
 	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
 		append(message,
-		       "the rollout is done for %s, the owner named in the Helm value "
-		       "sidecarTemplate.rolloutOnly. Pods of other owners change only when they "
+		       "the rollout is done for the pods of %s, to which the Helm value "
+		       "sidecarTemplate.rolloutOnly limits it. Other pods change only when they "
 		       "are recreated. To roll them out, too, clear that value",
 		       snapshot->only);
 	else
@@ -452,9 +454,10 @@ static const struct {
 		{"Conflict", TD_HEALTH_STALLED,
 		 .text = "the SidecarTemplate $other of another Helm release selects the same "
 			 "pods. If the two releases are for different TiCDC clusters, narrow each "
-			 "podSelector to its own cluster. If they are for the same cluster, keep "
-			 "only one release: set sidecarTemplate.rollout to AllPods in the one that "
-			 "you keep (this can replace pods), and to Remove in the other"},
+			 "podSelector to its own cluster. Otherwise set "
+			 "sidecarTemplate.rollout=AllPods in the release that you want to keep "
+			 "(this can replace pods), and sidecarTemplate.rollout=Remove in the other "
+			 "release"},
 	[TD_SITUATION_NO_PODS_YET] =
 		{"NoPods", TD_HEALTH_READY,
 		 .text = "no pod has the labels $selector (podSelector), and the namespace has no "
@@ -536,8 +539,8 @@ static const struct {
 		{"NotDrained", TD_HEALTH_STALLED,
 		 .text = "$pod could not be drained. To see why: kubectl get drain $drain -o wide. "
 			 "The controller tries again later. To try again now: kubectl delete drain "
-			 "$drain. The last resort stalls the pod's work for a while. To replace "
-			 "the pod undrained: kubectl delete pod $pod"},
+			 "$drain. As a last resort, which stalls its work for a while, replace the "
+			 "pod undrained: kubectl delete pod $pod"},
 	[TD_SITUATION_DRAIN_RETRY] =
 		{"Draining", TD_HEALTH_PROGRESSING,
 		 .text = "the last drain of $pod has failed. The controller is trying again, so no "
@@ -548,9 +551,9 @@ static const struct {
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "TiCDC has no coordinator. $pod is the only capture left, and can become "
-			 "coordinator only after a restart. So the controller is replacing the pod "
-			 "now, before it is empty. No action is needed"},
+		 .text = "$pod is being replaced before it is empty, because TiCDC has no "
+			 "coordinator. This pod is the only capture left, and must restart to take "
+			 "that role. No action is needed"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},
@@ -561,8 +564,7 @@ static const struct {
 		 .text = "the sidecar's image in $pod was changed from outside ticdc-drain, and "
 			 "the controller cannot restore it: $refusal. Look up in the pod's "
 			 "managedFields which tool changed it, and stop that tool. Then replace "
-			 "the pod: "
-			 "kubectl delete pod $pod"},
+			 "the pod: kubectl delete pod $pod"},
 	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY,
 					.describe = describe_only_new_pods},
 	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, .describe = describe_complete},

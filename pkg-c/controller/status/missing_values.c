@@ -266,8 +266,8 @@ static void explain_shut_out(const struct td_missing_values_input *input,
 		(void)td_buf_append_format(
 			text, " The TiCDC cluster \"%s\" %s.", groups[i].origin->cluster,
 			groups[i].tls_differs ? difference
-					      : "rejects this release's requests, so check the TLS "
-						"values for its release");
+					      : "rejects this release's requests, so its own "
+						"release may need other TLS values");
 		return;
 	}
 }
@@ -294,9 +294,8 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 		(void)td_buf_append_format(
 			text,
 			"%sTLS is on in this Helm release, but TiCDC's pods mount no certificate "
-			"at " TD_TLS_MOUNT_PATH
-			". If TiCDC uses TLS, do not run the command below. If TiCDC does not use "
-			"TLS, clear the Helm value ticdc.tls.secretName.",
+			"at " TD_TLS_MOUNT_PATH ". Check whether TiCDC uses TLS. Only if it does "
+			"not, clear the Helm value ticdc.tls.secretName.",
 			count > 1 ? " " : "");
 	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
@@ -330,15 +329,14 @@ static void append_commands(const struct td_missing_values_input *input, const s
 		covered++;
 	}
 	if (covered > 0 && covered < count)
-		(void)td_buf_append_format(
-			text,
-			" The SidecarTemplate's command covers only %zu clusters. "
-			"Do the same for the rest, from \"%s\" on.",
-			covered, groups[covered].origin->cluster);
+		(void)td_buf_append_format(text,
+					   " The SidecarTemplate's command skips \"%s\" and later "
+					   "clusters: add their releases yourself.",
+					   groups[covered].origin->cluster);
 	else if (covered > 1)
 		(void)td_buf_append_str(
-			text, " The command in the SidecarTemplate's status does all this. New "
-			      "releases inherit the rollout mode (AllPods replaces their pods).");
+			text, " The command in the SidecarTemplate's status does all this. If this "
+			      "release uses AllPods, it also replaces the other clusters' pods.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
@@ -372,9 +370,8 @@ static void describe_without_command(const struct td_missing_values_input *input
 	explain_shut_out(input, groups, count, &cause);
 	td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
 			 "this Helm release's TLS values do not work for all selected pods.%s "
-			 "Install one release "
-			 "for each TiCDC cluster, each with its own podSelector. Set "
-			 "ticdc.tls.secretName only for a cluster that uses TLS",
+			 "Install one release for each TiCDC cluster, each with its own "
+			 "podSelector. Set ticdc.tls.secretName only for a cluster that uses TLS",
 			 td_buf_str(&cause));
 	ret->cause = TD_CAUSE_VALUES_MISSING;
 	td_buf_done(&cause);

@@ -10,8 +10,8 @@ static void assess_without_injection(const struct td_protection_input *input,
 				     struct td_condition *ret)
 {
 	size_t pods = input->exposed_pods;
-	const char *lose = pods == 1 ? "pod has a sidecar and loses it when it is"
-				     : "pods have a sidecar and lose it when they are";
+	const char *lose = pods == 1 ? "pod will lose its sidecar when it is"
+				     : "pods will lose their sidecar when they are";
 
 	if (pods == 0) {
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
@@ -25,9 +25,9 @@ static void assess_without_injection(const struct td_protection_input *input,
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "Look",
 				 "%zu %s recreated, because sidecarTemplate.rollout is Look. A pod "
-				 "without one stops undrained. To keep the sidecars, set the value "
-				 "to NewPods (replaces no pod) or AllPods (also replaces outdated "
-				 "pods). Set it to Remove to take the sidecars out",
+				 "without a sidecar stops undrained. To keep the sidecars, change "
+				 "Look to NewPods (replaces no pod) or AllPods (replaces outdated "
+				 "pods). To take them out, change it to Remove",
 				 pods, lose);
 		ret->cause = TD_CAUSE_LOOK_MODE;
 	}

@@ -130,14 +130,11 @@ static bool is_sidecar_refused(const struct td_status_report *report,
 static void describe_futility(unsigned count, struct td_condition *ret)
 {
 	count = count < TD_REPLACEMENTS_MAX ? count : TD_REPLACEMENTS_MAX;
-	td_condition_set(
-		ret, TD_STATUS_FALSE, futile_reasons[count],
-		"the rollout has replaced a pod, but the new pod's sidecar still does not match "
-		"the SidecarTemplate (attempt %u of %d). For the pod's name, and whether the "
-		"rollout tries again: kubectl get sidecartemplates. To check ticdc-drain's "
-		"admission webhook: kubectl ticdc-drain check. If that passes, look for a policy "
-		"or another Helm release that changes new pods",
-		count, TD_REPLACEMENTS_MAX);
+	td_condition_set(ret, TD_STATUS_FALSE, futile_reasons[count],
+			 "the rollout has replaced a pod, but the new pod's sidecar still does not "
+			 "match the SidecarTemplate (attempt %u of %d). The SidecarTemplate's "
+			 "message names the pod, and says what to do: kubectl get sidecartemplates",
+			 count, TD_REPLACEMENTS_MAX);
 }
 
 static enum td_condition_status status_of(bool holds)

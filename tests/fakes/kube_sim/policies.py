@@ -93,7 +93,7 @@ class Policies:
             if template["metadata"]["namespace"] != pod["metadata"]["namespace"] or not self._fits(template["spec"], pod, dry_run):
                 continue
             if self.are == "of-today" and _is_refused(template, pod) and not dry_run:
-                _annotate(pod, LEFT_OUT, "refused with its sidecar")
+                _annotate(pod, LEFT_OUT, "created without the sidecar: the SidecarTemplate says why")
             else:
                 self._add(copy.deepcopy(template["spec"]), pod, dry_run)
         return pod
