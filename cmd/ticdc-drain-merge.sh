@@ -577,7 +577,7 @@ END
     note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
   elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
-    hint=${likely:+". A StatefulSet with a container $container gives its pods $likely"}
+    hint=${likely:+". A StatefulSet with a container $container gives its pods other labels"}
     hint=${hint:-". Put a label of your TiCDC pods in place of TICDC_POD_LABEL=VALUE below"}
     wrong "no pod has the labels $selector$hint" \
       "$(how_to_set "podSelector=${likely:-TICDC_POD_LABEL=VALUE}")"
@@ -1184,8 +1184,8 @@ $kubectl logs $pod -c ticdc-drain"
 too old (see $plugin check). If the Helm value image.tag pins an old image, reset that value: \
 $(how_to_follow_chart)"
   else
-    response="no sidecar picked up the DrainRequest. The controller can drain this pod, but is \
-turned off. Turn it on before you retry: \
+    response="no sidecar picked up the DrainRequest. A controller could drain this pod, but this \
+release runs none. Enable it before you retry: \
 $(how_to_set preflight.enabled=true)"
   fi
   case $response in
@@ -1193,7 +1193,10 @@ $(how_to_set preflight.enabled=true)"
   esac
   # Withdraw the request, or the pod could be drained at an unexpected time.
   kube delete drainrequest "rollout-$pod"
+  # The sidecar's advice is for a user who has written the request.
   response=${response%. To try again, create a new DrainRequest}
+  response=$(replace_all "$response" 'Create a new DrainRequest with a longer timeoutSeconds' \
+    'To give it more time, raise the Helm value terminationGracePeriodSeconds')
   case $response in
     *": $pod was NOT drained"*) say "${response#*: }" ;;
     *) say "$pod was NOT drained: $response" ;;

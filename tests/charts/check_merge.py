@@ -362,6 +362,15 @@ class Rollout(Plugin):
         self.assertIn("ticdc-1 is not replaced, since it has no owner", self.roll("--remove", code=1))
         self.assertEqual(self.api.made, [])
 
+    def test_a_drain_that_times_out(self):
+        """The plugin creates the request, so the user can only change the value that its timeout comes from."""
+        self.install()
+        self.api.drained = {"phase": "Undrained", "reason": "TimedOut",
+                            "message": "ticdc-1 was NOT drained: it timed out. Create a new DrainRequest with a longer timeoutSeconds"}
+        said = self.roll(code=1)
+        self.assertIn("ticdc-1 was NOT drained: it timed out. To give it more time, raise the Helm value terminationGracePeriodSeconds", said)
+        self.assertEqual(self.api.made, [])
+
     def test_pods_that_get_no_sidecar(self):
         self.install()
         self.api.objects["pods"][0]["metadata"]["annotations"] = {"drain.ticdc.dev/inject": "false"}
