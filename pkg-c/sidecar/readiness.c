@@ -315,8 +315,9 @@ static const char *describe_status_error(const struct td_error *err)
 		       "value ticdc.tls.secretName, and roll out new pods";
 	if (strstr(err->text, TD_ERROR_OUTSIDE_POD))
 		return "the sidecar looks for TiCDC at an address outside this pod. Change the "
-		       "host to 127.0.0.1 in the sidecar's argument --ticdc-address, and in the "
-		       "settings file if that has ticdc-address";
+		       "host of ticdc-address to 127.0.0.1 in the Helm release's ConfigMap. If the "
+		       "ConfigMap lacks that setting, change the sidecar's argument "
+		       "--ticdc-address";
 	if (err->http_status)
 		return "TiCDC does not give the sidecar a valid status, although the port "
 		       "responds. Check the Helm value ticdc.port, and see TiCDC's log";

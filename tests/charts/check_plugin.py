@@ -449,7 +449,7 @@ class Check(Managed):
         done = self.run_plugin("check")
         self.assertEqual((done.returncode, "has not processed the SidecarTemplate. The controller's image may" in done.stdout), (1, True), done)
         self.api.add("events", "e", reason="RolloutNotPossible", message="it lacks a right", involvedObject={"name": "ticdc-drain-preflight-x"})
-        self.assertIn("has not processed the SidecarTemplate. The controller reports: it lacks a right", self.run_plugin("check", way=1).stdout)
+        self.assertIn("has not processed the SidecarTemplate. It reports: it lacks a right", self.run_plugin("check", way=1).stdout)
 
     def test_the_release_has_another_text(self):
         """After `helm upgrade`, where the plugin made the SidecarTemplate: that is the next step, and no fault."""

@@ -143,7 +143,7 @@ annotations:
 {{- end -}}
 {{- $ports := list (include "ticdc-drain.metricsPort" .) (include "ticdc-drain.hookPort" .) (include "ticdc-drain.ticdcPort" .) -}}
 {{- if lt (len (uniq $ports)) 3 -}}
-{{- fail (printf "These three Helm values must all differ: ports.metrics=%s, ports.hook=%s, ticdc.port=%s. Give the ports.* value that clashes a free port. ticdc.port must stay the port that TiCDC listens on" (index $ports 0) (index $ports 1) (index $ports 2)) -}}
+{{- fail (printf "These three Helm values must all differ: ports.metrics=%s, ports.hook=%s, ticdc.port=%s. Change ports.metrics or ports.hook to a free port. ticdc.port must stay the port that TiCDC listens on" (index $ports 0) (index $ports 1) (index $ports 2)) -}}
 {{- end -}}
 {{- if and .Values.ticdc.tls.caSecretName (not .Values.ticdc.tls.secretName) -}}
 {{- fail (printf "ticdc.tls.caSecretName is %s, but ticdc.tls.secretName is missing: set it to the Secret with tls.crt and tls.key" .Values.ticdc.tls.caSecretName) -}}

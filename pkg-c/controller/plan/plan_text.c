@@ -140,23 +140,18 @@ static void describe_failed_check(const struct facts *facts, char *message)
 			append(message, "%s is %s and gets no work until it restarts. ", pod->name,
 			       drain_progress(pod));
 		append(message,
-		       "The controller cannot replace that pod%s. Restart it yourself now: kubectl "
-		       "delete pod %s. ",
-		       is_budget
-			       ? " because of a PodDisruptionBudget, but you can bypass the budget"
-			       : "",
-		       pod->name);
+		       "The controller cannot replace that pod, so restart it yourself now%s: "
+		       "kubectl delete pod %s. ",
+		       is_budget ? ", which bypasses its PodDisruptionBudget" : "", pod->name);
 		append(message, "Then fix what blocks the rollout: %s", plan->check->message);
 		return;
 	}
-	if (may_bypass)
-		append(message, "%s is not Ready, and ", pod->name);
 	append_refusal(pod, plan->check->message, message);
 	if (may_bypass)
 		append(message,
-		       ". Or, if the pod does not recover, bypass the budget and replace it "
-		       "undrained: kubectl delete pod %s",
-		       pod->name);
+		       ". %s is not Ready. If it does not recover, you can instead bypass the "
+		       "budget and replace it undrained: kubectl delete pod %s",
+		       pod->name, pod->name);
 }
 
 /* ---- messages about waiting for a pod ---- */
@@ -386,9 +381,9 @@ static void describe_kept_image(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *pod, char *message)
 {
 	append(message,
-	       "%s keeps an outdated sidecar image, because the controller's update was refused. "
-	       "Only new pods get the current image. Allow that update (see the error), or set "
-	       "sidecarTemplate.rollout to AllPods, which replaces the pod",
+	       "%s keeps an outdated sidecar image, because the controller's attempts to update it "
+	       "fail. Only new pods get the current image. Remove the cause that the error names, "
+	       "or set sidecarTemplate.rollout to AllPods, which replaces the pod",
 	       pod->name);
 	append_opted_out(snapshot, message);
 	append(message, ". The error: %s", pod->image_refusal);

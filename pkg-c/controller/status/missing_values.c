@@ -294,8 +294,9 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 		(void)td_buf_append_format(
 			text,
 			"%sTLS is on in this Helm release, but TiCDC's pods mount no certificate "
-			"at " TD_TLS_MOUNT_PATH ". Check whether TiCDC uses TLS. Only if it does "
-			"not, clear the Helm value ticdc.tls.secretName.",
+			"at " TD_TLS_MOUNT_PATH
+			". Check whether TiCDC uses TLS. Only if it does not, use the command "
+			"below, which clears the Helm value ticdc.tls.secretName.",
 			count > 1 ? " " : "");
 	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
@@ -334,9 +335,10 @@ static void append_commands(const struct td_missing_values_input *input, const s
 					   "clusters: add their releases yourself.",
 					   groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(
-			text, " The command in the SidecarTemplate's status does all this. If this "
-			      "release uses AllPods, it also replaces the other clusters' pods.");
+		(void)td_buf_append_str(text,
+					" The command in the SidecarTemplate's status does all "
+					"this. The new releases copy this release's rollout mode, "
+					"so with AllPods they replace their pods.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
