@@ -454,8 +454,8 @@ undo that whole upgrade: helm rollback $helm_release$helm_options"
       cure="If sidecarTemplate.rollout is missing from the values of $release_owner, \
 restore that value. With AllPods, outdated pods are then replaced."
     report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
-$BREAK$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
-outdated pods: $plugin rollout"
+$BREAK$cure${BREAK}If that value was not lost, create the SidecarTemplate again, which also \
+drains and replaces outdated pods: $plugin rollout"
   fi
 }
 
@@ -577,12 +577,12 @@ END
     note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
   elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
-    hint=${likely:+". A StatefulSet with a container $container gives its pods other labels"}
+    hint=${likely:+". This namespace has a TiCDC StatefulSet whose pods have other labels"}
     hint=${hint:-". Put a label of your TiCDC pods in place of TICDC_POD_LABEL=VALUE below"}
     wrong "no pod has the labels $selector$hint" \
       "$(how_to_set "podSelector=${likely:-TICDC_POD_LABEL=VALUE}")"
   elif [ "$foreign_pods" ] && [ -z "$example" ]; then
-    wrong "no pod has a container $container. Containers of$foreign_pods: $their_containers" \
+    wrong "no pod has a container named $container. The selected pods have: $their_containers" \
       "$(how_to_set "ticdc.containerName=${their_containers%% *}")"
   elif [ "$foreign_pods" ]; then
     wrong "podSelector also selects pods without a container $container:$foreign_pods" \
@@ -628,7 +628,7 @@ because $manager manages that StatefulSet. Instead:$manager_cure"
     *) report_wrong "a rollout would replace the preStop hook of the container $container: \
 $(its_hook)${BREAK}1. To keep your command, put both it and ticdc-drain's curl command into the \
 Helm value ticdc.hook. The curl command is in ticdc-drain's manifests/statefulset.yaml.\
-${BREAK}2. Remove your hook from the StatefulSet \
+${BREAK}2. Even if you skip step 1, remove your hook from the StatefulSet \
 (with RollingUpdate, that restarts the pods undrained): $kubectl edit statefulset $set" ;;
   esac
   expect "the pods will run as the ServiceAccount $account" \
@@ -859,7 +859,7 @@ To update them without a restart of TiCDC: $plugin upgrade${target:+ $target}"
     say "NEXT   $bare_count pods have no sidecar, and $((old_count - bare_count)) \
 have an outdated sidecar. To drain and replace them: $plugin rollout${target:+ $target}"
     [ -z "$managed" ] ||
-      say "       Optional, before that: to preview the rollout, which changes no TiCDC pod: \
+      say "       If you want a preview first, which changes no TiCDC pod: \
 $(how_to_set sidecarTemplate.rollout=Look)"
   elif has_preflight; then
     say "NEXT   wait for the controller, which is needed to drain pods without a sidecar: \

@@ -28,12 +28,12 @@ int wait_at_gate(const char *port)
 		code = curl_easy_perform(curl);
 	}
 	if (code != CURLE_OK)
-		(void)fprintf(
-			stderr,
-			"ticdc-drain-sidecar: the sidecar's preStop hook got no response from %s "
-			"(%s), so the sidecar stops without waiting for a drain. This does not "
-			"stop TiCDC. To see whether the pod was drained: kubectl get drains\n",
-			url, curl_easy_strerror(code));
+		(void)fprintf(stderr,
+			      "ticdc-drain-sidecar: the sidecar stops without waiting for a drain, "
+			      "because it does not respond to its own preStop hook (%s: %s). This "
+			      "hook does not shut TiCDC down. To see whether the pod was drained: "
+			      "kubectl get drains\n",
+			      url, curl_easy_strerror(code));
 	curl_easy_cleanup(curl);
 	return code == CURLE_OK ? 0 : 1;
 }

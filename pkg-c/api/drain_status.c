@@ -649,9 +649,9 @@ void td_drain_status_for_refilled_pod(const struct td_core *core, const char *po
 	*ret = (struct td_drain_status){
 		.phase = TD_PHASE_UNDRAINED, .reason = "Refilled", .is_fault = true};
 	set_message(ret,
-		    "%s stops UNDRAINED: it did not exit after its drain, and got new work. "
-		    "%s. If a script starts TiCDC, check that it uses exec, so that SIGTERM "
-		    "reaches TiCDC. Otherwise read the kubelet's log on the pod's node",
+		    "%s stops UNDRAINED: it did not exit after its drain, and got new work. %s. "
+		    "Check that any start script runs TiCDC with exec, so that SIGTERM reaches it. "
+		    "If that is not the cause, read the kubelet's log on the pod's node",
 		    pod, format_last_read(core, work));
 }
 
@@ -684,8 +684,8 @@ void td_drain_status_describe_restart(const char *pod, enum td_family family,
 	td_snprintf_utf8(into, TD_MESSAGE_MAX,
 			 "TiCDC restarts in %s and was NOT drained: it held %s. A drain happens "
 			 "only when the whole pod stops. The pod's Events show why the container "
-			 "restarts, such as a failed probe or a new image. Next time you change "
-			 "TiCDC's image, replace the pod instead",
+			 "restarts, such as a failed probe or a new image. If you have changed the "
+			 "image in place, replace the pod next time",
 			 pod,
 			 counts ? format_work(family, counts, work) : "an unknown amount of work");
 }

@@ -116,8 +116,8 @@ static void on_ticdc(struct td_http_exchange *exchange, void *userdata)
 		"which uses the same port on the host network. Give each Helm release its own port "
 		"with the Helm value ports.hook\n";
 	static const char unknown[] =
-		"the drain has not begun: the sidecar needs the Kubernetes API to check that this "
-		"request does not come from another pod. The preStop hook retries by itself. If "
+		"the drain has not begun: the sidecar could not verify with the Kubernetes API "
+		"that this request comes from its own pod. The preStop hook retries by itself. If "
 		"this lasts, check the API server\n";
 	enum td_network network =
 		names_this_pod(exchange, userdata) ? TD_NETWORK_POD : find_network(userdata);

@@ -574,12 +574,13 @@ class Check(Managed):
         """The controller's command has shell syntax, which the plugin does not pass on."""
         self.install()
         values = r"podSelector=a=b\,c=d,ticdc.tls.secretName=123"
-        message = f"""TiCDC uses TLS. Run: helm upgrade ticdc-drain "${{CHART:-x}}" -n a --set-string '{values}' && helm get values"""
+        message = f"""TiCDC uses TLS. The command below does more. Run: helm upgrade ticdc-drain "${{CHART:-x}}" -n a --set-string '{values}' && helm get values"""
         self.tell(("PodsFound", "False", message, values), ("Stalled", "True", f"no pod is replaced: {message}"), reason="Refused")
         self.api.objects["sidecartemplates"][0]["status"]["message"] = message
-        self.assertRegex(self.both_ways("check"), "^WRONG  TiCDC uses TLS. For this release: helm upgrade ticdc-drain [^&]* "
+        self.assertRegex(self.both_ways("check"), "^WRONG  TiCDC uses TLS. The command in the SidecarTemplate's status does more. "
+                                                  "For this release: helm upgrade ticdc-drain [^&]* "
                                                   f"--reset-then-reuse-values --set-string '{re.escape(values)}'\nNEXT")
-        self.assertRegex(self.run_plugin("status").stdout, "TiCDC uses TLS. To see the Helm command for that: .* check\n")
+        self.assertRegex(self.run_plugin("status").stdout, "status does more. To see the Helm command for that: .* check\n")
 
     def test_a_terminating_pod_is_not_nothing(self):
         self.install()

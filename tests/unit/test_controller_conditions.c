@@ -300,10 +300,11 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage",
-		    "to v2. A rollout applies that change without asking. If you do not want it, do not start the rollout, "
-		    "or stop it now (docs/operations.md#stop-the-rollout). Replacing the pod also changes the user")},
+		    "to v2. It also changes the user of TiCDC's container from the image's default to user 7. A rollout "
+		    "does not ask first. If you do not want this, start no rollout, and stop any that runs "
+		    "(docs/operations.md#stop-the-rollout)")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
-		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image after the change is v1")},
+		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image is then v1")},
 		{RUNS("v1"), NULL, REVISION("r1"), IS(UNSET, NULL, "")},
 		{RUNS("mirror/v1"), RUNS("mirror/v1"), NULL, IS(UNSET, NULL, "")},
 	};
@@ -339,10 +340,7 @@ static void a_replacement_that_changes_ticdcs_user(void **state)
 		struct expected unchanged;
 	} cases[] = {
 		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
-		 IS(FALSE, "NewUser",
-		    "from the image's default to user 1000680000. A rollout applies that change without asking. If you do "
-		    "not want it, do not start the rollout, or stop it now (docs/operations.md#stop-the-rollout). The "
-		    "cause: OpenShift picks another SCC",
+		 IS(FALSE, "NewUser", "from the image's default to user 1000680000. The cause: OpenShift picks another SCC",
 		    "securityContext.seccompProfile=null")},
 		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's default")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},

@@ -16,8 +16,8 @@
 	"Undrained ticdc-0 stops UNDRAINED: it did not exit after its drain, and got new work. When it was last "           \
 	"asked, it held "
 #define ADVICE                                                                                                              \
-	". If a script starts TiCDC, check that it uses exec, so that SIGTERM reaches TiCDC. Otherwise read the kubelet's " \
-	"log on the pod's node"
+	". Check that any start script runs TiCDC with exec, so that SIGTERM reaches it. If that is not the cause, read "   \
+	"the kubelet's log on the pod's node"
 
 struct test {
 	struct cluster cluster; /* first, because requests find the test by it */

@@ -399,10 +399,6 @@ static bool is_anyuid(const json_t *pod)
 	return scc && strcmp(scc, "anyuid") == 0;
 }
 
-#define GOES_ON                                                                                    \
-	"A rollout applies that change without asking. If you do not want it, do not start the "   \
-	"rollout, or stop it now (docs/operations.md#stop-the-rollout)"
-
 /* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
  * cause that although the owner's pod template has not changed. */
 static void add_new_user(struct td_condition *condition, const struct td_pod_trial *trial)
@@ -422,18 +418,16 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 			 "also changes the user of TiCDC's container from %s to %s", old_user,
 			 new_user);
 	if (has_other_change)
-		td_condition_set(condition, TD_STATUS_FALSE, before.reason,
-				 "%s. Replacing the pod %s%s", before.message, change,
-				 leaves_anyuid ? "." : "");
+		td_condition_set(condition, TD_STATUS_FALSE, before.reason, "%s It %s.",
+				 before.message, change);
 	else
-		td_condition_set(condition, TD_STATUS_FALSE, "NewUser",
-				 "replacing %s %s. " GOES_ON "%s",
-				 td_json_get_string_or(trial->old_pod, "metadata.name", ""), change,
-				 leaves_anyuid ? "." : "");
+		td_condition_set(condition, TD_STATUS_FALSE, "NewUser", "replacing %s %s.",
+				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
+				 change);
 	if (leaves_anyuid) {
 		td_cure(condition, "The cause: OpenShift picks another SCC, because anyuid forbids "
 				   "the sidecar's seccomp profile. To keep the user, set the Helm "
-				   "value " NO_SECCOMP);
+				   "value " NO_SECCOMP ".");
 		td_cure_values(condition, NO_SECCOMP);
 	}
 }
@@ -450,12 +444,12 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 
 	if (is_comparable && strcmp(old_image, new_image) != 0)
 		td_condition_set(ret, TD_STATUS_FALSE, "NewImage",
-				 "replacing %s also changes TiCDC's image from %s to %s. " GOES_ON,
-				 name, old_image, new_image);
+				 "replacing %s also changes TiCDC's image from %s to %s.", name,
+				 old_image, new_image);
 	else if (is_outdated(trial->old_pod, owner))
 		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
 				 "replacing %s also applies a pending change of its StatefulSet's "
-				 "pod template. " GOES_ON ". TiCDC's image after the change is %s",
+				 "pod template. TiCDC's image is then %s.",
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
@@ -463,6 +457,10 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 	else
 		*ret = (struct td_condition){0};
 	add_new_user(ret, trial);
+	if (ret->status == TD_STATUS_FALSE)
+		td_cure(ret,
+			"A rollout does not ask first. If you do not want this, start no rollout, "
+			"and stop any that runs (docs/operations.md#stop-the-rollout)");
 }
 
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)

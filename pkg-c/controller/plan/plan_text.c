@@ -91,8 +91,8 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
 {
 	append(message, "the rollout waits: podSelector selects pods of several TiDB clusters, and "
-			"TiCDC has not confirmed that they form a single TiCDC cluster. If you run "
-			"several TiCDC clusters, narrow podSelector to one of them. Otherwise "
+			"the request to check whether they share one TiCDC cluster has not "
+			"succeeded. If they do not share one, narrow podSelector. If they do, "
 			"check that TiCDC runs and responds");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, ". The error: %s", snapshot->ticdc.captures_error);
@@ -233,9 +233,9 @@ static void describe_futile(const struct facts *facts, char *message)
 	bool has_given_up = snapshot->futile_replacements >= TD_REPLACEMENTS_MAX;
 
 	append(message,
-	       "the rollout has replaced %s, but the new pod's sidecar still does not match the "
+	       "the rollout has replaced %s, but the %s pod's sidecar still does not match the "
 	       "SidecarTemplate. ",
-	       pod->is_target ? pod->name : "a pod (now the youngest TiCDC pod)");
+	       pod->is_target ? pod->name : "a pod", pod->is_target ? "new" : "newest TiCDC");
 	if (has_given_up)
 		append(message, "The rollout has given up after %d attempts. ",
 		       TD_REPLACEMENTS_MAX);
@@ -546,9 +546,9 @@ static const struct {
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "$pod is being replaced before it is empty, because TiCDC has no "
-			 "coordinator. This pod is the only capture left, and must restart to take "
-			 "that role. No action is needed"},
+		 .text = "TiCDC has no coordinator. $pod, the only capture left, must restart to "
+			 "become the coordinator, so it is replaced before it is empty. No action "
+			 "is needed"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},

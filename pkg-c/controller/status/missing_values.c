@@ -331,14 +331,13 @@ static void append_commands(const struct td_missing_values_input *input, const s
 	}
 	if (covered > 0 && covered < count)
 		(void)td_buf_append_format(text,
-					   " The SidecarTemplate's command skips \"%s\" and later "
-					   "clusters: add their releases yourself.",
+					   " The command below skips \"%s\" and later clusters: "
+					   "add their releases yourself.",
 					   groups[covered].origin->cluster);
 	else if (covered > 1)
-		(void)td_buf_append_str(text,
-					" The command in the SidecarTemplate's status does all "
-					"this. The new releases copy this release's rollout mode, "
-					"so with AllPods they replace their pods.");
+		(void)td_buf_append_str(
+			text, " The command below does all this. The new releases copy this "
+			      "release's rollout mode, so with AllPods they replace their pods.");
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
