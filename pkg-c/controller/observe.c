@@ -281,6 +281,8 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 		.target_name = "",
 		.target_uid = "",
 		.drain_wall_ms = find_last_drain_wall_ms(observer->context),
+		.own_target_is_gone =
+			!td_history_find(&observer->history, observer->ledger.target.uid),
 	};
 	char name[TD_NAME_MAX];
 

@@ -161,6 +161,21 @@ def scenario_controller_lets_pods_start_without_a_refused_sidecar():
         wait_for("the mark is cleared", lambda: "sidecarRefusedGeneration" not in status_of(cluster), 45)
 
 
+def scenario_controller_does_not_count_a_pod_that_was_replaced_while_it_was_off():
+    """The SidecarTemplate is deleted during a drain, and a user deletes the pod. Its successor gets no sidecar."""
+    with rollout_of() as cluster:
+        stop, request = begin_drain(cluster)
+        cluster.kube("DELETE", f"{TEMPLATES}/ticdc-drain")
+        wait_for("the controller has given the drain up", lambda: warnings(cluster, "RolloutNotPossible"), 30)
+        finish_drain(cluster)
+        cluster.wait_phase(request, "Drained")
+        cluster.delete_pod(stop.pod)
+        cluster.wait_replaced(stop.pod, stop.uid, 45)
+        cluster.release(rollout="AllPods")
+        status = wait_for("the new SidecarTemplate has a status", lambda: status_of(cluster), 30)
+        assert condition(status, "ReplacementMatches")[0] is None, status
+
+
 def scenario_controller_leaves_a_pod_alone_that_opts_out():
     with rollout_of(tables=150) as cluster:
         opt_out = {"metadata": {"annotations": {"drain.ticdc.dev/inject": "false"}}}

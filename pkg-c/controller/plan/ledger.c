@@ -38,7 +38,7 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 	ledger->start_wall_ms = 0;
 	if (record->pods > ledger->most_pods)
 		ledger->most_pods = record->pods;
-	if (old.uid[0] && !old.has_left) {
+	if (old.uid[0] && !old.has_left && !record->own_target_is_gone) {
 		set_target(ledger, old.name, old.uid);
 		return;
 	}

@@ -57,7 +57,7 @@ struct td_ledger {
 };
 
 /* How far the rollout had come before this controller started. It is read from the
- * SidecarTemplate's status and from the DrainRequests. */
+ * SidecarTemplate's status, the DrainRequests and the pods. */
 struct td_ledger_record {
 	int64_t pods;
 	int64_t replaced;
@@ -67,6 +67,9 @@ struct td_ledger_record {
 	const char *target_uid;
 	int64_t target_drain_wall_ms;
 	int64_t drain_wall_ms;
+	/* True if the ledger's own target no longer exists. The ledger may not have seen it go,
+	 * because it is not updated while there is no SidecarTemplate. */
+	bool own_target_is_gone;
 };
 
 /* Restores the rollout's progress from `record`. Call it when the controller starts, and when the
