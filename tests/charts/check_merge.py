@@ -67,6 +67,7 @@ class Check(Plugin):
         wrong = [line for line in done.stdout.replace("\n       ", " ").splitlines() if not line.startswith(("ok ", "NOTE ", "NEXT "))]
         self.assertEqual((done.returncode, done.stderr), (1, ""))
         self.assertEqual(len(wrong), len(cures), wrong)
+        self.assertLessEqual(done.stdout.count("was drained by the request"), 1, done.stdout)
         for line, cure in zip(wrong, cures):
             self.assertRegex(line, f"^WRONG  .*: .*{re.escape(cure)}")
 
