@@ -483,8 +483,7 @@ static void describe_drained(const struct td_core *core, const char *pod,
 	 * stops verifying that, and the pod may hold work. */
 	const char *progress =
 		core->desired.requested
-			? "is empty. A drained pod must restart before TiCDC makes full use of it "
-			  "again"
+			? "is empty, and is kept empty until it restarts. To restart it"
 			: "was being drained when its DrainRequest was deleted. It may still hold "
 			  "some work, and may get no new work until it restarts. To restart it";
 	char initial[64];

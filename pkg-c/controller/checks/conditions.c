@@ -184,12 +184,12 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 	const char *name = td_json_get_string_or(service, "metadata.name", "");
 
 	if (!service && err->http_status == 404) {
-		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the Service for the pods' DNS names does not exist. Create it if "
-				 "TiCDC advertises those names (see its --advertise-addr). If "
-				 "TiCDC advertises IP addresses, "
-				 "you do not need the Service. The error: %s",
-				 err->text);
+		td_condition_set(
+			ret, TD_STATUS_UNKNOWN, "NotKnown",
+			"the Service for the pods' DNS names does not exist. Create it if TiCDC "
+			"advertises those names (see its --advertise-addr). If TiCDC advertises IP "
+			"addresses, you do not need the Service. The error: %s",
+			err->text);
 	} else if (!service) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 				 "the Service for the pods' DNS names could not be checked. If "

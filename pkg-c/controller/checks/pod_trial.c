@@ -453,7 +453,7 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
-				 "a new pod runs the same TiCDC as the old pod");
+				 "replacing a pod does not change TiCDC's image or user");
 	else
 		*ret = (struct td_condition){0};
 	add_new_user(ret, trial);

@@ -159,8 +159,7 @@ static void describe_failed_check(const struct facts *facts, char *message)
 static void describe_settling_pod(const struct facts *facts, char *message)
 {
 	append(message,
-	       "%s is Ready. The rollout continues when the controller has seen the pod stay Ready "
-	       "for %s",
+	       "%s is Ready. The controller waits to see it stay Ready for %s. No action is needed",
 	       facts->pod->name,
 	       facts->pod->stable
 		       ? "the minReadySeconds set in the pod's StatefulSet or other owner"
