@@ -268,6 +268,15 @@ static int64_t find_last_drain_wall_ms(const struct td_context *context)
 	return last_ms;
 }
 
+/* True if the pod with this uid is terminating or gone. */
+static bool has_left(const struct td_observer *observer, const char *uid)
+{
+	for (size_t i = 0; i < observer->snapshot.count; i++)
+		if (strcmp(observer->objects[i]->uid, uid) == 0)
+			return td_pod_is_terminating(observer->objects[i]);
+	return true;
+}
+
 static void open_ledger(struct td_observer *observer, const struct td_stored_status *stored,
 			int64_t now_ms)
 {
@@ -281,8 +290,7 @@ static void open_ledger(struct td_observer *observer, const struct td_stored_sta
 		.target_name = "",
 		.target_uid = "",
 		.drain_wall_ms = find_last_drain_wall_ms(observer->context),
-		.own_target_is_gone =
-			!td_history_find(&observer->history, observer->ledger.target.uid),
+		.own_target_has_left = has_left(observer, observer->ledger.target.uid),
 	};
 	char name[TD_NAME_MAX];
 

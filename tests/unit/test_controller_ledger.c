@@ -11,6 +11,7 @@ struct test {
 	struct td_pod_snapshot pods[3];
 	int64_t now_ms;
 	bool was_ready;
+	bool is_look;
 };
 
 static struct td_pod_snapshot pod(const char *name, const char *uid, int64_t created_wall_ms, unsigned drift)
@@ -24,8 +25,10 @@ static void see(struct test *test, int64_t after_ms, size_t count, int64_t repli
 {
 	struct td_clock clock = {.now_ms = test->now_ms += after_ms, .wake_ms = INT64_MAX};
 
-	test->snapshot = (struct td_snapshot){
-		.mode = TD_ROLLOUT_ALL_PODS, .pods = test->pods, .count = count, .was_ready = test->was_ready};
+	test->snapshot = (struct td_snapshot){.mode = test->is_look ? TD_ROLLOUT_LOOK : TD_ROLLOUT_ALL_PODS,
+					      .pods = test->pods,
+					      .count = count,
+					      .was_ready = test->was_ready};
 	td_ledger_update(&test->ledger, &test->snapshot, test->pods, replicas, true, &clock);
 }
 
@@ -71,6 +74,34 @@ static void replacements_that_do_not_match_are_counted_until_one_does(void **sta
 	assert_int_equal(test.snapshot.futile_replacements, 0);
 	assert_int_equal(test.ledger.replaced, 3);
 	assert_string_equal(test.snapshot.replaced_pod, "");
+}
+
+static void in_look_a_new_pod_is_meant_to_have_no_sidecar(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, 2);
+	test.is_look = true;
+	evict_second(&test, 2);
+	test.pods[1] = pod("b", "b2", 3, TD_DRIFT_SPEC);
+	see(&test, 1000, 2, 2);
+	assert_int_equal(test.snapshot.futile_replacements, 0);
+	assert_false(test.pods[1].is_target);
+}
+
+static void a_pod_that_left_while_there_was_no_template_is_not_counted(void **state)
+{
+	const struct td_ledger_record record = {.target_name = "", .target_uid = "", .own_target_has_left = true};
+	struct test test;
+
+	(void)state;
+	start(&test, 2);
+	td_ledger_commit(&test.ledger, &test.snapshot, &test.pods[1], TD_ACTION_DRAIN);
+	test.pods[1] = pod("b", "b2", 3, TD_DRIFT_SPEC);
+	td_ledger_open(&test.ledger, &record, test.now_ms);
+	see(&test, 1000, 2, 2);
+	assert_int_equal(test.snapshot.futile_replacements, 0);
 }
 
 static void a_new_controller_counts_what_the_last_one_has_evicted(void **state)
@@ -175,6 +206,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(replacements_that_do_not_match_are_counted_until_one_does),
+		cmocka_unit_test(in_look_a_new_pod_is_meant_to_have_no_sidecar),
+		cmocka_unit_test(a_pod_that_left_while_there_was_no_template_is_not_counted),
 		cmocka_unit_test(a_new_controller_counts_what_the_last_one_has_evicted),
 		cmocka_unit_test(a_count_without_a_target_belongs_to_the_newest_pod),
 		cmocka_unit_test(a_finished_rollout_forgets_its_last_drain),

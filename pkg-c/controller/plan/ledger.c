@@ -38,7 +38,7 @@ void td_ledger_open(struct td_ledger *ledger, const struct td_ledger_record *rec
 	ledger->start_wall_ms = 0;
 	if (record->pods > ledger->most_pods)
 		ledger->most_pods = record->pods;
-	if (old.uid[0] && !old.has_left && !record->own_target_is_gone) {
+	if (old.uid[0] && !old.has_left && !record->own_target_has_left) {
 		set_target(ledger, old.name, old.uid);
 		return;
 	}
@@ -118,7 +118,8 @@ static const struct td_pod_snapshot *find_replacement(const struct td_ledger *le
 static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		   const struct td_pod_snapshot *replacement, int64_t now_ms)
 {
-	bool is_futile = replacement &&
+	/* In Look, the controller only finishes a replacement, and new pods get no sidecar. */
+	bool is_futile = replacement && snapshot->mode != TD_ROLLOUT_LOOK &&
 			 td_pod_need(snapshot->mode, replacement) == TD_NEED_NEW_POD &&
 			 replacement->drift != TD_DRIFT_NONE;
 

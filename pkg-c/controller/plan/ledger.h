@@ -67,9 +67,9 @@ struct td_ledger_record {
 	const char *target_uid;
 	int64_t target_drain_wall_ms;
 	int64_t drain_wall_ms;
-	/* True if the ledger's own target no longer exists. The ledger may not have seen it go,
+	/* True if the ledger's own target is terminating or gone. The ledger may have missed that,
 	 * because it is not updated while there is no SidecarTemplate. */
-	bool own_target_is_gone;
+	bool own_target_has_left;
 };
 
 /* Restores the rollout's progress from `record`. Call it when the controller starts, and when the
