@@ -483,7 +483,8 @@ static void describe_drained(const struct td_core *core, const char *pod,
 	 * stops verifying that, and the pod may hold work. */
 	const char *progress =
 		core->desired.requested
-			? "is empty, and is kept empty until it restarts. To restart it"
+			? "is empty, and is kept empty while this DrainRequest exists. To give it "
+			  "work again, restart it"
 			: "was being drained when its DrainRequest was deleted. It may still hold "
 			  "some work, and may get no new work until it restarts. To restart it";
 	char initial[64];

@@ -162,8 +162,8 @@ static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
 
 	(void)state;
 	core.desired.requested = true;
-	assert_says(&core,
-		    "ticdc-1 is empty, and is kept empty until it restarts. To restart it: kubectl delete pod ticdc-1");
+	assert_says(&core, "ticdc-1 is empty, and is kept empty while this DrainRequest exists. To give it work again, "
+			   "restart it: kubectl delete pod ticdc-1");
 	core.desired.pod_terminating = true;
 	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved to other captures");
 	core.initial = (struct td_work_counts){0}; /* another sidecar had moved it all */

@@ -300,8 +300,8 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage",
-		    "to v2. It also changes the user of TiCDC's container from the image's default to user 7. A rollout "
-		    "does not ask first. If you do not want this, start no rollout, and stop any that runs "
+		    "to v2. The replacement also changes the user of TiCDC's container from the image's default to user 7. "
+		    "A rollout does not ask first. If you do not want the change, start no rollout, and stop any that runs "
 		    "(docs/operations.md#stop-the-rollout)")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
 		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image is then v1")},

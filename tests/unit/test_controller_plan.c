@@ -414,6 +414,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
 		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "Refused!", WAIT, "from outside"},
 		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "replaces the pod. The error: a policy"},
+		{"and names the client", NEW, "old-image image-refused image-changed | -", "", "OnlyNewPods+", WAIT, "stop that tool. The error"},
 		{"a blocked drain stalls, and opens nothing", ALL, "bare | bare draining", "blocked", "Draining!", WAIT, "default/orders"},
 		{"also while it is tried again", ALL, "bare | bare marked failed retry-due", "blocked", "Draining!", DELETE, "--grace-period=5"},
 		{"with a new request", REMOVE, "old | old marked asked", "blocked", "Draining!", DRAIN, "makes no progress"},

@@ -418,8 +418,8 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 			 "also changes the user of TiCDC's container from %s to %s", old_user,
 			 new_user);
 	if (has_other_change)
-		td_condition_set(condition, TD_STATUS_FALSE, before.reason, "%s It %s.",
-				 before.message, change);
+		td_condition_set(condition, TD_STATUS_FALSE, before.reason,
+				 "%s The replacement %s.", before.message, change);
 	else
 		td_condition_set(condition, TD_STATUS_FALSE, "NewUser", "replacing %s %s.",
 				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
@@ -453,14 +453,14 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
-				 "replacing a pod does not change TiCDC's image or user");
+				 "replacing %s does not change TiCDC's image or user", name);
 	else
 		*ret = (struct td_condition){0};
 	add_new_user(ret, trial);
 	if (ret->status == TD_STATUS_FALSE)
 		td_cure(ret,
-			"A rollout does not ask first. If you do not want this, start no rollout, "
-			"and stop any that runs (docs/operations.md#stop-the-rollout)");
+			"A rollout does not ask first. If you do not want the change, start no "
+			"rollout, and stop any that runs (docs/operations.md#stop-the-rollout)");
 }
 
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)

@@ -142,7 +142,7 @@ static void describe_failed_check(const struct facts *facts, char *message)
 		append(message,
 		       "The controller cannot replace that pod, so restart it yourself now%s: "
 		       "kubectl delete pod %s. ",
-		       is_budget ? ", which bypasses its PodDisruptionBudget" : "", pod->name);
+		       is_budget ? ", which bypasses any PodDisruptionBudget" : "", pod->name);
 		append(message, "Then fix what blocks the rollout: %s", plan->check->message);
 		return;
 	}
@@ -379,11 +379,16 @@ static void describe_kept_sidecar(const struct facts *facts, char *message)
 static void describe_kept_image(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *pod, char *message)
 {
+	static const char stop_the_tool[] = "Look up in the pod's managedFields which tool changes "
+					    "the image, and stop that tool";
+	static const char lift_the_refusal[] =
+		"Remove the cause that the error names, or set sidecarTemplate.rollout to AllPods, "
+		"which replaces the pod";
+
 	append(message,
 	       "%s keeps an outdated sidecar image, because the controller's attempts to update it "
-	       "fail. Only new pods get the current image. Remove the cause that the error names, "
-	       "or set sidecarTemplate.rollout to AllPods, which replaces the pod",
-	       pod->name);
+	       "fail. Only new pods get the current image. %s",
+	       pod->name, pod->image_was_changed ? stop_the_tool : lift_the_refusal);
 	append_opted_out(snapshot, message);
 	append(message, ". The error: %s", pod->image_refusal);
 }

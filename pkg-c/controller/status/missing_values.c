@@ -294,9 +294,8 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 		(void)td_buf_append_format(
 			text,
 			"%sTLS is on in this Helm release, but TiCDC's pods mount no certificate "
-			"at " TD_TLS_MOUNT_PATH
-			". Check whether TiCDC uses TLS. Only if it does not, use the command "
-			"below, which clears the Helm value ticdc.tls.secretName.",
+			"at " TD_TLS_MOUNT_PATH ". Check whether TiCDC uses TLS. Only if it does "
+						"not, clear the Helm value ticdc.tls.secretName.",
 			count > 1 ? " " : "");
 	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
