@@ -87,7 +87,8 @@ class Witness(Managed):
     def test_a_rollout_that_the_template_has_not_taken(self):
         self.install_complete()
         self.template["spec"]["rollout"] = "NewPods"
-        self.assertRegex(self.run_plugin("check").stdout, "NOTE   .*in force is NewPods, .* is AllPods.* replaces pods as needed: kube")
+        self.assertRegex(self.run_plugin("check").stdout,
+                         "NOTE   .*in force is NewPods, .* is AllPods.* replaces pods as needed: kube")
 
     def test_only_an_older_version_counts_as_a_kept_image(self):
         self.install_complete()
