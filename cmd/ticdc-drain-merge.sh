@@ -447,15 +447,17 @@ check_template_exists() {
   if [ "$template_source" ]; then
     wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
   elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
-    cure="A Helm upgrade without --reset-then-reuse-values can delete the SidecarTemplate. \
-If sidecarTemplate.rollout is now missing from helm get values $helm_release$helm_options, \
-undo that whole upgrade: helm rollback $helm_release$helm_options"
-    [ -z "$release_owner" ] ||
-      cure="If sidecarTemplate.rollout is missing from the values of $release_owner, \
-restore that value. With AllPods, outdated pods are then replaced."
+    lookup="Look for sidecarTemplate.rollout in: helm get values $helm_release$helm_options"
+    cure="an upgrade without --reset-then-reuse-values may have dropped it. \
+To undo that whole upgrade: helm rollback $helm_release$helm_options"
+    if [ "$release_owner" ]; then
+      lookup="Look for sidecarTemplate.rollout in the values of $release_owner."
+      cure="restore it (AllPods also replaces outdated pods)."
+    fi
     report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
-$BREAK$cure${BREAK}If that value was not lost, create the SidecarTemplate again, which also \
-drains and replaces outdated pods: $plugin rollout"
+$BREAK$lookup${BREAK}If you had set it and it is missing, \
+$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
+outdated pods: $plugin rollout"
   fi
 }
 
@@ -517,10 +519,8 @@ check_other_releases() {
   while IFS='|' read -r other labels _ && [ "$other" ]; do
     [ "$other" != "$release" ] || continue
     both=$(pod_names "$selector,$(as_selector "$labels")") || exit 1
-    [ -z "$both" ] || wrong "the release $other selects the same pods as this release, \
-such as ${both%% *}. \
-Put a label that only this TiCDC cluster has in place of TICDC_POD_LABEL=VALUE below" \
-      "$(how_to_set podSelector=TICDC_POD_LABEL=VALUE)"
+    [ -z "$both" ] || report_wrong "the release $other selects the same pods as this release, \
+such as ${both%% *}. $(how_to_select_pods)"
   done <<END
 $lines
 END
@@ -577,12 +577,11 @@ END
     note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
   elif [ "$pod_count/$wanted" = 0/0 ]; then
     likely=$(likely_selector)
-    hint=${likely:+". This namespace has a TiCDC StatefulSet whose pods have other labels"}
-    hint=${hint:-". Put a label of your TiCDC pods in place of TICDC_POD_LABEL=VALUE below"}
-    wrong "no pod has the labels $selector$hint" \
-      "$(how_to_set "podSelector=${likely:-TICDC_POD_LABEL=VALUE}")"
+    cure=${likely:+"This namespace has a TiCDC StatefulSet whose pods have other labels. \
+To select them: $(how_to_set "podSelector=$likely")"}
+    report_wrong "no pod has the labels $selector. ${cure:-$(how_to_select_pods)}"
   elif [ "$foreign_pods" ] && [ -z "$example" ]; then
-    wrong "no pod has a container named $container. The selected pods have: $their_containers" \
+    wrong "no pod has a container named $container. Their containers are: $their_containers" \
       "$(how_to_set "ticdc.containerName=${their_containers%% *}")"
   elif [ "$foreign_pods" ]; then
     wrong "podSelector also selects pods without a container $container:$foreign_pods" \
@@ -626,12 +625,12 @@ because $manager manages that StatefulSet. Instead:$manager_cure"
   case $(its_hook) in
     '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
     *) report_wrong "a rollout would replace the preStop hook of the container $container: \
-$(its_hook)${BREAK}1. To keep your command, put both it and ticdc-drain's curl command into the \
-Helm value ticdc.hook. The curl command is in ticdc-drain's manifests/statefulset.yaml.\
-${BREAK}2. Even if you skip step 1, remove your hook from the StatefulSet \
+$(its_hook)${BREAK}1. Optional: to keep your command, put it and ticdc-drain's curl command into \
+the Helm value ticdc.hook. The curl command is in ticdc-drain's manifests/statefulset.yaml.\
+${BREAK}2. Required: remove your hook from the StatefulSet \
 (with RollingUpdate, that restarts the pods undrained): $kubectl edit statefulset $set" ;;
   esac
-  expect "the pods will run as the ServiceAccount $account" \
+  expect "the TiCDC pods will run as the ServiceAccount $account" \
     "a rollout would switch the pods from the ServiceAccount $its_account to $account, \
 so they would lose the permissions of $its_account" \
     "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" \
@@ -1184,8 +1183,8 @@ $kubectl logs $pod -c ticdc-drain"
 too old (see $plugin check). If the Helm value image.tag pins an old image, reset that value: \
 $(how_to_follow_chart)"
   else
-    response="no sidecar picked up the DrainRequest. A controller could drain this pod, but this \
-release runs none. Enable it before you retry: \
+    response="no sidecar picked up the DrainRequest. The controller could drain this pod, but is \
+not installed. To install the controller before you retry: \
 $(how_to_set preflight.enabled=true)"
   fi
   case $response in
@@ -1202,7 +1201,7 @@ $(how_to_set preflight.enabled=true)"
     *) say "$pod was NOT drained: $response" ;;
   esac
   [ "$force" ] || die "The rollout has stopped, and $pod was not replaced. \
-To retry the drain, run the same command again (kubectl ticdc-drain ...). \
+To retry the drain, repeat your kubectl ticdc-drain command. \
 Only if the pod must go undrained, which stalls its replication, add --force to that command"
 }
 
@@ -1442,9 +1441,9 @@ To install it: $system_cure"
     sets_to_merge=$sets
   fi
   [ "$remove$policies" ] || [ "$(say $merged)" = "$(say $sets_to_merge)" ] ||
-    say "Writing the sidecar into the StatefulSet$sets_to_merge, because the system chart is not \
-in use or you lack permission to read SidecarTemplates. The pods are then drained and replaced, \
-one at a time. No action is needed."
+    say "The system chart is not in use, or you lack permission to read SidecarTemplates. So this \
+command adds the sidecar by editing the StatefulSet$sets_to_merge. It then drains and replaces the \
+pods, one at a time."
   for set in $sets_to_merge; do
     [ "$remove$unmerge" ] || added_patch=$(addition)
     roll_merged

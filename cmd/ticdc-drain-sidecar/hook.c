@@ -29,10 +29,10 @@ int wait_at_gate(const char *port)
 	}
 	if (code != CURLE_OK)
 		(void)fprintf(stderr,
-			      "ticdc-drain-sidecar: the sidecar stops without waiting for a drain, "
-			      "because it does not respond to its own preStop hook (%s: %s). This "
-			      "hook does not shut TiCDC down. To see whether the pod was drained: "
-			      "kubectl get drains\n",
+			      "ticdc-drain-sidecar: the preStop hook of the container ticdc-drain "
+			      "cannot reach the sidecar (%s: %s). So that container (not TiCDC's) "
+			      "stops without waiting for a drain. To see whether the pod was "
+			      "drained: kubectl get drains\n",
 			      url, curl_easy_strerror(code));
 	curl_easy_cleanup(curl);
 	return code == CURLE_OK ? 0 : 1;

@@ -65,16 +65,16 @@ static const char *advise_on_last_error(const struct td_core *core)
 		return ". The pods may belong to different TiCDC clusters: check that the Helm "
 		       "value podSelector selects only one";
 	if (strstr(error, TD_ERROR_NOT_RUNNING))
-		return ". The changefeed named in the error's URL is not running: check it with "
-		       "cdc cli changefeed query";
+		return ". A changefeed is not running (the error names it). Check it with cdc cli "
+		       "changefeed query";
 	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
 		return ". TiCDC may still be starting: if this lasts, see its log";
 	if (strstr(error, TD_ERROR_ID_CHANGED))
 		return ". TiCDC has probably restarted: the log of its previous container shows "
 		       "why";
 	if (strstr(error, TD_ERROR_NOT_SENT))
-		return ". In the Helm release's ConfigMap, ticdc-address must be TiCDC's "
-		       "host:port. If it already is, report a bug with the sidecar's log";
+		return ". Check that the key ticdc-address in the Helm release's ConfigMap is "
+		       "TiCDC's host:port. If it is correct, report a bug with the sidecar's log";
 	/* A TiCDC that has never told its capture ID may not be at the configured address. */
 	if (!core->status.id[0])
 		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
@@ -139,8 +139,9 @@ static void describe_drained_slot_pod(const struct td_core *core, const char *po
 {
 	if (core->desired.pod_terminating)
 		set_message(ret,
-			    "the drain of %s begins when the sidecar has cleared the finished "
-			    "drain of %s, which TiCDC still counts as active. No action is needed",
+			    "the drain of %s waits for its turn: %s is already drained, but TiCDC "
+			    "still counts it as draining. The sidecar resets that, so no action is "
+			    "needed",
 			    pod, core->peers.slot_pod);
 	else
 		set_message(ret,
@@ -161,8 +162,8 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 
 	if (ret->wants_help || td_core_failing_for(core, TD_REQUEST_DRAIN, TRANSIENT_MS)) {
 		set_message(ret,
-			    "TiCDC has not begun the drain of %s, because the sidecar's requests "
-			    "fail. The sidecar keeps trying",
+			    "TiCDC has not begun the drain of %s, because the sidecar's calls to "
+			    "TiCDC fail. The sidecar keeps trying",
 			    pod);
 		append_last_error(core, ret);
 	} else if (peers->slot_pod[0] && peers->slot_pod_stays) {
@@ -305,8 +306,8 @@ static void append_returned_tables(const struct td_core *core, struct td_drain_s
 
 	if (returned)
 		set_message(ret,
-			    "%s. The sidecar tried to move the tables one by one, but TiCDC has "
-			    "put at least %u table%s back on the pod",
+			    "%s. The sidecar had moved tables away, but TiCDC has returned at "
+			    "least %u table%s to the pod",
 			    ret->message, returned, returned == 1 ? "" : "s");
 }
 
@@ -383,8 +384,8 @@ static void describe_undrained(const struct td_core *core, const char *pod,
 		set_message(ret, "%s %s: it looked empty, but TiCDC could not confirm that. %s",
 			    pod, unproven_verdict(core), undrained_effect(core));
 	} else if (is_refusal) {
-		set_message(ret, "%s %s: the requests that ask TiCDC to move its work failed. %s",
-			    pod, verdict, format_unmoved(core, work));
+		set_message(ret, "%s %s: the sidecar could not make TiCDC move the work. %s", pod,
+			    verdict, format_unmoved(core, work));
 		append_last_error(core, ret);
 	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
 		set_message(ret,
@@ -483,8 +484,7 @@ static void describe_drained(const struct td_core *core, const char *pod,
 	 * stops verifying that, and the pod may hold work. */
 	const char *progress =
 		core->desired.requested
-			? "is empty, and is kept empty while this DrainRequest exists. To give it "
-			  "work again, restart it"
+			? "is empty, and gets no work until it restarts. To restart it"
 			: "was being drained when its DrainRequest was deleted. It may still hold "
 			  "some work, and may get no new work until it restarts. To restart it";
 	char initial[64];
@@ -665,8 +665,8 @@ void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 				 "try again, create a new DrainRequest");
 	} else if (was_drained) {
 		ret->phase = TD_PHASE_DRAINED;
-		set_message(ret, "TiCDC was drained, and has restarted since. The new process in "
-				 "the pod takes work again. No action is needed");
+		set_message(ret, "the pod is no longer kept empty: its TiCDC was drained, has "
+				 "restarted since, and takes work again. No action is needed");
 	} else {
 		ret->phase = TD_PHASE_UNDRAINED;
 		set_message(ret, "the pod was NOT drained: its TiCDC restarted before the drain "
@@ -682,10 +682,10 @@ void td_drain_status_describe_restart(const char *pod, enum td_family family,
 	char work[64];
 
 	td_snprintf_utf8(into, TD_MESSAGE_MAX,
-			 "TiCDC restarts in %s and was NOT drained: it held %s. A drain happens "
-			 "only when the whole pod stops. The pod's Events show why the container "
-			 "restarts, such as a failed probe or a new image. If you have changed the "
-			 "image in place, replace the pod next time",
+			 "TiCDC's container in %s is restarting UNDRAINED, with %s. A drain "
+			 "happens only when the whole pod stops. The pod's Events show the cause, "
+			 "such as a failed probe or a new image. To change TiCDC's image with a "
+			 "drain, replace the pod instead of editing it",
 			 pod,
 			 counts ? format_work(family, counts, work) : "an unknown amount of work");
 }

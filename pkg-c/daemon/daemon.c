@@ -68,9 +68,9 @@ static void on_cache_failed(const struct td_error *err, void *userdata)
 		"a request to the Kubernetes API failed, and is retried. Act only if this repeats: "
 		"docs/operations.md has the steps under TicdcDrainCannotReachKubernetes";
 	static const char too_large[] =
-		"a request to the Kubernetes API exceeds a fixed limit of ticdc-drain, and its "
-		"retries fail as long as it does. For a list of pods, check that the Helm value "
-		"podSelector selects only the TiCDC pods";
+		"a Kubernetes API request or its response exceeds a fixed limit of ticdc-drain, so "
+		"retries alone will not help. If the error is about pods, check that the Helm "
+		"value podSelector selects only the TiCDC pods";
 	struct td_daemon *daemon = userdata;
 
 	daemon->kube_failures++;

@@ -179,13 +179,22 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	}
 }
 
+/* True if a drain that has not begun waits for more than TiCDC's usual response. */
+static bool is_blocked(const struct td_core *core, const struct td_drain_status *status)
+{
+	if (status->phase != TD_PHASE_PENDING)
+		return false;
+	return status->wants_help || strcmp(status->reason, "WaitingForSlot") == 0 ||
+	       core->no_destination_ms != INT64_MAX;
+}
+
 /* Keeps the phase Drained while the capture is verified again, as it is when its preStop hook
  * arrives or another daemon resumes the drain. If that verification fails, a terminating pod keeps
  * the phase, too. A request for a running pod then ends with the failure. */
 static void keep_drained(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	if (td_phase_is_progressing(status->phase)) {
-		bool is_waiting = status->phase == TD_PHASE_PENDING;
+		bool is_delayed = is_blocked(input->core, status);
 
 		status->phase = TD_PHASE_DRAINED;
 		status->reason = "ProvenEmpty";
@@ -193,10 +202,10 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 			    "%s was drained, and is checked again to confirm that it is still "
 			    "empty. %s%s",
 			    input->pod_name,
-			    is_waiting ? "You need not wait for this check, which repeats the "
-					 "drain. The check's progress: "
+			    is_delayed ? "You need not wait for that check. It is a second drain, "
+					 "and is delayed because "
 				       : "No action is needed",
-			    is_waiting ? status->message : "");
+			    is_delayed ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
 		describe_last_proof(input->pod_name, status);
 		if (td_core_looks_empty(input->core) && !has_ended_unwatched(input))
@@ -236,8 +245,8 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		       grace_s);
 	else if (input->termination->grace_ms < input->pod->grace_ms)
 		append(status,
-		       ". A node that shuts down gives the pod only %lld s. Check the changefeeds' "
-		       "lag now. To give later drains more time, raise "
+		       ". The sidecar assumed a node shutdown, which leaves the pod only %lld s in "
+		       "all. Check the changefeeds' lag now. To give later drains more time, raise "
 		       "the kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds",
 		       grace_s);
 	else
@@ -285,7 +294,7 @@ static bool stands_still(const struct td_outcome_input *input, const struct td_d
 	return status->phase == TD_PHASE_DRAINING && standstill_ms >= TD_STANDSTILL_MS;
 }
 
-/* Appends what keeps work in the pod. More time is not advised, because nothing shows that it would
+/* Says what keeps work in the pod. More time is not advised, because nothing shows that it would
  * help. */
 static void advise_on_standstill(const struct td_outcome_input *input,
 				 struct td_drain_status *status)
@@ -293,6 +302,8 @@ static void advise_on_standstill(const struct td_outcome_input *input,
 	char facts[TD_MESSAGE_MAX];
 
 	td_standstill_describe(&input->standstill, facts);
+	if (status->phase == TD_PHASE_DRAINING)
+		set_message(status, "the drain of %s makes no progress", input->pod_name);
 	append(status, ". %s", facts);
 	if (input->standstill.stuck.count)
 		append(status, ": check %s",

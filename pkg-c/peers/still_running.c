@@ -111,9 +111,9 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 	else if (others[0])
 		td_snprintf_utf8(
 			into, TD_MESSAGE_MAX,
-			"A container has not ended on SIGTERM: either TiCDC's, which could not be "
-			"reached, or %s. The pod's status shows which still runs. To prevent this "
-			"next time, make that container end on SIGTERM",
+			"TiCDC's container or another container (%s) has not ended on SIGTERM. "
+			"TiCDC could not be reached, so look in the pod's status for the container "
+			"that still runs. To prevent this next time, make it end on SIGTERM",
 			others);
 	else
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,

@@ -314,9 +314,9 @@ static const char *describe_status_error(const struct td_error *err)
 		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
 		       "value ticdc.tls.secretName, and roll out new pods";
 	if (strstr(err->text, TD_ERROR_OUTSIDE_POD))
-		return "the sidecar looks for TiCDC at an address outside this pod. Change the "
-		       "host of ticdc-address to 127.0.0.1 in the Helm release's ConfigMap. If the "
-		       "ConfigMap lacks that setting, change the sidecar's argument "
+		return "the sidecar's address for TiCDC is wrong: it is outside this pod. In the "
+		       "Helm release's ConfigMap, set the key ticdc-address to 127.0.0.1 with "
+		       "TiCDC's port. If there is no such key, correct the sidecar's argument "
 		       "--ticdc-address";
 	if (err->http_status)
 		return "TiCDC does not give the sidecar a valid status, although the port "

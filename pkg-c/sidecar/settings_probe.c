@@ -43,9 +43,9 @@ static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct
 	if (err->http_status != 401)
 		return false;
 	td_error_wrap(&wrapped,
-		      "TiCDC refuses the new user \"%s\". Check that name (ticdc-user in the Helm "
-		      "release's ConfigMap), and the password in the Secret named in the Helm "
-		      "value ticdc.basicAuth.secretName. The error",
+		      "TiCDC refuses the new user \"%s\". Check the name: it is the key ticdc-user "
+		      "in the Helm release's ConfigMap. Check the password, too: the Helm value "
+		      "ticdc.basicAuth.secretName names its Secret. The error",
 		      probe->context->config->ticdc_user);
 	finish(probe, &wrapped);
 	return true;

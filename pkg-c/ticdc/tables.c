@@ -106,7 +106,7 @@ static bool parse_response(struct tables_call *op, const struct td_http_response
 
 	if (root && !is_valid)
 		td_error_set(err, TD_ERR_PROTOCOL,
-			     "the sidecar cannot read the list of tables in it");
+			     "the list of tables is not in the expected format");
 	json_decref(root);
 	return is_valid;
 }

@@ -191,7 +191,7 @@ class Called(Plugin):
         self.assertIn("upgrade --install ticdc-drain-system", self.run_plugin("check").stdout)
         self.api.before_1_30, self.api.forbidden = True, {"drainrequests"}
         said = self.run_plugin("check").stdout
-        self.assertRegex(said, "WRONG  DrainRequests cannot be read. To fix it: .* apply -f manifests/crd.yaml\n")
+        self.assertRegex(said, "WRONG  DrainRequests cannot be read. To see why: .*\n +If their CRD is missing, .* apply -f manifests/crd.yaml\n")
         self.assertNotIn("system", said)
 
     def test_two_releases(self):

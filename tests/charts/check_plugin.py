@@ -515,7 +515,7 @@ class Check(Managed):
         self.api.objects["configmaps"][0]["data"] = json.loads(release())["ConfigMap"]["data"]
         done = self.run_plugin("check", way=1)
         self.assertEqual(done.returncode, 1, done)
-        self.assertRegex(done.stdout, "WRONG  the SidecarTemplate is gone: pods have sidecars, but new pods get none.\n .*helm rollback ticdc-drain")
+        self.assertRegex(done.stdout, "WRONG  the SidecarTemplate is gone: pods have sidecars, but new pods get none.\n .*helm get values .*\n .*helm rollback ticdc-drain")
         self.api.objects["configmaps"].clear()
         for line in "check", "status", "rollout --remove":
             done = self.run_plugin(*line.split())
@@ -554,7 +554,7 @@ class Check(Managed):
         self.install()
         self.tell(("PodsFound", "False", "no pod has the labels a=b"))
         self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
-        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b. Put a label .* below. To fix it: helm upgrade .* --set podSelector=")
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b\n.*--show-labels\n +To fix it, replace .*: helm upgrade .* --set podSelector=")
 
     def test_a_rollout_under_way_is_not_nothing(self):
         self.install()
@@ -566,7 +566,7 @@ class Check(Managed):
         message = "no pod has the labels a=b (podSelector)"
         self.tell(("PodsFound", "False", message), ("Stalled", "True", message + ", but other pods have TiCDC's container"), reason="NoPods")
         self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
-        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b .* --set podSelector=.*\nNEXT")
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b .*\n +To see .*\n +To fix .* --set podSelector=.*\nNEXT")
         self.tell(("PodsFound", "True", "2 pods"), ("Stalled", "True", "no pod belongs to x"), reason="NoPods")
         self.assertIn("WRONG  no pod belongs to x", self.run_plugin("check").stdout)
 
@@ -801,7 +801,7 @@ class Explain(Managed):
             self.assertEqual("one of these containers ignores SIGTERM: log-shipper\n" in said, is_over, said)
         self.event("TiCDCStillRunning", "TiCDC's port refuses connections. The pod's other containers are: log-shipper.")
         said = self.explain()
-        self.assertRegex(said, "(?s)The event TiCDCStillRunning: .*other containers are: log-shipper.*the kubelet kills the pod at")
+        self.assertRegex(said, "(?s)The event TiCDCStillRunning: .*other containers are: log-shipper.*The kubelet kills the pod at")
         self.assertNotRegex(said, "TiCDC still runs|exec")
         self.api.objects["pods"][0]["status"]["containerStatuses"][1]["state"] = {"terminated": {"exitCode": 0}}
         self.assertIn("TiCDC has ended. The pod waits for these containers: log-shipper", self.explain())

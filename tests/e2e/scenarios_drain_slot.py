@@ -13,5 +13,5 @@ def scenario_pod_without_a_sidecar_stops_during_the_rollouts_drain():
         deleted = next(pod for pod in cluster.pods if pod != drained)
         cluster.delete_pod(deleted)
         messages = wait_for("an Event says so", lambda: events_of(cluster, uids[deleted], "DrainSlotTaken"), 20)
-        assert len(messages) == 1 and f"the rollout's drain of {drained}" in messages[0], messages
+        assert len(messages) == 1 and f"busy with {drained}" in messages[0], messages
         assert not events_of(cluster, uids[drained], "DrainSlotTaken")

@@ -51,7 +51,7 @@ def scenario_later_cluster_with_other_tls_is_named_and_left_alone():
         assert len(later["spec"]["containers"]) == 1 and not later["metadata"].get("annotations"), later
 
         status = cluster.wait_reason("Refused", 30)
-        assert "Narrow this release's podSelector to basic" in status["message"], status
+        assert "limits this release to basic" in status["message"], status
         assert status["message"].endswith("instance=later,cluster=later,ticdc.tls.secretName=later-tls'"), status
         assert condition(status, "NewPodsProtected")[0] == "False", status
         assert not cluster.is_injection_off()

@@ -136,9 +136,9 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 		    "the drain of ticdc-1 waits for ticdc-0, which was drained but has not restarted. TiCDC drains one "
 		    "capture at a time, and counts that pod as draining until it restarts");
 	core.polls[TD_REQUEST_DRAIN].failed_ms = 5000;
-	assert_says(&core, "TiCDC has not begun the drain of ticdc-1, because the sidecar's requests fail. The sidecar "
-			   "keeps trying. See TiCDC's log, and "
-			   "check the Helm values ticdc.port and ticdc.tls. The last error: no answer in 3 s");
+	assert_says(&core, "TiCDC has not begun the drain of ticdc-1, because the sidecar's calls to TiCDC fail. The "
+			   "sidecar keeps trying. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. The "
+			   "last error: no answer in 3 s");
 
 	core = core_in(TD_STATE_IDENTIFYING);
 	assert_says(&core, "preparing the drain of ticdc-1: reading the state of its TiCDC");
@@ -162,8 +162,8 @@ static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
 
 	(void)state;
 	core.desired.requested = true;
-	assert_says(&core, "ticdc-1 is empty, and is kept empty while this DrainRequest exists. To give it work again, "
-			   "restart it: kubectl delete pod ticdc-1");
+	assert_says(&core,
+		    "ticdc-1 is empty, and gets no work until it restarts. To restart it: kubectl delete pod ticdc-1");
 	core.desired.pod_terminating = true;
 	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved to other captures");
 	core.initial = (struct td_work_counts){0}; /* another sidecar had moved it all */
@@ -394,9 +394,9 @@ static void refused_moves_are_not_blamed_on_the_version_of_ticdc(void **state)
 		core.polls[TD_REQUEST_MOVE].failed_ms = 45000;
 		(void)strcpy(core.last_error, "401 the credentials are wrong");
 		assert_string_equal(words_for(&core, POD).reason, "Undrainable");
-		assert_says(&core, "ticdc-1 stops UNDRAINED: the requests that ask TiCDC to move its work failed. 3 tables "
-				   "were not moved. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. "
-				   "The last error: 401 the credentials are wrong");
+		assert_says(&core, "ticdc-1 stops UNDRAINED: the sidecar could not make TiCDC move the work. 3 tables were "
+				   "not moved. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. The "
+				   "last error: 401 the credentials are wrong");
 	}
 }
 
@@ -527,7 +527,7 @@ static void a_hand_off_says_what_came_back(void **state)
 
 	(void)state;
 	core.hand_off.returned = 12;
-	assert_non_null(strstr(words_for(&core, POD).message, "but TiCDC has put at least 12 tables back"));
+	assert_non_null(strstr(words_for(&core, POD).message, "but TiCDC has returned at least 12 tables"));
 }
 
 static void lost_or_stopping_peers_are_named_as_the_cause(void **state)

@@ -272,7 +272,7 @@ static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
 		{.response = BARE,
 		 .request = LABELLED("cdc"),
 		 .selector = "app.kubernetes.io/component=cdc",
-		 .admitted = NO_SIDECAR("(check that first), or its admission webhook does not cover")},
+		 .admitted = NO_SIDECAR("is installed and Ready. If it is, its admission webhook does not cover")},
 		{.response = OTHER_CONTAINERS,
 		 .request = OTHER_CONTAINERS,
 		 .control = TD_CONTROL_DEFAULT_LABEL,
@@ -300,11 +300,11 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), RUNS("mirror/v2"), "{}", IS(FALSE, "NewImage", "to mirror/v2")},
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage",
-		    "to v2. The replacement also changes the user of TiCDC's container from the image's default to user 7. "
-		    "A rollout does not ask first. If you do not want the change, start no rollout, and stop any that runs "
+		    "to v2. The replacement would also change the Unix user of TiCDC's container from the image's default "
+		    "to user 7. The change does not block a rollout. To keep TiCDC as it is now, let no rollout run "
 		    "(docs/operations.md#stop-the-rollout)")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
-		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "image is then v1")},
+		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "new pod would run v1")},
 		{RUNS("v1"), NULL, REVISION("r1"), IS(UNSET, NULL, "")},
 		{RUNS("mirror/v1"), RUNS("mirror/v1"), NULL, IS(UNSET, NULL, "")},
 	};
@@ -340,7 +340,7 @@ static void a_replacement_that_changes_ticdcs_user(void **state)
 		struct expected unchanged;
 	} cases[] = {
 		{RUNS_AS("anyuid", "", ""), RUNS_AS("restricted-v2", "", USER(1000680000)),
-		 IS(FALSE, "NewUser", "from the image's default to user 1000680000. The cause: OpenShift picks another SCC",
+		 IS(FALSE, "NewUser", "from the image's default to user 1000680000. To keep the user, set the Helm value",
 		    "securityContext.seccompProfile=null")},
 		{RUNS_AS("", USER(0), ""), RUNS_AS("", "", ""), IS(FALSE, "NewUser", "from user 0 to the image's default")},
 		{RUNS_AS("", USER(1), ""), RUNS_AS("", USER(1), USER(2)), IS(FALSE, "NewUser", "from user 1 to user 2")},

@@ -109,7 +109,7 @@ static const struct row {
 	{{{V1("a"), SECRET("a-tls"), "u"}, {V1("b"), SECRET("b-tls"), "as"}},
 	 .has_tls = true,
 	 .result = TD_VALUES_MISSING_FOR_SOME,
-	 .says = "cluster \"a\" rejects this release's requests, so its own release may need other TLS values",
+	 .says = "cluster \"a\" rejects this release's requests, and may need other TLS values",
 	 .wanted = UPGRADE(SELECT("b"))
 		 COPY("a", SELECT("a") ",cluster=a,ticdc.tls.secretName=a-tls,ticdc.tls.caSecretName=")},
 	{{{V1("a"), PLAIN, "u"}},
@@ -227,8 +227,9 @@ static void the_message_says_which_clusters_its_command_covers(void **state)
 	assert_int_equal(find(&row, &condition), TD_VALUES_MISSING);
 	assert_non_null(strstr(condition.message, "(a, b, c, d, e, f)"));
 	assert_non_null(
-		strstr(condition.message, "skips \"e\" and later clusters: add their releases yourself. Run: helm "));
-	assert_string_equal(strrchr(condition.message, '='), "=d-tls'");
+		strstr(condition.message,
+		       "releases for only 2 of the other clusters. Install a release for each remaining cluster yourself"));
+	assert_string_equal(strrchr(condition.message, '='), "=c-tls'");
 }
 
 /* The manual sets $CHART to ticdc-drain's chart, which must not replace the parent chart. */

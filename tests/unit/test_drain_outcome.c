@@ -227,9 +227,9 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 	assert_ends_with(&test, "were not moved. To give later drains more time, raise the Helm value "
 				"terminationGracePeriodSeconds above 600");
 	test.ending.grace_ms = 30000;
-	assert_ends_with(&test, "were not moved. A node that shuts down gives the pod only 30 s. Check the changefeeds' lag "
-				"now. To give later drains more time, raise the "
-				"kubelet's shutdownGracePeriod and the Helm value nodeShutdownSeconds");
+	assert_ends_with(&test, "were not moved. The sidecar assumed a node shutdown, which leaves the pod only 30 s in "
+				"all. Check the changefeeds' lag now. To give later drains more time, raise the kubelet's "
+				"shutdownGracePeriod and the Helm value nodeShutdownSeconds");
 	test.pod.is_grace_cut = true;
 	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, less than in its spec. "
 				"Next time, do not override its grace period");
@@ -255,9 +255,10 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	assert_ends_with(&test, "40 tables)");
 	stand_still(&test, 60000);
 	test.input.standstill.stuck = (struct td_name_list){.count = 1, .text = "b"};
-	assert_ends_with(&test, "40 tables). No work has left the pod since 1970-01-01T00:00:05Z. It holds work of 2 "
-				"changefeeds: a, b. The checkpoint stands still for b: check its sink. If you cannot wait, "
-				"let the pod stop undrained: kubectl delete pod ticdc-1 --grace-period=5");
+	assert_ends_with(&test,
+			 "the drain of ticdc-1 makes no progress. No work has left the pod since 1970-01-01T00:00:05Z. It "
+			 "holds work of 2 changefeeds: a, b. The checkpoint stands still for b: check its sink. If you "
+			 "cannot wait, let the pod stop undrained: kubectl delete pod ticdc-1 --grace-period=5");
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 }
 
@@ -283,8 +284,8 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 	(void)state;
 	start(&test, TD_STATE_ASKING);
 	test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .slot_pod_stays = true};
-	assert_ends_with(&test, "begins when the sidecar has cleared the finished drain of ticdc-0, which TiCDC still "
-				"counts as active. No action is needed");
+	assert_ends_with(&test, "waits for its turn: ticdc-0 is already drained, but TiCDC still counts it as draining. The "
+				"sidecar resets that, so no action is needed");
 	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "TiCDC drains one capture at a time, and counts that pod as draining until it restarts");
 	test.input.slot_pod_is_safe_to_delete = true;

@@ -115,7 +115,7 @@ static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 		{WITH_OTHERS(RUNS), RESPONDS, "TiCDC has not ended on SIGTERM", true},
 		{WITH_OTHERS(RUNS), REFUSES, "probably ignores SIGTERM: log, proxy. Make", false},
 		{WITH_OTHERS(DOWN), FAILS, "probably ignores SIGTERM: log, proxy. Make", false},
-		{WITH_OTHERS(RUNS), FAILS, "either TiCDC's, which could not be reached, or log, proxy", false},
+		{WITH_OTHERS(RUNS), FAILS, "TiCDC's container or another container (log, proxy)", false},
 		{LINGERS, REFUSES, "but its container has not ended", false},
 		{LINGERS, FAILS, "TiCDC's container has not ended", true},
 	};

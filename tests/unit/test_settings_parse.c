@@ -95,8 +95,8 @@ static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 		{TEXT("level: debug"), "line 1: there is no setting \"level\""},
 		{TEXT("? [a]\n: b"), "line 1: there is no setting \"\""},
 		{TEXT("log-level: debug\ngate-port: 1"),
-		 "line 2: gate-port is not allowed in this file, because changing it needs new pods. To change it, set the "
-		 "matching Helm value (docs/reference/values.md), then replace the pods: kubectl ticdc-drain rollout"},
+		 "line 2: gate-port is not allowed in this file, because changing it needs new pods. Use the matching Helm "
+		 "value, if there is one (docs/reference/values.md)"},
 		{TEXT("log-level: debug\non-timeout: Hold\nlog-level: info"),
 		 "line 3: log-level is already in line 1: keep one of them"},
 		{TEXT("log-level:\n  is: debug"), "line 1: log-level must be a string or a number, not a list or a mapping"},

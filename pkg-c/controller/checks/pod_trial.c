@@ -208,9 +208,9 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_tr
 			     "app.kubernetes.io/name=" TD_WEBHOOK_NAME);
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "new pods get no sidecar. Either the system chart "
-				 "ticdc-drain-system is missing or not Ready (check that first), "
-				 "or its admission webhook does not cover pods with the labels %s.",
+				 "new pods get no sidecar. First check that the system chart "
+				 "ticdc-drain-system is installed and Ready. If it is, its "
+				 "admission webhook does not cover pods with the labels %s.",
 				 trial->selector);
 		td_cure(ret, add_to_pods);
 	}
@@ -399,13 +399,17 @@ static bool is_anyuid(const json_t *pod)
 	return scc && strcmp(scc, "anyuid") == 0;
 }
 
-/* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user, if it does. Admission can
- * cause that although the owner's pod template has not changed. */
-static void add_new_user(struct td_condition *condition, const struct td_pod_trial *trial)
+static bool leaves_anyuid(const struct td_pod_trial *trial)
+{
+	return is_anyuid(trial->old_pod) && !is_anyuid(trial->response);
+}
+
+/* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user. Admission can
+ * cause that although the owner's pod template has not changed. Returns false if the user stays. */
+static bool add_new_user(struct td_condition *condition, const struct td_pod_trial *trial)
 {
 	const struct td_condition before = *condition;
 	bool has_other_change = before.status == TD_STATUS_FALSE;
-	bool leaves_anyuid = is_anyuid(trial->old_pod) && !is_anyuid(trial->response);
 	char old_user[USER_TEXT_MAX];
 	char new_user[USER_TEXT_MAX];
 	char change[TD_TEXT_MAX];
@@ -413,10 +417,10 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 	format_user(trial, trial->old_pod, old_user);
 	format_user(trial, trial->response, new_user);
 	if (!trial->old_pod || !trial->response || strcmp(old_user, new_user) == 0)
-		return;
+		return false;
 	td_snprintf_utf8(change, sizeof(change),
-			 "also changes the user of TiCDC's container from %s to %s", old_user,
-			 new_user);
+			 "would also change the Unix user of TiCDC's container from %s to %s",
+			 old_user, new_user);
 	if (has_other_change)
 		td_condition_set(condition, TD_STATUS_FALSE, before.reason,
 				 "%s The replacement %s.", before.message, change);
@@ -424,12 +428,7 @@ static void add_new_user(struct td_condition *condition, const struct td_pod_tri
 		td_condition_set(condition, TD_STATUS_FALSE, "NewUser", "replacing %s %s.",
 				 td_json_get_string_or(trial->old_pod, "metadata.name", ""),
 				 change);
-	if (leaves_anyuid) {
-		td_cure(condition, "The cause: OpenShift picks another SCC, because anyuid forbids "
-				   "the sidecar's seccomp profile. To keep the user, set the Helm "
-				   "value " NO_SECCOMP ".");
-		td_cure_values(condition, NO_SECCOMP);
-	}
+	return true;
 }
 
 void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_trial *trial,
@@ -444,23 +443,26 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 
 	if (is_comparable && strcmp(old_image, new_image) != 0)
 		td_condition_set(ret, TD_STATUS_FALSE, "NewImage",
-				 "replacing %s also changes TiCDC's image from %s to %s.", name,
-				 old_image, new_image);
+				 "replacing %s would also change TiCDC's image from %s to %s.",
+				 name, old_image, new_image);
 	else if (is_outdated(trial->old_pod, owner))
 		td_condition_set(ret, TD_STATUS_FALSE, "NewRevision",
-				 "replacing %s also applies a pending change of its StatefulSet's "
-				 "pod template. TiCDC's image is then %s.",
+				 "replacing %s would also apply a pending change of its "
+				 "StatefulSet's pod template. The new pod would run %s.",
 				 name, ticdc_image(trial, trial->request));
 	else if (is_comparable)
 		td_condition_set(ret, TD_STATUS_TRUE, "Unchanged",
 				 "replacing %s does not change TiCDC's image or user", name);
 	else
 		*ret = (struct td_condition){0};
-	add_new_user(ret, trial);
+	if (add_new_user(ret, trial) && leaves_anyuid(trial)) {
+		td_cure(ret, "To keep the user, set the Helm value " NO_SECCOMP
+			     " (OpenShift's SCC anyuid forbids the sidecar's seccomp profile).");
+		td_cure_values(ret, NO_SECCOMP);
+	}
 	if (ret->status == TD_STATUS_FALSE)
-		td_cure(ret,
-			"A rollout does not ask first. If you do not want the change, start no "
-			"rollout, and stop any that runs (docs/operations.md#stop-the-rollout)");
+		td_cure(ret, "The change does not block a rollout. To keep TiCDC as it is now, let "
+			     "no rollout run (docs/operations.md#stop-the-rollout)");
 }
 
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)

@@ -55,9 +55,8 @@ static void describe_outdated_template(const struct facts *facts, char *message)
 			"go on removing the sidecars: kubectl ticdc-drain rollout --remove",
 	};
 
-	append(message, "the rollout waits, because the Helm release has changed and this "
-			"SidecarTemplate has not. The SidecarTemplate was created outside Helm, so "
-			"Helm does not update it. ");
+	append(message, "the rollout waits: this SidecarTemplate was created outside Helm, so it "
+			"lacks the Helm release's latest change. ");
 	append(message, "To update it and %s", steps[facts->snapshot->mode]);
 }
 
@@ -90,10 +89,9 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
 {
-	append(message, "the rollout waits: podSelector selects pods of several TiDB clusters, and "
-			"the request to check whether they share one TiCDC cluster has not "
-			"succeeded. If they do not share one, narrow podSelector. If they do, "
-			"check that TiCDC runs and responds");
+	append(message, "the rollout waits, because TiCDC has not listed its captures. Check that "
+			"TiCDC runs and responds. Also check that podSelector selects only one "
+			"TiCDC cluster, because the pods' labels name several TiDB clusters");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, ". The error: %s", snapshot->ticdc.captures_error);
 }
@@ -139,19 +137,22 @@ static void describe_failed_check(const struct facts *facts, char *message)
 		if (!lacks_coordinator)
 			append(message, "%s is %s and gets no work until it restarts. ", pod->name,
 			       drain_progress(pod));
-		append(message,
-		       "The controller cannot replace that pod, so restart it yourself now%s: "
-		       "kubectl delete pod %s. ",
-		       is_budget ? ", which bypasses any PodDisruptionBudget" : "", pod->name);
+		append(message, "%s. Delete the pod yourself now: kubectl delete pod %s. ",
+		       is_budget ? "Its eviction is refused, but a deletion bypasses any "
+				   "PodDisruptionBudget"
+				 : "The controller cannot replace it",
+		       pod->name);
 		append(message, "Then fix what blocks the rollout: %s", plan->check->message);
 		return;
 	}
-	append_refusal(pod, plan->check->message, message);
 	if (may_bypass)
 		append(message,
-		       ". %s is not Ready. If it does not recover, you can instead bypass the "
-		       "budget and replace it undrained: kubectl delete pod %s",
-		       pod->name, pod->name);
+		       "the rollout is blocked at %s. That pod is not Ready, and %s. Or, if the "
+		       "pod does not recover, bypass the budget and replace it undrained: kubectl "
+		       "delete pod %s",
+		       pod->name, plan->check->message, pod->name);
+	else
+		append_refusal(pod, plan->check->message, message);
 }
 
 /* ---- messages about waiting for a pod ---- */
@@ -197,8 +198,8 @@ static void describe_missing_pod(const struct facts *facts, char *message)
 			"kubectl get events --field-selector type=Warning");
 	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
 		append(message,
-		       ". One possible cause: %s is not Ready, and a StatefulSet may wait for it. "
-		       "Read its events and log first. If that pod does not recover, replace it: "
+		       ". Another pod, %s, is not Ready, and a StatefulSet may be waiting for it. "
+		       "If that pod's events and log show that it will not recover, replace it: "
 		       "kubectl delete pod %s",
 		       next->name, next->name);
 	else if (owner_is_unknown && snapshot->replaced_pod[0])
@@ -242,10 +243,9 @@ static void describe_futile(const struct facts *facts, char *message)
 		append(message, "The rollout tries again after %s, and stops after %d attempts. ",
 		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s",
 		       TD_REPLACEMENTS_MAX);
-	append(message,
-	       "First test ticdc-drain's own installation: kubectl ticdc-drain check. If that "
-	       "passes, check whether an admission policy or another Helm release changes new "
-	       "pods: kubectl get sidecartemplates,mutatingwebhookconfigurations");
+	append(message, "To find the cause, run: kubectl ticdc-drain check. If that passes, check "
+			"whether an admission policy or another Helm release changes new pods: "
+			"kubectl get sidecartemplates,mutatingwebhookconfigurations");
 	if (has_given_up)
 		append(message,
 		       ". To retry after the fix, set sidecarTemplate.rollout to Look, then back "
@@ -294,12 +294,13 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 {
 	append(message,
-	       "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ",
+	       "the rollout waits: %s was drained, but its TiCDC does not confirm that it is still "
+	       "empty (%s). ",
 	       facts->pod->name,
 	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
 	append(message,
-	       "The rollout waits, so check first that its TiCDC responds. Deleting the pod stalls "
-	       "any work that it still holds. To replace the pod anyway: kubectl delete pod %s",
+	       "Check that its TiCDC responds. To replace the pod anyway, which stalls any work "
+	       "that it still holds: kubectl delete pod %s",
 	       facts->pod->name);
 }
 
@@ -332,12 +333,12 @@ static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 	}
 	if (count == 1)
 		append(message,
-		       ". The exception is %s: it opts out of the sidecar (annotation " TD_INJECT
-		       ")",
+		       ". The rollout ignores %s, which opts out of the sidecar "
+		       "(annotation " TD_INJECT ")",
 		       first);
 	else if (count > 1)
 		append(message,
-		       ". The exceptions are %s and %zu more: they opt out of the sidecar "
+		       ". The rollout ignores %s and %zu more, which opt out of the sidecar "
 		       "(annotation " TD_INJECT ")",
 		       first, count - 1);
 }
@@ -380,7 +381,7 @@ static void describe_kept_image(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *pod, char *message)
 {
 	static const char stop_the_tool[] = "Look up in the pod's managedFields which tool changes "
-					    "the image, and stop that tool";
+					    "the image. Stop that tool, and then delete the pod";
 	static const char lift_the_refusal[] =
 		"Remove the cause that the error names, or set sidecarTemplate.rollout to AllPods, "
 		"which replaces the pod";
@@ -405,9 +406,9 @@ static void describe_only_new_pods(const struct facts *facts, char *message)
 	}
 	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
 		append(message,
-		       "the rollout is done for the pods of %s, to which the Helm value "
-		       "sidecarTemplate.rolloutOnly limits it. Other pods change only when they "
-		       "are recreated. To roll them out, too, clear that value",
+		       "the rollout is done, but only for the pods of %s, as set in the Helm value "
+		       "sidecarTemplate.rolloutOnly. Other pods change only when they are "
+		       "recreated. To roll them out, too, clear that value",
 		       snapshot->only);
 	else
 		append(message, "new pods get the current sidecar. To drain and replace the "
@@ -418,7 +419,8 @@ static void describe_only_new_pods(const struct facts *facts, char *message)
 static void describe_complete(const struct facts *facts, char *message)
 {
 	if (facts->snapshot->mode == TD_ROLLOUT_REMOVE) {
-		append(message, "no pod has the sidecar of this release any more");
+		append(message,
+		       "the removal is complete: no pod has the sidecar of this release any more");
 		return;
 	}
 	append(message, "all pods match the SidecarTemplate");
@@ -550,9 +552,9 @@ static const struct {
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "TiCDC has no coordinator. $pod, the only capture left, must restart to "
-			 "become the coordinator, so it is replaced before it is empty. No action "
-			 "is needed"},
+		 .text = "the controller is replacing $pod, although it is not fully drained. "
+			 "TiCDC has no coordinator and no other capture, and only a restart lets "
+			 "this pod take that role. No action is needed"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},

@@ -15,9 +15,11 @@
 
 /* The status message about missing Helm values lists at most this many TiDB clusters. */
 #define CLUSTERS_MAX 16
-/* Bytes reserved in the status message for a note on which clusters the suggested helm command
- * covers. */
-#define NOTE_MAX (96 + TD_LABEL_MAX)
+/* Bytes reserved in the status message for the text of advise_on_clusters(). */
+#define NOTE_MAX (280 + TD_LABEL_MAX)
+#define INSTALL_OTHERS                                                                             \
+	" Install a release for each remaining cluster yourself, with a unique Helm value "        \
+	"\"cluster\"."
 
 /* The pods of one TiDB cluster, or all selected pods. */
 struct group {
@@ -265,9 +267,9 @@ static void explain_shut_out(const struct td_missing_values_input *input,
 			continue;
 		(void)td_buf_append_format(
 			text, " The TiCDC cluster \"%s\" %s.", groups[i].origin->cluster,
-			groups[i].tls_differs ? difference
-					      : "rejects this release's requests, so its own "
-						"release may need other TLS values");
+			groups[i].tls_differs
+				? difference
+				: "rejects this release's requests, and may need other TLS values");
 		return;
 	}
 }
@@ -282,20 +284,16 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 		for (size_t i = 0; i < count; i++)
 			(void)td_buf_append_format(text, "%s%s", i ? ", " : "",
 						   groups[i].origin->cluster);
-		(void)td_buf_append_format(
-			text,
-			"), but each needs its own Helm release. Narrow this release's "
-			"podSelector to %s, and install one more release for each other cluster, "
-			"with a unique Helm value \"cluster\".",
-			own->origin->cluster);
+		(void)td_buf_append_str(text, "), but each needs its own Helm release.");
 		explain_shut_out(input, groups + 1, count - 1, text);
 	}
 	if (has_needless_tls(input, own))
 		(void)td_buf_append_format(
 			text,
 			"%sTLS is on in this Helm release, but TiCDC's pods mount no certificate "
-			"at " TD_TLS_MOUNT_PATH ". Check whether TiCDC uses TLS. Only if it does "
-						"not, clear the Helm value ticdc.tls.secretName.",
+			"at " TD_TLS_MOUNT_PATH
+			". The command below turns TLS off by clearing ticdc.tls.secretName, so "
+			"run it only if TiCDC does not use TLS.",
 			count > 1 ? " " : "");
 	if (!own->tls || !lacks_tls_secret(input, own))
 		return;
@@ -307,8 +305,37 @@ static void explain(const struct td_missing_values_input *input, const struct gr
 	(void)td_buf_append_str(text, ".");
 }
 
+/* Appends how each cluster gets its own release. The commands cover the first `covered` of them. */
+static void advise_on_clusters(const struct group *groups, size_t count, size_t covered,
+			       struct td_buf *text)
+{
+	const char *own = groups[0].origin->cluster;
+
+	if (covered == 0) {
+		(void)td_buf_append_format(
+			text,
+			" Narrow this release's podSelector to the pods of %s." INSTALL_OTHERS,
+			own);
+		return;
+	}
+	(void)td_buf_append_format(text, " The command below limits this release to %s", own);
+	if (covered == count)
+		(void)td_buf_append_str(text, ", and installs a release for each other cluster "
+					      "(each with its own Helm value \"cluster\").");
+	else if (covered > 1)
+		(void)td_buf_append_format(text,
+					   ", and installs releases for only %zu of the other "
+					   "clusters." INSTALL_OTHERS,
+					   covered - 1);
+	else
+		(void)td_buf_append_str(text, "." INSTALL_OTHERS);
+	if (covered > 1)
+		(void)td_buf_append_str(text, " Caution: if this release uses AllPods, the new "
+					      "releases replace their pods, too.");
+}
+
 /* Appends the suggested helm commands: an upgrade of this release, and a new release for every
- * further TiCDC cluster. If the commands cover only some of the clusters, a note says so. */
+ * further TiCDC cluster, as far as there is room. */
 static void append_commands(const struct td_missing_values_input *input, const struct group *groups,
 			    size_t count, const struct td_helm_values *own_values,
 			    struct td_buf *text)
@@ -328,15 +355,8 @@ static void append_commands(const struct td_missing_values_input *input, const s
 			break;
 		covered++;
 	}
-	if (covered > 0 && covered < count)
-		(void)td_buf_append_format(text,
-					   " The command below skips \"%s\" and later clusters: "
-					   "add their releases yourself.",
-					   groups[covered].origin->cluster);
-	else if (covered > 1)
-		(void)td_buf_append_str(
-			text, " The command below does all this. The new releases copy this "
-			      "release's rollout mode, so with AllPods they replace their pods.");
+	if (count > 1)
+		advise_on_clusters(groups, count, covered, text);
 	(void)td_buf_append_str(text, td_buf_str(&commands));
 	td_buf_done(&commands);
 }
