@@ -455,7 +455,7 @@ To undo that whole upgrade: helm rollback $helm_release$helm_options"
       cure="restore it (AllPods also replaces outdated pods)."
     fi
     report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
-$BREAK$lookup${BREAK}If you had set it and it is missing, \
+$BREAK$lookup${BREAK}If your value is missing there, \
 $cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
 outdated pods: $plugin rollout"
   fi

@@ -554,7 +554,7 @@ class Check(Managed):
         self.install()
         self.tell(("PodsFound", "False", "no pod has the labels a=b"))
         self.api.objects["sidecartemplates"][0]["status"]["conditions"][0]["reason"] = "NoPods"
-        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b\n.*--show-labels\n +To fix it, replace .*: helm upgrade .* --set podSelector=")
+        self.assertRegex(self.run_plugin("check").stdout, "^WRONG  no pod has the labels a=b\n.*--show-labels\n +To fix it, run this .*: helm upgrade .* --set podSelector=")
 
     def test_a_rollout_under_way_is_not_nothing(self):
         self.install()

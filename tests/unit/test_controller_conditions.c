@@ -301,7 +301,7 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage",
 		    "to v2. The replacement would also change the Unix user of TiCDC's container from the image's default "
-		    "to user 7. The change does not block a rollout. To keep TiCDC as it is now, let no rollout run "
+		    "to user 7. A rollout would go ahead anyway. If you do not want that change, run no rollout "
 		    "(docs/operations.md#stop-the-rollout)")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
 		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "new pod would run v1")},

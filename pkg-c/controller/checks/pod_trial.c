@@ -404,8 +404,8 @@ static bool leaves_anyuid(const struct td_pod_trial *trial)
 	return is_anyuid(trial->old_pod) && !is_anyuid(trial->response);
 }
 
-/* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user. Admission can
- * cause that although the owner's pod template has not changed. Returns false if the user stays. */
+/* Adds to TiCDCUnchanged that the new pod runs TiCDC as another user. Admission can cause that
+ * although the owner's pod template has not changed. Returns false if the user stays the same. */
 static bool add_new_user(struct td_condition *condition, const struct td_pod_trial *trial)
 {
 	const struct td_condition before = *condition;
@@ -461,8 +461,8 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 		td_cure_values(ret, NO_SECCOMP);
 	}
 	if (ret->status == TD_STATUS_FALSE)
-		td_cure(ret, "The change does not block a rollout. To keep TiCDC as it is now, let "
-			     "no rollout run (docs/operations.md#stop-the-rollout)");
+		td_cure(ret, "A rollout would go ahead anyway. If you do not want that change, run "
+			     "no rollout (docs/operations.md#stop-the-rollout)");
 }
 
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)
