@@ -19,6 +19,14 @@ static void only_a_dns_name_stands_in_a_command(void **state)
 	assert_false(td_is_dns_name(longest));
 }
 
+static void assert_message(const char *text, const char *namespace_, const char *expected)
+{
+	json_t *message = td_message_with_namespace(text, namespace_);
+
+	assert_string_equal(json_string_value(message), expected);
+	json_decref(message);
+}
+
 static void a_message_is_one_line_without_control_characters(void **state)
 {
 	static const struct {
@@ -33,21 +41,14 @@ static void a_message_is_one_line_without_control_characters(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		json_t *message = td_message_with_namespace(cases[i].text, "db");
-
-		assert_string_equal(json_string_value(message), cases[i].message);
-		json_decref(message);
-	}
+	for (size_t i = 0; i < COUNT(cases); i++)
+		assert_message(cases[i].text, "db", cases[i].message);
 }
 
 static void a_namespace_that_is_no_name_stays_out_of_a_command(void **state)
 {
-	json_t *message = td_message_with_namespace("kubectl get drains", "db; id");
-
 	(void)state;
-	assert_string_equal(json_string_value(message), "kubectl -n NAMESPACE get drains");
-	json_decref(message);
+	assert_message("kubectl get drains", "db; id", "kubectl -n NAMESPACE get drains");
 }
 
 static void a_command_gets_one_namespace_option(void **state)
@@ -63,12 +64,8 @@ static void a_command_gets_one_namespace_option(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		json_t *message = td_message_with_namespace(cases[i].text, "db");
-
-		assert_string_equal(json_string_value(message), cases[i].message);
-		json_decref(message);
-	}
+	for (size_t i = 0; i < COUNT(cases); i++)
+		assert_message(cases[i].text, "db", cases[i].message);
 }
 
 int main(void)
