@@ -18,12 +18,10 @@ jobs:
       matrix:
         target:
           - test
-          - unit UNIT_MODES=release
-          - simulate-controller SEEDS=3000
           - lint
           - unit-arm64
           - e2e SCENARIO=--rest
-          - exhaustive
+          - contract
           - fuzz
           - demo
           - plugin

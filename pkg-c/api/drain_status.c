@@ -51,6 +51,9 @@ bool td_phase_is_progressing(enum td_phase phase)
 #define set_message(status, ...)                                                                   \
 	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
 
+/* If no work has left for this long, a message says nothing about the drain's pace. */
+#define PACE_PAUSE_MS 30000
+
 #define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
 
 /* Returns the sentence that says what to do about the last error, with a leading ". ". */
@@ -113,6 +116,35 @@ static const char *format_work(enum td_family family, const struct td_work_count
 	return into;
 }
 
+/* True if this drain waits for the restart of the pod in peers.slot_pod, which is marked, and is
+ * not being deleted. A classic capture reports Draining even when it is empty, so slot_pod_stays
+ * misses it. */
+static bool has_mark_that_stays(const struct td_core *core)
+{
+	const struct td_peers *peers = &core->peers;
+	/* A terminating pod of the new architecture frees the slot itself. */
+	bool can_go_ahead = core->family != TD_FAMILY_CLASSIC && core->desired.pod_terminating &&
+			    core->no_destination_ms == INT64_MAX;
+
+	if (can_go_ahead || core->family == TD_FAMILY_MANAGED)
+		return false;
+	/* A silent capture may be the predecessor of the process that runs in its pod now. */
+	if (peers->has_unresponsive || !peers->slot_pod[0])
+		return false;
+	return peers->has_marked && !peers->has_draining && !peers->has_drained;
+}
+
+/* Writes the message for a drain that waits for a marked pod that is not being deleted. */
+static void describe_mark_that_stays(const struct td_core *core, const char *pod,
+				     struct td_drain_status *ret)
+{
+	ret->obstacle = TD_OBSTACLE_SLOT_POD;
+	set_message(ret,
+		    "the drain of %s waits for %s to restart. Until then TiCDC counts that pod as "
+		    "draining, even if it is empty",
+		    pod, core->peers.slot_pod);
+}
+
 /* Writes the message for a drain that waits until another capture can take the work. */
 static void describe_no_destination(const struct td_core *core, const char *pod,
 				    struct td_drain_status *ret)
@@ -125,6 +157,8 @@ static void describe_no_destination(const struct td_core *core, const char *pod,
 			    "the drain of %s waits for %s, which was drained and can take work "
 			    "only after it restarts",
 			    pod, drained);
+	} else if (has_mark_that_stays(core)) {
+		describe_mark_that_stays(core, pod, ret);
 	} else {
 		set_message(ret,
 			    "the drain of %s waits for another TiCDC capture that can take its "
@@ -170,6 +204,9 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 		ret->reason = "WaitingForSlot";
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
 		describe_drained_slot_pod(core, pod, ret);
+	} else if (has_mark_that_stays(core)) {
+		ret->reason = "WaitingForSlot";
+		describe_mark_that_stays(core, pod, ret);
 	} else if (peers->slot_pod[0]) {
 		ret->reason = "WaitingForSlot";
 		set_message(ret,
@@ -182,6 +219,18 @@ static void describe_waiting(const struct td_core *core, const char *pod,
 	} else {
 		set_message(ret, "waiting for TiCDC to begin the drain of %s", pod);
 	}
+}
+
+static void describe_moving_ownership(const struct td_core *core, const char *pod,
+				      struct td_drain_status *ret)
+{
+	if (td_core_request_waits(core))
+		describe_waiting(core, pod, ret);
+	else
+		set_message(ret,
+			    "%s is TiCDC's coordinator, so the sidecar first hands that role to "
+			    "another capture. Then the drain begins. No action is needed",
+			    pod);
 }
 
 /* Formats the work that was left when the drain ended. */
@@ -269,14 +318,27 @@ static void describe_unresponsive(const struct td_core *core, const char *pod,
 	append_last_error(core, ret);
 }
 
+/* Appends the setting that makes a slow drain faster, if TiCDC has such a setting. */
+static void append_faster_setting(const struct td_core *core, struct td_drain_status *ret)
+{
+	if (core->family == TD_FAMILY_CLASSIC && !td_core_moves_by_table(core))
+		set_message(ret,
+			    "%s. TiCDC moves more tables at a time with a higher "
+			    "debug.scheduler.max-task-concurrency in its server configuration",
+			    ret->message);
+}
+
 static void describe_out_of_time(const struct td_core *core, const char *pod, const char *verdict,
 				 long long seconds, struct td_drain_status *ret)
 {
+	bool has_moved_steadily = td_core_is_too_slow(core) || td_core_expected_end_ms(core);
 	char work[96];
 
 	ret->obstacle = TD_OBSTACLE_TIME;
 	set_message(ret, "%s %s: the drain timed out after %lld s. %s", pod, verdict, seconds,
 		    format_unmoved(core, work));
+	if (has_moved_steadily && td_core_standstill_ms(core) < PACE_PAUSE_MS)
+		append_faster_setting(core, ret);
 }
 
 /* Appends the names of the changefeeds that cannot be moved, as many as fit into the first half of
@@ -318,6 +380,29 @@ static void append_causes(const struct td_core *core, const char *const *changef
 	if (core->unmovable_ms != INT64_MAX)
 		append_changefeeds(changefeeds, ret);
 	append_returned_tables(core, ret);
+	if (core->hand_off.is_skipped)
+		set_message(ret,
+			    "%s. The sidecar did not move the tables itself: with TLS, that many "
+			    "requests could lock TiCDC's API",
+			    ret->message);
+	if (td_core_moves_by_table(core) && core->peers.slot_pod[0])
+		set_message(ret, "%s. TiCDC also counts %s as draining, which hinders this drain",
+			    ret->message, core->peers.slot_pod);
+}
+
+/* Writes the message for a classic pod that gives up, so that another marked pod can be drained. */
+static void describe_two_marks(const struct td_core *core, const char *pod,
+			       struct td_drain_status *ret)
+{
+	char work[96];
+
+	set_message(ret,
+		    "%s %s: TiCDC was draining it and %s at the same time, and a minute brought "
+		    "no gain. %s. Two such pods pass tables back and forth, so stop one pod at a "
+		    "time, and let only the sidecars request drains",
+		    pod, undrained_verdict(core),
+		    core->peers.slot_pod[0] ? core->peers.slot_pod : "another pod",
+		    format_unmoved(core, work));
 }
 
 static void describe_unmovable(const struct td_core *core, const char *pod,
@@ -391,6 +476,9 @@ static void describe_undrained(const struct td_core *core, const char *pod,
 		set_message(ret,
 			    "%s %s: this version of TiCDC cannot be drained. %s. " UPGRADE_TICDC,
 			    pod, verdict, format_unmoved(core, work));
+	} else if (td_core_moves_by_table(core)) {
+		describe_two_marks(core, pod, ret);
+		return;
 	} else {
 		describe_unmovable(core, pod, changefeeds, ret);
 		return;
@@ -461,6 +549,29 @@ static void describe_identifying(const struct td_core *core, const char *pod,
 	}
 }
 
+/* Appends how long a slow drain will take, and whether that meets its deadline. The times count
+ * from when tables last left, so that the message does not change in between. */
+static void append_pace(const struct td_core *core, struct td_drain_status *ret)
+{
+	int64_t from_ms = core->pace.last.at_ms;
+	int64_t end_ms = td_core_expected_end_ms(core);
+	int64_t deadline_ms = core->desired.deadline_ms;
+	bool fits = !deadline_ms || end_ms <= deadline_ms;
+
+	if (!end_ms || td_core_standstill_ms(core) >= PACE_PAUSE_MS)
+		return;
+	set_message(ret, "%s. At its present pace the drain needs about %lld s more", ret->message,
+		    (long long)(end_ms - from_ms) / 1000);
+	if (deadline_ms)
+		set_message(ret, "%s, which %s into the %lld s until its deadline", ret->message,
+			    fits ? "fits" : "does NOT fit",
+			    (long long)(deadline_ms - from_ms) / 1000);
+	if (td_core_wants_batches(core))
+		set_message(ret, "%s. The sidecar helps by moving tables in batches", ret->message);
+	else if (!fits)
+		append_faster_setting(core, ret);
+}
+
 static void describe_moving(const struct td_core *core, const char *pod,
 			    struct td_drain_status *ret)
 {
@@ -475,18 +586,25 @@ static void describe_moving(const struct td_core *core, const char *pod,
 		set_message(ret, "draining %s: %s left to move (it began with %s)", pod,
 			    format_work(core->family, &core->counts, remaining),
 			    format_work(core->family, &core->initial, initial));
+	append_pace(core, ret);
+}
+
+/* Says what becomes of a drained pod that is not terminating. */
+static const char *outlook_of_drained_pod(const struct td_core *core)
+{
+	/* Once the DrainRequest is deleted, the sidecar stops verifying that the pod is empty. */
+	if (!core->desired.requested)
+		return "was being drained when its DrainRequest was deleted. It may still hold "
+		       "some work, and may get no new work until it restarts";
+	/* A classic TiCDC does not mark a capture that was empty already. */
+	if (core->family == TD_FAMILY_CLASSIC && core->status.liveness == TD_ALIVE)
+		return "is empty. TiCDC may still give it work, which the sidecar then moves off";
+	return "is empty, and gets no work until it restarts";
 }
 
 static void describe_drained(const struct td_core *core, const char *pod,
 			     struct td_drain_status *ret)
 {
-	/* Claim "is empty" only while the DrainRequest exists. Once it is deleted, the sidecar
-	 * stops verifying that, and the pod may hold work. */
-	const char *progress =
-		core->desired.requested
-			? "is empty, and gets no work until it restarts. To restart it"
-			: "was being drained when its DrainRequest was deleted. It may still hold "
-			  "some work, and may get no new work until it restarts. To restart it";
 	char initial[64];
 
 	if (core->family == TD_FAMILY_UNDRAINABLE)
@@ -495,8 +613,8 @@ static void describe_drained(const struct td_core *core, const char *pod,
 			    "are paused (not by ticdc-drain)",
 			    pod);
 	else if (!core->desired.pod_terminating)
-		set_message(ret, "%s %s: kubectl delete pod %s", pod, progress,
-			    td_message_argument(pod, "POD"));
+		set_message(ret, "%s %s. To restart it: kubectl delete pod %s", pod,
+			    outlook_of_drained_pod(core), td_message_argument(pod, "POD"));
 	else if (core->initial.maintainers || core->initial.dispatchers)
 		set_message(ret, "%s is empty: %s were moved to other captures", pod,
 			    format_work(core->family, &core->initial, initial));
@@ -573,10 +691,7 @@ void td_drain_status_compute(const struct td_core *core, const char *pod,
 		describe_identifying(core, pod, ret);
 		break;
 	case TD_STATE_MOVING_OWNERSHIP:
-		set_message(ret,
-			    "%s is TiCDC's coordinator, so the sidecar first hands that role to "
-			    "another capture. Then the drain begins. No action is needed",
-			    pod);
+		describe_moving_ownership(core, pod, ret);
 		break;
 	case TD_STATE_ASKING:
 		describe_waiting(core, pod, ret);

@@ -51,6 +51,8 @@ struct td_drain_status {
 	 * the drain. */
 	bool wants_help;
 	enum td_obstacle obstacle;
+	/* If a terminating pod is Drained: when it was last seen empty. Otherwise 0. */
+	int64_t seen_empty_wall_ms;
 	/* What is happening, and what the user can do about it. */
 	char message[TD_MESSAGE_MAX];
 };

@@ -149,6 +149,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	struct td_drainrequest *ret = value;
 	const json_t *status = td_json_get_path(object, "status");
 	const json_t *helped_condition = find_helped(object);
+	const json_t *seen_empty =
+		td_json_find(td_json_get_path(status, "conditions"), "type", "SeenEmpty");
 	const char *selector = td_json_get_string(status, "selector");
 
 	read_spec(ret, td_json_get_path(object, "spec"));
@@ -156,6 +158,8 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 			    &ret->created_wall_ms);
 	(void)td_time_parse(td_json_get_string(status, "startTime"), &ret->began_wall_ms);
 	(void)td_time_parse(td_json_get_string(status, "completionTime"), &ret->finished_wall_ms);
+	(void)td_time_parse(td_json_get_string(seen_empty, "lastTransitionTime"),
+			    &ret->seen_empty_wall_ms);
 	ret->has_status = td_json_get_string(status, "phase") != NULL;
 	ret->is_moving = td_json_string_equals(status, "phase", "Draining");
 	ret->is_drained = td_json_string_equals(status, "phase", "Drained");
@@ -331,6 +335,11 @@ const struct td_kube_object *td_drainrequest_report_for_pod(const struct td_info
 										     : NULL;
 }
 
+bool td_drainrequest_is_of_cluster(const struct td_drainrequest *drain, const char *pod_selector)
+{
+	return !drain->selector || drain->selector == td_hash_string(pod_selector);
+}
+
 bool td_drainrequest_has_drained(const struct td_informer *drains, const char *pod)
 {
 	const struct td_kube_object *object;
@@ -446,6 +455,20 @@ static json_t *helped_condition(const struct td_drainrequest_status_input *input
 	return input->helper ? new_condition(input, "Helped", true, input->helper) : NULL;
 }
 
+/* Builds the status condition SeenEmpty, or returns NULL if it does not apply. It is a condition
+ * because every write replaces all of them: an older sidecar leaves no time that is not its own. */
+static json_t *seen_empty_condition(const struct td_drain_status *status)
+{
+	char time[TD_TIME_TEXT_MAX];
+
+	if (!status->seen_empty_wall_ms)
+		return NULL;
+	td_time_format(status->seen_empty_wall_ms, time);
+	return json_pack("{s:s, s:s, s:s, s:s, s:s}", "type", "SeenEmpty", "status", "True",
+			 "reason", status->reason, "message", "the pod held no work at this time",
+			 "lastTransitionTime", time);
+}
+
 static void set_field(json_t *fields, const char *name, json_t *value)
 {
 	(void)json_object_set_new(fields, name, value);
@@ -484,7 +507,8 @@ static json_t *new_conditions(const struct td_drainrequest_status_input *input)
 	json_t *drained =
 		new_condition(input, "Drained", status->phase == TD_PHASE_DRAINED, status->message);
 
-	return json_pack("[o, o, o*]", progressing, drained, helped_condition(input));
+	return json_pack("[o, o, o*, o*]", progressing, drained, helped_condition(input),
+			 seen_empty_condition(status));
 }
 
 json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *input)

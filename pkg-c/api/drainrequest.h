@@ -80,6 +80,9 @@ struct td_drainrequest {
 	 * namespace may have several. */
 	uint64_t selector;
 	int64_t created_wall_ms, began_wall_ms, finished_wall_ms;
+	/* The time in the condition SeenEmpty: the last read that had found the pod empty when
+	 * Drained was written. */
+	int64_t seen_empty_wall_ms;
 	/* status.phase and status.reason, for use as metric labels. They are set only for the
 	 * finished drain of a terminating pod, and only if they consist of letters. */
 	char phase[16], reason[32];
@@ -192,5 +195,10 @@ json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *
  * if phase is NULL. The annotation keeps a finished DrainRequest from running again after it is
  * restored from a backup, which may drop the status. */
 json_t *td_drainrequest_finished_patch(const char *phase);
+
+/* True if status.selector shows that the DrainRequest belongs to the TiCDC cluster of pod_selector,
+ * and not to another in the same namespace. A missing selector also counts as a match, because
+ * older versions of the CRD drop that field. */
+bool td_drainrequest_is_of_cluster(const struct td_drainrequest *drain, const char *pod_selector);
 
 #endif

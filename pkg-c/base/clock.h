@@ -25,6 +25,11 @@ static inline int64_t td_min_ms(int64_t a_ms, int64_t b_ms)
 	return a_ms < b_ms ? a_ms : b_ms;
 }
 
+static inline int64_t td_max_ms(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms > b_ms ? a_ms : b_ms;
+}
+
 /* True if the time at_ms has been reached. Otherwise lowers clock->wake_ms to at_ms. */
 bool td_clock_reached_or_wake(struct td_clock *clock, int64_t at_ms);
 

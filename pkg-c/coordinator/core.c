@@ -4,6 +4,8 @@
 #include "coordinator/core.h"
 
 #include "base/text.h"
+#include "coordinator/marks.h"
+#include "coordinator/pace.h"
 #include "coordinator/peer_loss.h"
 #include "coordinator/polling.h"
 #include "coordinator/proof.h"
@@ -57,6 +59,8 @@ static void forget_responses(struct td_core *core)
 	core->work_left_ms = 0;
 	core->peer_draining_ms = 0;
 	core->peer_marked_ms = 0;
+	core->any_mark_ms = 0;
+	core->gain_ms = 0;
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
 	core->first_zero_ms = INT64_MAX;
@@ -65,6 +69,7 @@ static void forget_responses(struct td_core *core)
 	core->peer_loss.seen_ms = core->clock.now_ms;
 	core->moved_ms = INT64_MIN;
 	core->resigns = 0;
+	core->pace = (struct td_drain_pace){0};
 	core->unregistered_ms = INT64_MAX;
 	core->no_destination_ms = INT64_MAX;
 	core->no_successor_ms = INT64_MAX;
@@ -137,6 +142,7 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->namespace_terminating == b->namespace_terminating && a->is_down == b->is_down &&
 	       a->has_ended == b->has_ended && a->drained_remotely == b->drained_remotely &&
 	       a->since_ms == b->since_ms && a->deadline_ms == b->deadline_ms &&
+	       a->allows_batches == b->allows_batches &&
 	       a->endpoint_is_guess == b->endpoint_is_guess &&
 	       a->all_terminating == b->all_terminating &&
 	       a->successor_is_due == b->successor_is_due &&
@@ -252,6 +258,8 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 		core->hand_off.returned += counts->dispatchers - core->counts.dispatchers;
 		core->hand_off.returned_ms = core->clock.now_ms;
 	}
+	td_marks_observe_tables(core, counts->dispatchers);
+	td_pace_observe(core, counts->dispatchers);
 	td_proof_add_sample(core, counts);
 	if (!core->initial_known || counts->maintainers > core->initial.maintainers)
 		core->initial.maintainers = counts->maintainers;
@@ -271,21 +279,27 @@ static bool can_wait_for_drained_pod(const struct td_core *core)
 	return core->clock.now_ms - core->desired.since_ms < REMOTE_WAIT_MS;
 }
 
-static void store_peers(struct td_core *core, const struct td_peers *peers)
+static void store_peers(struct td_core *core, const struct td_peers *listed)
 {
-	if (strcmp(peers->coordinator, core->peers.coordinator) != 0) {
+	struct td_peers *peers = &core->peers;
+	struct td_peers next = *listed;
+
+	if (strcmp(next.coordinator, peers->coordinator) != 0) {
 		/* A newly elected TiCDC coordinator knows nothing of this drain, so forget what the
 		 * old coordinator has reported. */
 		core->has_slot = false;
 		core->first_zero_ms = INT64_MAX;
 	}
-	core->peers = *peers;
+	td_marks_carry_over(core, &next);
+	*peers = next;
 	if (!can_wait_for_drained_pod(core))
-		core->peers.has_drained = false;
+		peers->has_drained = false;
 	if (peers->has_draining && peers->has_earlier_deadline)
 		core->peer_draining_ms = core->clock.now_ms;
-	if (peers->has_draining || core->peers.has_drained)
+	if (peers->has_draining || peers->has_drained)
 		core->peer_marked_ms = core->clock.now_ms;
+	if (peers->has_marked)
+		core->any_mark_ms = core->clock.now_ms;
 	track_since(core, TD_REQUEST_CAPTURES, &core->unregistered_ms, !peers->registered);
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_destination_ms, !peers->available);
 	track_since(core, TD_REQUEST_CAPTURES, &core->no_coordinator_ms, !peers->coordinator[0]);
@@ -354,6 +368,8 @@ static void store_moves(struct td_core *core, const struct td_response *response
 	track_since(core, TD_REQUEST_MOVE, &core->unmovable_ms, response->unmovable);
 	if (response->moved)
 		core->moved_ms = core->clock.now_ms;
+	if (response->exceeds_budget)
+		core->hand_off.is_skipped = true;
 	if (core->state == TD_STATE_HANDING_OFF && response->covers_all) {
 		core->hand_off.rounds++;
 		core->hand_off.last_request_ms = core->polls[TD_REQUEST_MOVE].sent_ms;
@@ -572,7 +588,10 @@ static void start_request(struct td_core *core, enum td_request_kind kind, struc
 	poll->sent_event = ++core->events;
 	poll->via_peer = core->via_peer && is_forwarded(kind);
 	if (kind == TD_REQUEST_FAMILY) {
-		if (strcmp(core->family_of, core->peers.coordinator) != 0)
+		bool has_new_coordinator = strcmp(core->family_of, core->peers.coordinator) != 0;
+
+		/* The coordinator of a classic capture is always classic, too. */
+		if (has_new_coordinator && core->family != TD_FAMILY_CLASSIC)
 			core->family = TD_FAMILY_UNKNOWN;
 		memcpy(core->family_of, core->peers.coordinator, sizeof(core->family_of));
 	}
@@ -612,13 +631,6 @@ int64_t td_core_wake_ms(const struct td_core *core)
 bool td_core_looks_empty(const struct td_core *core)
 {
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms && !td_work_counts_nonzero(&core->counts);
-}
-
-int64_t td_core_standstill_ms(const struct td_core *core)
-{
-	if (!core->work_left_ms || !td_work_counts_nonzero(&core->counts))
-		return 0;
-	return core->polls[TD_REQUEST_COUNTS].received_ms - core->work_left_ms;
 }
 
 bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms)

@@ -106,6 +106,8 @@ struct td_desired {
 	int64_t since_ms;
 	/* When the drain times out, or 0 for never. */
 	int64_t deadline_ms;
+	/* True if the sidecar may move tables in batches to meet the deadline. */
+	bool allows_batches;
 	/* The number of other TiCDC pods that are terminating. */
 	unsigned peers_terminating;
 	/* All TiCDC pods are terminating (a "full stop"). */
@@ -183,6 +185,15 @@ struct td_peers {
 	bool has_only_terminating;
 	/* Another terminating pod has an earlier deadline, so it is drained first. */
 	bool has_earlier_deadline;
+	/* Another running capture is to be drained, too: its pod is terminating, or has an open
+	 * DrainRequest. */
+	bool has_contender;
+	/* How many such captures come before the local capture. Terminating pods come first, by
+	 * deadline. Names break ties. */
+	unsigned ahead;
+	/* Another capture is marked as draining or drained, whether or not its pod is
+	 * terminating. */
+	bool has_marked;
 	/* TiCDC is draining another capture, whose pod is terminating. */
 	bool has_draining;
 	/* TiCDC has finished draining another capture, whose pod is terminating. */
@@ -238,6 +249,9 @@ struct td_response {
 	/* For TD_REQUEST_MOVE: the sidecar has gone through all tables left on the capture. False
 	 * if it stopped early, at its limit of moves. */
 	bool covers_all;
+	/* For TD_REQUEST_MOVE: the sidecar has requested no move, because a hand-off of so many
+	 * tables could lock TiCDC's API (see moves/budget.h). */
+	bool exceeds_budget;
 	/* The result of TD_REQUEST_PEERS: whether any other capture is alive. */
 	struct td_peer_probe probe;
 	/* The result of TD_REQUEST_NETWORK: whether the API server could be reached. */
@@ -291,6 +305,28 @@ struct td_hand_off {
 	uint32_t returned;
 	/* When the local capture's table count last rose, because TiCDC moved a table back. */
 	int64_t returned_ms;
+	/* True if no table is moved, because the hand-off would exceed the budget of requests. */
+	bool is_skipped;
+};
+
+/* How fast tables leave the capture. pace.c updates it. */
+struct td_drain_pace {
+	/* The reads of the metrics between which the pace is measured, and the read that will
+	 * replace `first`. Each has shown fewer tables than the read before it. */
+	struct td_pace_sample {
+		/* When the read arrived, or 0 if there is none. */
+		int64_t at_ms;
+		int64_t tables;
+	} first, next_first, last;
+	/* The step since which the pace has seemed too slow for the deadline, if any. */
+	struct td_pace_sample suspected;
+	/* TiCDC's own pace, from when it was found too slow. All 0 until then. */
+	struct {
+		/* When the drain would end without help. */
+		int64_t end_ms;
+		/* The mean duration of a move, if TiCDC makes ten at a time. */
+		int64_t move_ms;
+	} unaided;
 };
 
 /* The history of one kind of request, in the current drain. */
@@ -391,10 +427,17 @@ struct td_core {
 	int64_t peer_draining_ms;
 	/* When another terminating pod was last seen draining or drained, or 0 for never. */
 	int64_t peer_marked_ms;
+	/* When any other capture was last seen marked, even in a pod that stays, or 0 for never. */
+	int64_t any_mark_ms;
+	/* The capture's lowest count of tables since two classic captures have been marked, and
+	 * when it was first read. Without two marks, the last count. gain_ms is 0 before any. */
+	uint32_t fewest_tables;
+	int64_t gain_ms;
 	/* When TiCDC last accepted the move of a single table, or INT64_MIN for never. */
 	int64_t moved_ms;
 	/* How many times this drain has asked TiCDC's coordinator to resign. */
 	unsigned resigns;
+	struct td_drain_pace pace;
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
 
@@ -489,12 +532,30 @@ bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms);
  * time. */
 bool td_core_waits_for_slot(const struct td_core *core);
 
+/* True if a DrainRequest for a running pod must wait, because another capture is marked as draining
+ * or drained. Going ahead would give that capture work again. */
+bool td_core_request_waits(const struct td_core *core);
+
+/* True if the sidecar must move the tables one by one, because another classic capture is marked as
+ * draining (see marks.h). */
+bool td_core_moves_by_table(const struct td_core *core);
+
 /* True if the lists of the pods have shown no successor for so long that none is expected. */
 bool td_core_successor_is_overdue(const struct td_core *core);
 
 /* Returns for how long the capture's metrics have shown no work leaving, although TiCDC drains the
  * capture. */
 int64_t td_core_standstill_ms(const struct td_core *core);
+
+/* Returns when the drain will end at its present pace, or 0 if the pace is not known. */
+int64_t td_core_expected_end_ms(const struct td_core *core);
+
+/* True if TiCDC's own pace was found clearly too slow for the drain's deadline. */
+bool td_core_is_too_slow(const struct td_core *core);
+
+/* True while the caller should move tables in batches beside TiCDC's drain, which would miss the
+ * deadline by itself. */
+bool td_core_wants_batches(const struct td_core *core);
 
 /* True if the process has responded during this drain, and its port now refuses connections. */
 bool td_core_has_stopped_listening(const struct td_core *core);

@@ -78,6 +78,8 @@ void td_hand_off_move_tables(struct td_core *core)
 	const struct td_hand_off *hand_off = &core->hand_off;
 	int64_t quiet_ms = later_ms(core->progress_ms, hand_off->ended_ms);
 
+	if (hand_off->is_skipped)
+		return;
 	/* While tables leave, read the metrics often, so that the pod stops at the lowest point. */
 	if (hand_off->begun && !td_elapsed(core, quiet_ms, MOVE_POLL_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
@@ -97,7 +99,7 @@ bool td_hand_off_is_over(struct td_core *core, bool resigns_first)
 
 	if (!core->desired.hook_waits)
 		return true;
-	if (!resigns_first && (has_no_tables || is_spent))
+	if (!resigns_first && (has_no_tables || is_spent || core->hand_off.is_skipped))
 		return true;
 	return td_observed_for(core, TD_REQUEST_COUNTS, core->progress_ms, GIVE_UP_MS) ||
 	       td_elapsed(core, core->entered_ms, HAND_OFF_MS);

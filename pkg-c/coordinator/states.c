@@ -8,6 +8,7 @@
 
 #include "coordinator/exits.h"
 #include "coordinator/hand_off.h"
+#include "coordinator/marks.h"
 #include "coordinator/peer_loss.h"
 #include "coordinator/polling.h"
 #include "coordinator/proof.h"
@@ -266,7 +267,7 @@ static void asking(struct td_core *core)
 	 * all from other terminating pods. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? RETRY_MS : STATUS_POLL_MS);
-	if (is_marked(core) || has_begun(core)) {
+	if (is_marked(core) || has_begun(core) || td_core_moves_by_table(core)) {
 		/* The drain has begun. Earlier reads that showed the capture empty no longer count,
 		 * because it may have received work since. */
 		td_proof_reset(core);
@@ -362,17 +363,41 @@ static bool is_stalled(struct td_core *core)
 	       td_elapsed(core, core->progress_ms, SLOW_MS);
 }
 
+/* Moves the tables of a classic capture one by one, beside another marked capture. Ends the drain
+ * if there is no destination, or if two marks are deadlocked. */
+static void move_by_table(struct td_core *core)
+{
+	if (!check_destination(core))
+		return;
+	if (td_marks_are_deadlocked(core))
+		td_core_become(core, TD_STATE_UNDRAINABLE);
+	else
+		td_poll_every(core, TD_REQUEST_MOVE, td_marks_move_interval_ms(core));
+}
+
+/* True if a DrainRequest has found tables in its classic capture, and must wait for its turn. */
+static bool must_wait_again(const struct td_core *core)
+{
+	return core->family == TD_FAMILY_CLASSIC && td_core_request_waits(core) &&
+	       is_read_with_work(core);
+}
+
 static void moving(struct td_core *core)
 {
 	poll_progress(core);
+	td_marks_watch(core);
 	if (must_resign(core)) {
 		td_core_become(core, TD_STATE_MOVING_OWNERSHIP);
 	} else if (is_read_as_empty(core)) {
 		td_core_become(core, TD_STATE_PROVING);
 	} else if (has_become_undrainable(core)) {
 		td_core_become(core, TD_STATE_HANDING_OFF);
+	} else if (td_core_moves_by_table(core)) {
+		move_by_table(core);
+	} else if (must_wait_again(core)) {
+		td_core_become(core, TD_STATE_ASKING);
 	} else if (!td_core_yields_slot(core)) {
-		if (is_stalled(core))
+		if (is_stalled(core) || td_core_wants_batches(core))
 			td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
 		if (td_observed_for(core, TD_REQUEST_DRAIN, core->blocked_ms, SLOT_FREE_MS))
 			free_the_slot(core);
@@ -511,6 +536,7 @@ void td_core_run_state(struct td_core *core)
 	if (core->state == TD_STATE_IDLE || core->state == TD_STATE_DRAINED || td_exits_check(core))
 		states[core->state].run(core);
 	td_exits_watch_pod(core);
+	td_marks_guard_drain_request(core);
 	if (td_core_yields_slot(core))
 		td_poll_every(core, TD_REQUEST_CAPTURES, REMIND_MS);
 }

@@ -37,6 +37,8 @@
 #define USUAL_DRAIN_MS (2 * SECOND)
 /* TiCDC begins a drain within this time, unless it is draining another capture. */
 #define BEGIN_MS 2500
+/* A classic TiCDC marks a capture as draining within this time after the drain request. */
+#define MARK_MS SECOND
 /* TiCDC's drain moves work in batches, and pauses at most this long between two of them. */
 #define BATCH_PAUSE_MS (5 * SECOND)
 /* TiCDC drains one capture at a time. After a drained capture exits, at least this much time passes

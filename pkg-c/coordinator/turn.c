@@ -75,6 +75,8 @@ int64_t td_turn_waited_until_ms(const struct td_core *core)
 
 bool td_turn_may_resign(struct td_core *core)
 {
+	if (td_core_request_waits(core))
+		return false;
 	return !core->peers.has_terminating || leads_full_stop(core) ||
 	       td_observed_for(core, TD_REQUEST_CAPTURES, core->peer_marked_ms, SLOT_FREE_MS) ||
 	       is_short_of_time(core);

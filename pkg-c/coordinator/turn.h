@@ -23,7 +23,7 @@ int64_t td_turn_waited_until_ms(const struct td_core *core);
  *
  * Suppose that pod B is terminating, and is draining or drained. A new coordinator would not know
  * that, and would move work back to B. So the resignation waits for B to exit, as long as the
- * deadline allows. */
+ * deadline allows. A DrainRequest for a running pod waits for any marked capture. */
 bool td_turn_may_resign(struct td_core *core);
 
 /* True if the sidecar must not ask TiCDC's coordinator to resign yet. A new coordinator would

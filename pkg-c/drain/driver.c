@@ -13,6 +13,7 @@
 #include "drain/peers.h"
 #include "drain/standstill_probe.h"
 #include "managed/managed.h"
+#include "moves/batch_mover.h"
 #include "moves/executor.h"
 #include "api/pod_endpoint.h"
 
@@ -41,6 +42,8 @@ struct td_driver {
 	 * that (TD_REQUEST_MOVE). NULL at other times. Its requests go to move_endpoint. */
 	struct td_executor *executor;
 	struct td_ticdc_endpoint move_endpoint;
+	/* Moves tables beside TiCDC's drain while that would miss the deadline. NULL otherwise. */
+	struct td_batch_mover *batches;
 	/* Drains a TiCDC that has no working drain API but can move a maintainer
 	 * (TD_FAMILY_MANAGED), by requesting each move separately. NULL for any other TiCDC. */
 	struct td_managed *managed;
@@ -51,6 +54,7 @@ struct td_driver {
 	 * changes, that is, when the drain starts a new pass over all tables. */
 	struct td_move_set moved;
 	unsigned round;
+	struct td_budget budget;
 
 	/* The captures that TiCDC listed most recently. */
 	struct td_nodes nodes;
@@ -118,6 +122,29 @@ static void on_response(const struct td_response *response, const struct td_erro
 	deliver(driver, &adjusted);
 }
 
+/* Returns the budget that requests about tables are paid from, or NULL if they cost nothing. */
+static struct td_budget *budget_of(struct td_driver *driver)
+{
+	return td_budget_applies(driver->context, driver->core.family) ? &driver->budget : NULL;
+}
+
+/* Passes a read of the capture's metrics to the batches, if the drain wants any. */
+static void feed_batches(struct td_driver *driver, const struct td_capture_load *load)
+{
+	const struct td_batch_mover_options options = {.context = driver->context,
+						       .capture = driver->core.status.id,
+						       .nodes = &driver->nodes,
+						       .budget = budget_of(driver),
+						       .unaided_move_ms =
+							       driver->core.pace.unaided.move_ms};
+
+	if (!td_core_wants_batches(&driver->core))
+		return;
+	if (!driver->batches)
+		driver->batches = td_batch_mover_new(&options);
+	td_batch_mover_observe(driver->batches, load);
+}
+
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_driver *driver = userdata;
@@ -133,8 +160,10 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
 	}
 	deliver(driver, &response);
-	if (!response.error)
-		td_standstill_probe_observe(&driver->standstill, &driver->core, load);
+	if (response.error)
+		return;
+	td_standstill_probe_observe(&driver->standstill, &driver->core, load);
+	feed_batches(driver, load);
 }
 
 /* If a capture did not respond, reuses the state (alive, draining or stopping) that it last
@@ -172,6 +201,8 @@ static void on_captures(struct td_probed_capture *probed, size_t count,
 	if (!response.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
+		if (budget_of(driver))
+			driver->budget.share = td_budget_share(driver->context);
 		td_peers_note_started(driver->context, probed, count, &driver->started);
 		if (driver->managed)
 			td_managed_observe(driver->managed, maintained, peers);
@@ -290,6 +321,19 @@ static void cancel(struct td_driver *driver, enum td_request_kind kind)
 		driver->pod_list = td_kube_cancel(driver->pod_list);
 }
 
+/* True if the request would begin a hand-off that the budget cannot pay for. TiCDC's balancer
+ * undoes a slow or partial hand-off, so the budget must cover two rounds of requests at once. */
+static bool exceeds_budget(struct td_driver *driver, const struct td_request *request)
+{
+	size_t round_cost = (size_t)driver->core.counts.dispatchers * TD_COST_FORWARDED +
+			    driver->changefeeds.count * (size_t)TD_COST_LISTING;
+
+	if (request->round != 1 || driver->core.moved_ms != INT64_MIN)
+		return false;
+	return !td_budget_covers(budget_of(driver), 2 * round_cost,
+				 td_loop_now_ms(driver->context->loop));
+}
+
 /* Starts to move the capture's remaining tables one by one. Returns false if no other capture can
  * take them, or if no changefeed is known to have tables on this capture. */
 static bool start_single_moves(struct td_driver *driver, const struct td_request *request,
@@ -300,6 +344,7 @@ static bool start_single_moves(struct td_driver *driver, const struct td_request
 						    .capture = request->capture,
 						    .family = request->family,
 						    .moved = request->round ? &driver->moved : NULL,
+						    .budget = budget_of(driver),
 						    .pass_finished = on_pass_finished,
 						    .userdata = driver};
 	bool is_counted = driver->core.polls[TD_REQUEST_COUNTS].fresh_ms > 0;
@@ -310,6 +355,11 @@ static bool start_single_moves(struct td_driver *driver, const struct td_request
 
 	if (!next_available_node(driver) || !driver->changefeeds.count)
 		return false;
+	if (exceeds_budget(driver, request)) {
+		deliver(driver,
+			&(struct td_response){.kind = TD_REQUEST_MOVE, .exceeds_budget = true});
+		return true;
+	}
 	if (request->round != driver->round)
 		td_move_set_done(&driver->moved);
 	driver->round = request->round;
@@ -452,6 +502,8 @@ static void tick(void *userdata)
 		if (!send_request(driver, &request))
 			td_core_handle_response(&driver->core, &failure, now_ms);
 	}
+	if (!td_core_wants_batches(&driver->core))
+		driver->batches = td_batch_mover_free(driver->batches);
 	wake_ms = td_core_wake_ms(&driver->core);
 	if (wake_ms != INT64_MAX)
 		schedule_tick(driver, wake_ms - now_ms);
@@ -471,6 +523,9 @@ struct td_driver *td_driver_new(const struct td_context *context,
 	driver->changed = changed;
 	driver->userdata = userdata;
 	td_core_init(&driver->core, snapshot, td_loop_now_ms(context->loop));
+	/* The sidecar has restarted in a drain, and does not know what it has spent before. */
+	if (snapshot && (snapshot->is_marked || snapshot->hand_off.begun))
+		td_budget_exhaust(&driver->budget, td_loop_now_ms(context->loop));
 	driver->timer = td_timer_new(context->loop, tick, driver);
 	schedule_tick(driver, 0);
 	return driver;
@@ -480,6 +535,7 @@ struct td_driver *td_driver_free(struct td_driver *driver)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		cancel(driver, (enum td_request_kind)i);
+	td_batch_mover_free(driver->batches);
 	td_managed_free(driver->managed);
 	td_standstill_probe_done(&driver->standstill);
 	td_strv_done(&driver->changefeeds);
@@ -508,9 +564,11 @@ void td_driver_capture_restarted(struct td_driver *driver)
 
 void td_driver_enable_managed(struct td_driver *driver)
 {
+	bool has_budget = td_budget_applies(driver->context, TD_FAMILY_MANAGED);
 	const struct td_managed_options options = {.context = driver->context,
 						   .core = &driver->core,
 						   .nodes = &driver->nodes,
+						   .budget = has_budget ? &driver->budget : NULL,
 						   .request_probe = on_probe_requested,
 						   .userdata = driver};
 

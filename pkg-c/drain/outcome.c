@@ -4,17 +4,10 @@
 #include "drain/outcome.h"
 
 #include "api/message.h"
+#include "api/proof_age.h"
 #include "base/text.h"
 
 #include <string.h>
-
-/* A drained capture is polled every 3 s to verify that it stays empty. If it may have run for
- * longer than this after the last successful poll, the status says only that the pod "was empty at
- * its last report". */
-#define UNWATCHED_MS 6000
-/* The status says the same if the pod stops this long after that poll, even if TiCDC has closed its
- * port meanwhile. */
-#define OLD_PROOF_MS 20000
 
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
 
@@ -77,23 +70,6 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-/* True if the pod has stopped, and was not checked until its end. It may have received work after
- * the last check. */
-static bool has_ended_unwatched(const struct td_outcome_input *input)
-{
-	const struct td_core *core = input->core;
-	const struct td_poll *counts = &core->polls[TD_REQUEST_COUNTS];
-	int64_t ended_ms = core->clock.now_ms;
-
-	if (!input->is_gone)
-		return false;
-	/* TiCDC closes its port a few seconds before the pod stops. */
-	if (td_core_has_stopped_listening(core))
-		ended_ms = td_min_ms(ended_ms, counts->failing_ms);
-	return ended_ms - counts->fresh_ms > UNWATCHED_MS ||
-	       core->clock.now_ms - counts->fresh_ms > OLD_PROOF_MS;
-}
-
 bool td_outcome_has_work_since(const struct td_core *core, int64_t since_ms)
 {
 	return td_work_counts_nonzero(&core->counts) &&
@@ -120,15 +96,6 @@ static bool has_previous_proof(const struct td_outcome_input *input)
 	if (!previous || !previous->is_drained || has_started_since_previous(input) || has_new_work)
 		return false;
 	return !running[0] || strcmp(running, previous->process) == 0;
-}
-
-static void describe_last_proof(const char *pod, struct td_drain_status *status)
-{
-	*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED, .reason = "ProvenEmpty"};
-	set_message(status,
-		    "%s was empty at its last report, so it counts as drained, although no later "
-		    "check was possible. No action is needed",
-		    pod);
 }
 
 static void describe_capture_gone(const char *pod, struct td_drain_status *status)
@@ -164,8 +131,6 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 
 	if (input->is_refilled && status->phase != TD_PHASE_DRAINED) {
 		td_drain_status_for_refilled_pod(core, input->pod_name, status);
-	} else if (core->state == TD_STATE_DRAINED && has_ended_unwatched(input)) {
-		describe_last_proof(input->pod_name, status);
 	} else if (has_vanished(input)) {
 		describe_capture_gone(input->pod_name, status);
 	} else if (input->is_gone) {
@@ -207,13 +172,80 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 				       : "No action is needed",
 			    is_delayed ? status->message : "");
 	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
-		describe_last_proof(input->pod_name, status);
-		if (td_core_looks_empty(input->core) && !has_ended_unwatched(input))
-			set_message(status,
-				    "%s was drained earlier, and the last check found no work in "
-				    "it. No action is needed",
-				    input->pod_name);
+		*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED,
+						   .reason = "ProvenEmpty"};
+		set_message(status,
+			    "%s was drained earlier, and the last check found no work in it. No "
+			    "action is needed",
+			    input->pod_name);
 	}
+}
+
+/* Returns when the proven capture was last seen empty, by this daemon or by the writer of the
+ * DrainRequest's status. Returns 0 if that is not known. */
+static int64_t seen_empty_wall_ms(const struct td_outcome_input *input)
+{
+	int64_t read_age_ms = input->now_ms - input->core->polls[TD_REQUEST_COUNTS].fresh_ms;
+	int64_t read_wall_ms = td_core_looks_empty(input->core) ? input->wall_ms - read_age_ms : 0;
+
+	if (!has_previous_proof(input))
+		return read_wall_ms;
+	return td_max_ms(read_wall_ms,
+			 td_max_ms(input->seen_empty_wall_ms, input->previous->seen_empty_wall_ms));
+}
+
+/* True if no further proof will come before the pod stops. */
+static bool is_last_status(const struct td_outcome_input *input)
+{
+	const struct td_core *core = input->core;
+
+	if (input->is_gone || td_state_is_terminal(core->state))
+		return true;
+	return core->state == TD_STATE_DRAINED && core->desired.is_down;
+}
+
+/* True if this is the pod's own sidecar, and a helper writes the report. */
+static bool has_helper(const struct td_outcome_input *input)
+{
+	return !input->core->desired.is_remote && has_previous_proof(input) &&
+	       input->previous->help == TD_HELP_GIVEN;
+}
+
+/* Returns the latest time at which the capture can have got work. It gets none once its port is
+ * closed, or TiCDC does not list it. */
+static int64_t last_chance_of_work_wall_ms(const struct td_outcome_input *input)
+{
+	const struct td_core *core = input->core;
+	int64_t last_ms = input->port_closed_ms ? input->port_closed_ms : input->now_ms;
+
+	if (core->state == TD_STATE_GONE)
+		last_ms = td_min_ms(last_ms, td_min_ms(core->unregistered_ms, core->entered_ms));
+	return input->wall_ms - (input->now_ms - last_ms);
+}
+
+/* Applies the rule of api/proof_age.h to a terminating pod that is Drained. `own` is the status
+ * without an earlier proof. */
+static void check_proof_age(const struct td_outcome_input *input, const struct td_drain_status *own,
+			    struct td_outcome *outcome)
+{
+	struct td_drain_status *status = &outcome->status;
+	int64_t stopped_wall_ms = last_chance_of_work_wall_ms(input);
+
+	status->seen_empty_wall_ms = seen_empty_wall_ms(input);
+	if (!is_last_status(input) ||
+	    !td_proof_is_too_old(status->seen_empty_wall_ms, stopped_wall_ms))
+		return;
+	/* A helper does not write each of its reads, so it may know more. */
+	outcome->is_left_to_helper = has_helper(input);
+	if (outcome->is_left_to_helper) {
+		set_message(status,
+			    "%s was drained by a helper, and its own sidecar could not confirm "
+			    "that. To see whether it stayed empty: kubectl get drains",
+			    input->pod_name);
+		return;
+	}
+	*status = *own;
+	td_proof_describe_too_old(input->pod_name, status);
 }
 
 /* Corrects the status after TiCDC has restarted in the middle of the drain. The restart interrupted
@@ -334,6 +366,7 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 	/* The status message says how long the drain took. Stop that clock when the drain ends. */
 	int64_t until_ms =
 		td_state_is_terminal(input->core->state) ? input->core->entered_ms : input->now_ms;
+	struct td_drain_status own;
 
 	ret->core = *input->core;
 	add_previous_totals(input->previous, &ret->core);
@@ -344,16 +377,17 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 	td_drain_status_compute(&ret->core, input->pod_name, input->changefeeds, until_ms,
 				&ret->status);
 	correct_verdict(input, &ret->status);
-	ret->repeats_proof = false;
+	own = ret->status;
+	ret->is_left_to_helper = false;
 	if (has_previous_proof(input)) {
-		enum td_phase own_phase = ret->status.phase;
-
 		keep_drained(input, &ret->status);
-		ret->repeats_proof = ret->status.phase != own_phase;
 		/* Any work that this daemon has read is older than that proof. */
 		if (ret->status.phase == TD_PHASE_DRAINED)
 			ret->core.counts = (struct td_work_counts){0};
 	}
+	if (is_terminating(input) && ret->status.phase == TD_PHASE_DRAINED)
+		check_proof_age(input, &own, ret);
+	ret->repeats_proof = ret->status.phase == TD_PHASE_DRAINED && own.phase != TD_PHASE_DRAINED;
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);
 	add_advice(input, &ret->status);

@@ -31,7 +31,12 @@ struct td_outcome_input {
 	/* True if the pod that blocks this drain can be deleted, because an open DrainRequest shows
 	 * it as Drained. A pod can block another because TiCDC drains one capture at a time. */
 	bool slot_pod_is_safe_to_delete;
-	int64_t now_ms;
+	/* status.seen_empty_wall_ms of the last outcome. The core forgets its reads when a late
+	 * hook restarts the drain, and the DrainRequest is not written after each read. */
+	int64_t seen_empty_wall_ms;
+	/* When TiCDC's port was first found closed, or 0 if TiCDC may still take work. */
+	int64_t port_closed_ms;
+	int64_t now_ms, wall_ms;
 };
 
 struct td_outcome {
@@ -42,6 +47,9 @@ struct td_outcome {
 	struct td_drain_status status;
 	/* True if the phase is Drained only because the DrainRequest already says so. */
 	bool repeats_proof;
+	/* True if the pod's own sidecar knows only an old proof, so that the pod's helper must
+	 * close the report. */
+	bool is_left_to_helper;
 };
 
 /* True if the last read of the capture shows work, and is not older than since_ms. */

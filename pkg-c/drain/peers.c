@@ -3,6 +3,7 @@
 #include "drain/peers.h"
 
 #include "base/text.h"
+#include "api/drainrequest.h"
 #include "api/pod.h"
 
 #include <string.h>
@@ -18,7 +19,7 @@
 
 /* The pods and captures that td_peers_summarize() works on. */
 struct view {
-	const struct td_informer *pods;
+	const struct td_informer *pods, *drains;
 	/* The local pod, or NULL if it is not known. */
 	const struct td_kube_object *local_pod;
 	/* The address that the local capture advertises, or "" if it is not listed. */
@@ -74,6 +75,27 @@ static unsigned count_starting(const struct view *view)
 	return count;
 }
 
+/* True if the pod is terminating, or an open DrainRequest asks for the drain of its capture. */
+static bool is_to_be_drained(const struct view *view, const struct td_kube_object *pod,
+			     const char *capture)
+{
+	const struct td_kube_object *request, *other;
+
+	if (td_pod_is_terminating(pod))
+		return true;
+	request =
+		td_drainrequest_active_for_pod(view->drains, pod->name, pod->uid, capture, &other);
+	return request && !td_drainrequest_of(request)->dry_run;
+}
+
+/* True if pod a is drained before pod b, given that both are to be drained. */
+static bool comes_before(const struct td_kube_object *a, const struct td_kube_object *b)
+{
+	if (td_pod_is_terminating(a) != td_pod_is_terminating(b))
+		return td_pod_is_terminating(a);
+	return td_pod_deadline_before(a, b);
+}
+
 /* Adds another capture to the totals in *peers. */
 static void count_peer(const struct view *view, const struct td_probed_capture *probed,
 		       const struct td_kube_object *pod, struct td_node *node,
@@ -88,7 +110,12 @@ static void count_peer(const struct view *view, const struct td_probed_capture *
 	peers->has_terminating |= node->terminating && !is_down;
 	peers->has_only_terminating &= node->terminating || is_down;
 	peers->has_earlier_deadline |= stops_first && !is_down;
+	if (pod && !is_down && is_to_be_drained(view, pod, probed->capture.id)) {
+		peers->has_contender = true;
+		peers->ahead += !view->local_pod || comes_before(pod, view->local_pod);
+	}
 	if (node->liveness > TD_ALIVE) {
+		peers->has_marked = true;
 		peers->has_draining |= node->terminating && node->liveness == TD_DRAINING;
 		peers->has_drained |= node->terminating && node->liveness == TD_STOPPING;
 		/* This peer blocks our drain: TiCDC drains one capture at a time. Remember its pod
@@ -137,6 +164,7 @@ bool td_peers_summarize(const struct td_context *context, const char *capture,
 {
 	char local_address[TD_ADDRESS_MAX] = "";
 	struct view view = {.pods = context->pods,
+			    .drains = context->drains,
 			    .local_pod = td_informer_get(context->pods, context->pod_name),
 			    .local_address = local_address,
 			    .probed = probed,

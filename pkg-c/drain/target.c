@@ -70,7 +70,7 @@ struct td_target {
 	 * pod runs on after that if its kubelet is lost. */
 	char refilled_capture[TD_ID_MAX];
 	/* See td_outcome_input. */
-	int64_t helper_proof_ms;
+	int64_t helper_proof_ms, port_closed_ms;
 
 	char takeover_version[TD_REFLECTOR_VERSION_MAX];
 	bool must_step_back;
@@ -275,6 +275,7 @@ static void set_desired(struct td_target *target, bool hook_waits)
 		.endpoint_is_guess = fallbacks && fallbacks->is_guess,
 		.since_ms = target->termination.since_ms,
 		.deadline_ms = target->termination.until_ms,
+		.allows_batches = context->config->max_batch_size > 0,
 		.all_terminating = target->full_stop.is_on,
 		.successor_is_due = target->full_stop.is_successor_due,
 		.peers_terminating = td_pod_count_terminating(context->pods, context->pod_uid)};
@@ -324,6 +325,14 @@ static void observe_helper_proof(struct td_target *target)
 		target->helper_proof_ms = td_loop_now_ms(target->context->loop);
 }
 
+static void observe_port(struct td_target *target)
+{
+	if (!td_core_has_stopped_listening(td_target_core(target)))
+		target->port_closed_ms = 0;
+	else if (!target->port_closed_ms)
+		target->port_closed_ms = td_loop_now_ms(target->context->loop);
+}
+
 static void compute_outcome(struct td_target *target, bool is_gone)
 {
 	static const char *const no_changefeeds[] = {NULL};
@@ -343,9 +352,12 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 		.is_gone = is_gone,
 		.is_refilled = target->refilled_capture[0],
 		.slot_pod_is_safe_to_delete =
-			core->peers.slot_pod_stays &&
+			core->peers.slot_pod[0] &&
 			td_drainrequest_has_drained(context->drains, core->peers.slot_pod),
-		.now_ms = td_loop_now_ms(context->loop)};
+		.seen_empty_wall_ms = target->outcome.status.seen_empty_wall_ms,
+		.port_closed_ms = target->port_closed_ms,
+		.now_ms = td_loop_now_ms(context->loop),
+		.wall_ms = td_loop_wall_ms(context->loop)};
 
 	td_outcome_compute(&input, &target->outcome);
 }
@@ -381,6 +393,7 @@ void td_target_reconcile(struct td_target *target, const struct td_termination *
 	set_desired(target, hook_waits);
 	observe_helper_proof(target);
 	observe_refill(target);
+	observe_port(target);
 	compute_outcome(target, false);
 	log_state(target);
 }
@@ -403,6 +416,8 @@ static enum td_access shown_access(const struct td_target *target)
 	enum td_access access =
 		td_access_of(&shown->core, &shown->status, td_loop_now_ms(target->context->loop));
 
+	if (shown->is_left_to_helper)
+		return TD_ACCESS_UNPROVEN;
 	/* Report a lost node at once. With TD_ACCESS_UNKNOWN, a process that drains another pod
 	 * would wait for TiCDC's first response before it writes the status. */
 	if (access == TD_ACCESS_UNKNOWN && target->termination.is_terminating &&
@@ -583,6 +598,8 @@ static bool contradicts_newer_status(const struct td_target *target)
 {
 	const struct td_drainrequest *previous = previous_status(target);
 
+	if (target->shown.is_left_to_helper)
+		return !target->outcome.is_left_to_helper;
 	if (target->shown.repeats_proof)
 		return previous && !previous->is_drained;
 	return target->outcome.repeats_proof && target->shown.status.phase != TD_PHASE_DRAINED;

@@ -207,6 +207,7 @@ static void begin_moves(struct td_managed *managed)
 						    .source = &managed->options.context->process,
 						    .capture = managed->capture,
 						    .family = TD_FAMILY_MANAGED,
+						    .budget = managed->options.budget,
 						    .observed = on_load,
 						    .userdata = managed};
 

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "coordinator/core.h"
+#include "moves/budget.h"
 #include "moves/planner.h"
 #include "api/context.h"
 
@@ -24,6 +25,8 @@ struct td_managed_options {
 	const struct td_core *core;
 	/* The captures that TiCDC listed last. */
 	struct td_nodes *nodes;
+	/* NULL if requests about tables cost nothing. */
+	struct td_budget *budget;
 	/* Requests a list of all captures with their work. Each capture must respond within
 	 * timeout_ms. */
 	void (*request_probe)(int64_t timeout_ms, void *userdata);

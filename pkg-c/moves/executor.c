@@ -49,6 +49,17 @@ static int64_t now(const struct td_executor *executor)
 	return td_loop_now_ms(executor->options.context->loop);
 }
 
+/* ---- the budget ---- */
+
+/* True if the budget covers any next request, and the pending listings, which are paid for when
+ * they end. */
+static bool can_pay(const struct td_executor *executor)
+{
+	size_t needed = (executor->planner.listings + 1) * (size_t)TD_COST_LISTING;
+
+	return td_budget_covers(executor->options.budget, needed, now(executor));
+}
+
 /* ---- moves ---- */
 
 static void run_planner(struct td_executor *executor);
@@ -94,6 +105,7 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 		return;
 	}
 	*post = (struct post){.executor = executor, .move = *move};
+	td_budget_spend(executor->options.budget, TD_COST_FORWARDED, now(executor));
 	if (move->work == TD_WORK_MAINTAINERS)
 		post->call = td_ticdc_post_move_maintainer(options->context->ticdc,
 							   options->process, move->changefeed,
@@ -120,18 +132,19 @@ static void plan_tables(struct td_executor *executor, size_t list, const struct 
 	free(kept);
 }
 
-static void on_tables(const struct td_table *tables, size_t count, bool no_maintainer,
-		      const struct td_error *err, void *userdata)
+static void on_tables(const struct td_table_list *list, const struct td_error *err, void *userdata)
 {
 	struct listing *listing = userdata;
 	struct td_executor *executor = listing->executor;
 
 	listing->call = NULL;
+	if (!list->no_maintainer)
+		td_budget_spend(executor->options.budget, TD_COST_LISTING, now(executor));
 	executor->listed_count++;
-	executor->unmaintained += no_maintainer;
-	if (err->code != TD_OK && !no_maintainer && executor->first_error.code == TD_OK)
+	executor->unmaintained += list->no_maintainer;
+	if (err->code != TD_OK && !list->no_maintainer && executor->first_error.code == TD_OK)
 		executor->first_error = *err;
-	plan_tables(executor, (size_t)(listing - executor->listings), tables, count);
+	plan_tables(executor, (size_t)(listing - executor->listings), list->tables, list->count);
 	run_planner(executor);
 }
 
@@ -146,11 +159,16 @@ static void list_tables(struct td_executor *executor, const struct td_planner_ac
 				    action->move.changefeed, executor->capture, on_tables, listing);
 }
 
+static bool may_request_more(const struct td_executor *executor)
+{
+	return executor->accepted_count < ACCEPTED_MAX && can_pay(executor);
+}
+
 static void run_planner(struct td_executor *executor)
 {
 	struct td_planner_action action;
 
-	while (executor->accepted_count < ACCEPTED_MAX &&
+	while (may_request_more(executor) &&
 	       td_planner_next(&executor->planner, now(executor), &action)) {
 		if (action.lists_tables)
 			list_tables(executor, &action);
@@ -197,6 +215,16 @@ static void finish_pass(struct td_executor *executor)
 	executor->options.pass_finished(&response, executor->options.userdata);
 }
 
+/* True if the pass has gone through all tables, or has reached a limit. */
+static bool has_finished_pass(const struct td_executor *executor)
+{
+	if (executor->planner.move_count)
+		return false;
+	if (executor->planner.pass_is_over || executor->accepted_count >= ACCEPTED_MAX)
+		return true;
+	return !executor->planner.listings && !can_pay(executor);
+}
+
 static void tick(void *userdata)
 {
 	struct td_executor *executor = userdata;
@@ -210,8 +238,7 @@ static void tick(void *userdata)
 	if (!executor->reading)
 		td_timer_arm(executor->timer, READ_MS);
 	run_planner(executor);
-	if (executor->options.pass_finished && !executor->planner.move_count &&
-	    (executor->planner.pass_is_over || executor->accepted_count >= ACCEPTED_MAX))
+	if (executor->options.pass_finished && has_finished_pass(executor))
 		finish_pass(executor);
 }
 

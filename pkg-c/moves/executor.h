@@ -4,6 +4,7 @@
 #define TD_MOVES_EXECUTOR_H
 
 #include "coordinator/core.h"
+#include "moves/budget.h"
 #include "moves/move_set.h"
 #include "moves/planner.h"
 #include "api/context.h"
@@ -28,6 +29,9 @@ struct td_executor_options {
 	/* Optional. The executor skips the tables in this set, and adds each table whose move TiCDC
 	 * accepts. */
 	struct td_move_set *moved;
+	/* Optional. The executor pays for each request from this budget, and sends none that it
+	 * cannot pay for. */
+	struct td_budget *budget;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);

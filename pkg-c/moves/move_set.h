@@ -1,8 +1,5 @@
-/* The set of tables that the sidecar has already asked TiCDC to move. If TiCDC cannot drain, the
- * sidecar moves all tables itself, in rounds. The set keeps it from moving a table twice in one
- * round.
- *
- * The set stays small: it grows by at most 200 tables every 2 s, for at most a minute. */
+/* A set of tables, which keeps the sidecar from requesting the same move twice. It stays small
+ * because the rate of move requests is limited. */
 #ifndef TD_MOVES_MOVE_SET_H
 #define TD_MOVES_MOVE_SET_H
 

@@ -174,19 +174,41 @@ static void end_finished_moves(struct td_planner *planner, const struct td_captu
 	}
 }
 
+void td_planner_list_again(struct td_planner *planner)
+{
+	planner->pass_is_over = false;
+	enter_phase(planner, TD_WORK_DISPATCHERS);
+}
+
+/* True if the changefeed's work may be moved. A request about a table hangs if its
+ * maintainer moves, and TiCDC's own drain is about to move the source's maintainers. */
+static bool may_move(const struct td_planner *planner, const struct td_capture_load *load,
+		     const char *changefeed)
+{
+	return !planner->batch_size ||
+	       !td_strv_contains(load->changefeeds[TD_WORK_MAINTAINERS],
+				 load->changefeed_counts[TD_WORK_MAINTAINERS], changefeed);
+}
+
 void td_planner_observe(struct td_planner *planner, const struct td_capture_load *load,
 			int64_t now_ms)
 {
-	end_finished_moves(planner, load);
+	if (!planner->batch_size)
+		end_finished_moves(planner, load);
 	planner->counts[TD_WORK_MAINTAINERS] = load->counts.maintainers;
 	planner->counts[TD_WORK_DISPATCHERS] = load->counts.dispatchers;
 	planner->cursor = 0;
 	for (int work = 0; work < TD_WORK_COUNT; work++) {
 		td_buf_clear(&planner->names[work]);
-		for (size_t i = 0; i < load->changefeed_counts[work]; i++)
-			(void)td_buf_append(&planner->names[work], load->changefeeds[work][i],
-					    strlen(load->changefeeds[work][i]) + 1);
+		for (size_t i = 0; i < load->changefeed_counts[work]; i++) {
+			const char *name = load->changefeeds[work][i];
+
+			if (may_move(planner, load, name))
+				(void)td_buf_append(&planner->names[work], name, strlen(name) + 1);
+		}
 	}
+	if (planner->batch_size)
+		return;
 	if (planner->pass_is_over && !planner->move_count &&
 	    (planner->pass_ms == INT64_MIN || now_ms - planner->pass_ms >= PASS_MS)) {
 		planner->pass_is_over = false;
@@ -201,8 +223,10 @@ static bool plan_move(struct td_planner *planner, int64_t now_ms, const char *ch
 	struct td_move *move = &planner->moves[planner->move_count++];
 	struct td_node *destination = least_loaded(planner);
 
-	*move = (struct td_move){
-		.work = planner->phase, .table = table, .until_ms = now_ms + MOVE_TIMEOUT_MS};
+	*move = (struct td_move){.work = planner->phase,
+				 .table = table,
+				 .until_ms = planner->batch_size ? INT64_MAX
+								 : now_ms + MOVE_TIMEOUT_MS};
 	memcpy(move->changefeed, changefeed, sizeof(move->changefeed));
 	memcpy(move->to, destination->id, sizeof(move->to));
 	destination->load[planner->phase]++;
@@ -214,6 +238,8 @@ static bool has_room(const struct td_planner *planner, const char *changefeed)
 {
 	size_t count = 0;
 
+	if (planner->batch_size)
+		return true;
 	for (size_t i = 0; i < planner->move_count; i++)
 		count += strcmp(planner->moves[i].changefeed, changefeed) == 0;
 	return count < TD_BATCH_PART;
@@ -260,11 +286,21 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 	return false;
 }
 
+/* Plans the next action beside TiCDC's own drain. */
+static bool plan_batch(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
+{
+	if (planner->move_count >= planner->batch_size || !planner->destination_count)
+		return false;
+	return !planner->pass_is_over && plan_table(planner, now_ms, ret);
+}
+
 bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
 	const char *changefeed = NULL;
 
 	expire_moves(planner, now_ms);
+	if (planner->batch_size)
+		return plan_batch(planner, now_ms, ret);
 	if (planner->pass_is_over || !planner->destination_count ||
 	    planner->move_count == TD_BATCH_MAX)
 		return false;
@@ -304,6 +340,19 @@ static bool is_same_move(const struct td_move *a, const struct td_move *b)
 {
 	return a->work == b->work && a->table.id == b->table.id && a->table.mode == b->table.mode &&
 	       strcmp(a->changefeed, b->changefeed) == 0;
+}
+
+bool td_planner_is_moving(const struct td_planner *planner, const char *changefeed,
+			  struct td_table table)
+{
+	for (size_t i = 0; i < planner->move_count; i++) {
+		const struct td_move *move = &planner->moves[i];
+
+		if (move->table.id == table.id && move->table.mode == table.mode &&
+		    strcmp(move->changefeed, changefeed) == 0)
+			return true;
+	}
+	return false;
 }
 
 void td_planner_move_failed(struct td_planner *planner, const struct td_move *move, int64_t now_ms)

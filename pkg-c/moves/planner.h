@@ -6,6 +6,9 @@
  * first, and then their tables, in batches like those of TiCDC's own drain. A move that hangs times
  * out, and the next pass retries it.
  *
+ * With a batch_size, the planner helps a drain that TiCDC is running. It then moves only tables,
+ * any number of them of one changefeed. The caller begins each pass, and ends each move.
+ *
  * A drain moves all work off the source. Rebalancing leaves the source its fair share.
  *
  * The planner can also start a maintainer that is not running on any capture, because a move
@@ -72,6 +75,9 @@ struct td_planner {
 	/* How many listings may be pending at a time: 1, unless the caller sets it after
 	 * td_planner_init(). At most TD_LISTS_MAX. */
 	size_t listings_max;
+	/* How many tables move at a time beside TiCDC's own drain, at most TD_BATCH_MAX. It is 0,
+	 * unless the caller sets it. The caller may change it to another positive number. */
+	size_t batch_size;
 
 	struct td_node destinations[TD_DESTINATIONS_MAX];
 	size_t destination_count;
@@ -129,7 +135,13 @@ bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_plann
  * them failed. */
 void td_planner_listed(struct td_planner *planner, size_t index, const struct td_table *tables,
 		       size_t count);
+/* Drops the tables that wait to be moved, and begins with the first changefeed again. The moves in
+ * progress go on. Requires a batch_size, and that no listing is pending. */
+void td_planner_list_again(struct td_planner *planner);
 void td_planner_move_failed(struct td_planner *planner, const struct td_move *move, int64_t now_ms);
+/* True if a move of this table is in progress. */
+bool td_planner_is_moving(const struct td_planner *planner, const char *changefeed,
+			  struct td_table table);
 /* Stops tracking a move, without waiting for it to finish. */
 void td_planner_forget(struct td_planner *planner, const struct td_move *move);
 

@@ -251,6 +251,8 @@ static void set_headers(struct td_http_call *call, const struct td_http_request 
 	}
 	if (!has_content_type)
 		(void)curl_slist_append(call->headers, "Content-Type:");
+	if (request->closes_connection)
+		(void)curl_slist_append(call->headers, "Connection: close");
 }
 
 static void note_setopt_result(struct td_http_call *call, CURLcode code)
@@ -301,6 +303,8 @@ static void set_connection(struct td_http_call *call, const struct td_http_reque
 	SET(CURLOPT_TIMEOUT_MS, (long)request->total_timeout_ms);
 	SET(CURLOPT_DNS_CACHE_TIMEOUT, DNS_CACHE_S);
 	SET(CURLOPT_MAXLIFETIME_CONN, CONNECTION_AGE_S_MAX);
+	/* libcurl keeps a connection unless the response, too, says "Connection: close". */
+	SET(CURLOPT_FORBID_REUSE, (long)request->closes_connection);
 	/* Without this option, cancelling a request would block until its DNS lookup has ended. */
 	SET(CURLOPT_QUICK_EXIT, 1L);
 }

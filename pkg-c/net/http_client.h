@@ -60,6 +60,9 @@ struct td_http_request {
 	const void *body;
 	size_t body_len;
 	struct td_http_tls tls;
+	/* If true, the request has the header "Connection: close", and its connection is not used
+	 * again. */
+	bool closes_connection;
 
 	int64_t connect_timeout_ms;
 	/* The time limit of the whole request, or 0 for no limit. */

@@ -9,7 +9,6 @@
  * collector estimates the difference between the clocks, and corrects for it. */
 #include "peers/request_gc.h"
 
-#include "base/hash.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -18,6 +17,7 @@
 #include "api/drainrequest.h"
 #include "api/message.h"
 #include "api/pod.h"
+#include "api/proof_age.h"
 #include "kube/version.h"
 
 #include <stdio.h>
@@ -84,13 +84,9 @@ static int64_t first_status_due_ms(const struct td_request_gc *gc,
 	return drain->created_wall_ms + gc->clock_ahead_ms + FIRST_STATUS_MS;
 }
 
-/* True if status.selector shows that the DrainRequest belongs to this TiCDC cluster, and not to
- * another in the same namespace. A missing selector also counts as a match, because older versions
- * of the CRD drop that field. */
 static bool is_of_this_cluster(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
-	return !drain->selector ||
-	       drain->selector == td_hash_string(gc->context->config->pod_selector);
+	return td_drainrequest_is_of_cluster(drain, gc->context->config->pod_selector);
 }
 
 /* True if the DrainRequest is still in progress, or is only provisionally Drained. A sidecar that
@@ -138,6 +134,10 @@ static void plan_for_report_without_pod(const struct td_request_gc *gc,
 		plan_closing(gc, drain, TD_PHASE_DRAINED, "ProvenEmpty", ret);
 		set_message(ret, "%.150s was empty at its last report, and has stopped",
 			    drain->pod);
+		/* The pod's end was not seen, so TiCDC may have run until now. */
+		if (td_proof_is_too_old(drain->seen_empty_wall_ms,
+					td_loop_wall_ms(gc->context->loop)))
+			td_proof_describe_too_old(drain->pod, &ret->status);
 	} else {
 		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "SidecarLost", ret);
 		set_message(ret,

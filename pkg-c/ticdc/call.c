@@ -160,6 +160,17 @@ static char *path_new(const struct td_ticdc_request *request)
 	return ret;
 }
 
+/* True if TiCDC may forward the request over TLS. It then opens a new connection, and leaves it
+ * open for 90 s, unless the request asks to close it. TiCDC accepts only 1,000 connections. */
+static bool may_leave_connection(const struct td_ticdc_call *call)
+{
+	const char *path = call->request.path;
+
+	if (!call->client->options.tls.ca_file)
+		return false;
+	return strncmp(path, "/api/", 5) == 0 && strcmp(path, "/api/v1/status") != 0;
+}
+
 static struct td_http_call *send_request(struct td_ticdc_call *call, const char *url,
 					 const char *user, const char *password)
 {
@@ -180,6 +191,7 @@ static struct td_http_call *send_request(struct td_ticdc_call *call, const char 
 				     .body = body,
 				     .body_len = body ? strlen(body) : 0,
 				     .tls = call->client->options.tls,
+				     .closes_connection = may_leave_connection(call),
 				     .connect_timeout_ms = CONNECT_TIMEOUT_MS,
 				     .total_timeout_ms = total_ms ? total_ms : DEFAULT_TIMEOUT_MS,
 				     .idle_timeout_ms = IDLE_TIMEOUT_MS,

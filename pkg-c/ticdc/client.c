@@ -190,6 +190,20 @@ struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
 				    done, userdata);
 }
 
+/* The timeout of a request that waits for a move. TiCDC itself waits as long. */
+#define MOVE_WAIT_MS 60000
+#define MOVE_PATH_MAX 256
+
+/* Some versions of TiCDC wait for the move even with wait=false. */
+static void format_move_path(struct td_table table, const char *to_capture, bool waits,
+			     char into[MOVE_PATH_MAX])
+{
+	(void)snprintf(into, MOVE_PATH_MAX,
+		       "/api/v2/changefeeds/$N/move_table?keyspace=$K&namespace=$K&tableID=%" PRId64
+		       "&targetNodeID=%s&mode=%d&wait=%s",
+		       table.id, to_capture, table.mode, waits ? "true" : "false");
+}
+
 /* Asks TiCDC to move one table to another capture.
  *
  * TiCDC rejects this request for a table that is split into several key ranges. Its endpoint for
@@ -206,7 +220,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 	/* TiCDC's classic architecture can move tables only for changefeeds named "default/...". */
 	bool has_movable_keyspace = !is_classic || strncmp(changefeed, "default/", 8) == 0;
 	bool is_valid = td_ticdc_is_id(to_capture) && has_movable_keyspace;
-	char path[256];
+	char path[MOVE_PATH_MAX];
 	char body[TD_ID_MAX + 64];
 	struct td_ticdc_request request = {
 		.method = "POST", .path = is_valid ? path : NULL, .changefeed = changefeed};
@@ -218,16 +232,27 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 			       "{\"capture_id\":\"%s\",\"table_id\":%" PRId64 "}", to_capture,
 			       table.id);
 	} else {
-		/* wait=false asks TiCDC to respond before the move is done. Some versions wait
-		 * anyway. */
-		(void)snprintf(path, sizeof(path),
-			       "/api/v2/changefeeds/$N/"
-			       "move_table?keyspace=$K&namespace=$K&tableID=%" PRId64
-			       "&targetNodeID=%s&mode=%d&wait=false",
-			       table.id, to_capture, table.mode);
+		format_move_path(table, to_capture, false, path);
 	}
 	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_MOVE, &request,
 				    is_classic ? expect_accepted : expect_ok, done, userdata);
+}
+
+struct td_ticdc_call *td_ticdc_move_table_and_wait(struct td_ticdc_client *client,
+						   const struct td_ticdc_endpoint *endpoint,
+						   const char *changefeed, struct td_table table,
+						   const char *to_capture,
+						   td_ticdc_response_fn done, void *userdata)
+{
+	char path[MOVE_PATH_MAX];
+	const struct td_ticdc_request request = {.method = "POST",
+						 .path = td_ticdc_is_id(to_capture) ? path : NULL,
+						 .changefeed = changefeed,
+						 .total_ms = MOVE_WAIT_MS};
+
+	format_move_path(table, to_capture, true, path);
+	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_MOVE, &request, expect_ok, done,
+				    userdata);
 }
 
 struct td_ticdc_call *td_ticdc_post_move_maintainer(struct td_ticdc_client *client,

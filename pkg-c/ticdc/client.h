@@ -158,6 +158,14 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       const char *to_capture, td_ticdc_response_fn done,
 					       void *userdata);
 
+/* Moves a table in TiCDC's new architecture. Success means that the move has finished. TiCDC gives
+ * up waiting after a minute. */
+struct td_ticdc_call *td_ticdc_move_table_and_wait(struct td_ticdc_client *client,
+						   const struct td_ticdc_endpoint *endpoint,
+						   const char *changefeed, struct td_table table,
+						   const char *to_capture,
+						   td_ticdc_response_fn done, void *userdata);
+
 /* Asks TiCDC to move a changefeed's maintainer, with its DDL replication, to another capture. Only
  * a build that is detected as TD_FAMILY_MANAGED has this route. No released TiCDC is known to have
  * it. */
@@ -199,10 +207,28 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint, const char *id,
 					td_ticdc_load_fn done, void *userdata);
 
-/* Receives a changefeed's tables. On failure, no_maintainer is true if the changefeed is missing,
- * is not running or has no maintainer. Its tables can then be neither listed nor moved. */
-typedef void (*td_ticdc_tables_fn)(const struct td_table *tables, size_t count, bool no_maintainer,
-				   const struct td_error *err, void *userdata);
+/* How many of a changefeed's tables a capture has. */
+struct td_table_share {
+	char capture[TD_ID_MAX];
+	uint32_t count;
+};
+
+/* A changefeed's tables on one capture. After a failure, only no_maintainer may be set. */
+struct td_table_list {
+	const struct td_table *tables;
+	size_t count;
+	/* True if the changefeed is missing, is not running or has no maintainer. Its tables can
+	 * then be neither listed nor moved. */
+	bool no_maintainer;
+	/* The maintainer's "host:port", and the shares of the captures that have tables. A classic
+	 * TiCDC reports neither: the address is then "". */
+	char maintainer[TD_ADDRESS_MAX];
+	const struct td_table_share *shares;
+	size_t share_count;
+};
+
+typedef void (*td_ticdc_tables_fn)(const struct td_table_list *list, const struct td_error *err,
+				   void *userdata);
 
 /* Lists the tables that a changefeed has on a capture, including separate entries for the redo log.
  * TiCDC's pseudo-table for schema changes is left out. */

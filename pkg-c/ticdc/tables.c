@@ -22,6 +22,7 @@
 /* The timeout for listing a changefeed's tables. The list can be long, and the maintainer busy. */
 #define LIST_TIMEOUT_MS 30000
 #define TABLES_MAX (500000 * sizeof(struct td_table))
+#define SHARES_MAX (1000 * sizeof(struct td_table_share))
 
 /* The values of TiCDC's query parameter `mode`. */
 enum mode { MODE_ORDINARY = 0, MODE_REDO = 1 };
@@ -38,15 +39,24 @@ struct tables_call {
 	enum mode mode;
 	/* An array of struct td_table. */
 	struct td_buf tables;
+	/* An array of struct td_table_share. */
+	struct td_buf shares;
+	char maintainer[TD_ADDRESS_MAX];
 };
 
 static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct tables_call *op = (struct tables_call *)call;
-	const void *tables = err->code == TD_OK ? op->tables.data : NULL;
+	struct td_table_list list = {.no_maintainer = op->no_maintainer};
 
-	op->done(tables, tables ? op->tables.len / sizeof(struct td_table) : 0, op->no_maintainer,
-		 err, call->userdata);
+	if (err->code == TD_OK) {
+		list.tables = (const void *)op->tables.data;
+		list.count = op->tables.len / sizeof(*list.tables);
+		list.shares = (const void *)op->shares.data;
+		list.share_count = op->shares.len / sizeof(*list.shares);
+		memcpy(list.maintainer, op->maintainer, sizeof(list.maintainer));
+	}
+	op->done(&list, err, call->userdata);
 }
 
 static void release(struct td_ticdc_call *call)
@@ -54,6 +64,7 @@ static void release(struct td_ticdc_call *call)
 	struct tables_call *op = (struct tables_call *)call;
 
 	td_buf_done(&op->tables);
+	td_buf_done(&op->shares);
 }
 
 /* ---- parsing ---- */
@@ -77,6 +88,16 @@ static bool parse_table_ids(struct tables_call *op, const json_t *entry)
 	return json_is_array(ids);
 }
 
+/* Notes how many tables a capture has. A capture beyond the limit seems to have none. */
+static void add_share(struct tables_call *op, const char *capture, const json_t *entry)
+{
+	struct td_table_share share = {
+		.count = (uint32_t)json_array_size(json_object_get(entry, "table_ids"))};
+
+	if (td_strlcpy_utf8(share.capture, sizeof(share.capture), capture))
+		(void)td_buf_append(&op->shares, &share, sizeof(share));
+}
+
 /* Parses a changefeed's tables, which TiCDC groups by capture. An empty list is an error, not "no
  * tables": TiCDC lists a pseudo-table 0 for schema changes, except briefly while the changefeed's
  * maintainer moves. */
@@ -93,6 +114,8 @@ static bool parse_nodes(struct tables_call *op, const json_t *root)
 			return false;
 		if (strcmp(node, op->capture) == 0 && !parse_table_ids(op, item))
 			return false;
+		if (op->mode == MODE_ORDINARY)
+			add_share(op, node, item);
 	}
 	return json_array_size(items) > 0;
 }
@@ -183,6 +206,9 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 		op->no_maintainer = true;
 		td_error_set(err, TD_ERR_PROTOCOL, TD_ERROR_NOT_RUNNING);
 	} else {
+		if (!td_ticdc_is_address(maintainer) ||
+		    !td_strlcpy_utf8(op->maintainer, sizeof(op->maintainer), maintainer))
+			op->maintainer[0] = '\0';
 		op->has_redo = level_len && strcmp(level, "none") != 0;
 		request_list(op);
 	}
@@ -223,6 +249,7 @@ struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum t
 
 	op->done = done;
 	td_buf_init(&op->tables, TABLES_MAX);
+	td_buf_init(&op->shares, SHARES_MAX);
 	(void)snprintf(path, sizeof(path),
 		       is_classic ? "/api/v2/processors/$N/%s?namespace=$K"
 				  : "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",

@@ -80,11 +80,12 @@ build_older_versions() {
   buildah rm --all >/dev/null
 }
 
-# What people upgrade from, and go back to: the newest tag below HEAD, and until there is one, 0.4.0. It shares the
-# layer with the compiler and the libraries with the current image.
-build_last_version() {
+# What people upgrade from, and go back to: the newest tag below HEAD, and until there is one, 0.5.0. It and
+# 0.4.0 share the layer with the compiler and the libraries with the current image.
+build_last_versions() {
   tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
-  build_old last "${tag:-53c2147}" --layers
+  build_old last "${tag:-12bdba0d}" --layers
+  build_old 0.4.0 53c2147 --layers
 }
 
 build_current() {
@@ -110,7 +111,7 @@ mkdir -p "$cache/images"
 older=$!
 trap wait EXIT
 build_current
-[ "${2:-}" = current ] || build_last_version
+[ "${2:-}" = current ] || build_last_versions
 build_pause
 wait "$older"
 buildah rm --all >/dev/null

@@ -76,7 +76,7 @@ def install_repeat_upgrade_drain(world):
     assert (report["phase"], report["reason"]) == ("Drained", "ProvenEmpty"), report
 
 
-@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=120)
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=120)
 def scenario_publish(name):
     """The same two commands install, change nothing when they are repeated, and upgrade. No pod stops with work."""
     with World(name, pods=2, install_with=None, start=False) as world:

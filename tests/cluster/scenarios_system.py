@@ -170,7 +170,7 @@ def remove_and_install_again(world):
     assert user_objects(world) == before
 
 
-@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=150)
+@runs(when=OWN_CLUSTER, seconds=150)
 def scenario_takeover(name):
     """An installation of 0.3.0 is taken over and upgraded. No TiCDC restarts, and no new pod lacks its sidecar."""
     install_loose_files("--set=pods[0].team=old,pullSecrets={registry}")

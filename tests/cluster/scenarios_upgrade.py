@@ -1,4 +1,4 @@
-"""From the last release to this checkout and back, by the commands of the manual."""
+"""From earlier releases to this checkout and back, by the commands of the manual."""
 
 import subprocess
 
@@ -11,8 +11,6 @@ from scenarios_stops import delete, expect_drained
 from schedule import OWN_CLUSTER, runs
 from world import SYSTEM, SYSTEM_NAMESPACE, wait_for
 
-LAST_TREE = CACHE / "last"
-
 
 def helm(*args):
     done = subprocess.run(["helm", *args], env=registry.ENVIRONMENT, capture_output=True, text=True, timeout=330,
@@ -21,11 +19,12 @@ def helm(*args):
     return done.stdout
 
 
-def install_last_release(world):
-    """Pushes the last release's charts beside today's, and installs them. The nodes have its image, tagged `last`."""
-    charts, version = f"oci://{registry.published()}/charts", guide.version_of(LAST_TREE)
+def install_release(world, tag):
+    """Pushes an earlier release's charts beside today's, and installs them. The nodes have its image, with that tag."""
+    tree = CACHE / tag
+    charts, version = f"oci://{registry.published()}/charts", guide.version_of(tree)
     for chart in (SYSTEM, "ticdc-drain"):
-        helm("package", f"{LAST_TREE}/charts/{chart}", "--app-version=last", f"--destination={FOLDER}")
+        helm("package", f"{tree}/charts/{chart}", f"--app-version={tag}", f"--destination={FOLDER}")
         helm("push", f"{FOLDER}/{chart}-{version}.tgz", charts)
     helm("install", SYSTEM, f"{charts}/{SYSTEM}", f"--version={version}", "-n", SYSTEM_NAMESPACE,
          "--create-namespace", "--wait")
@@ -57,20 +56,32 @@ def delete_a_pod(world, trigger):
     world.wait_settled()
 
 
-@runs(on=("1.34", "1.37"), when=OWN_CLUSTER, seconds=220)
+def upgrade_undo_and_upgrade(world, tag):
+    install_release(world, tag)
+    world.deploy_bare()
+    world.wait_ready()
+    apply(world, "before", podName="ticdc-1", dryRun=True)
+    wait_phase(world, "before", "DryRun")
+
+    change_version(world, "tasks.md", "Upgrade", guide.VERSION)
+    change_version(world, "operations.md", "Undo an upgrade", tag, REVISION="1", SYSTEM_REVISION="1")
+    change_version(world, "tasks.md", "Upgrade", guide.VERSION)
+    delete_a_pod(world, "after the upgrade")
+
+
+@runs(when=OWN_CLUSTER, seconds=220)
 def scenario_upgrade_and_go_back(name):
     """With unchanged values no TiCDC restarts in either direction, and pods are drained afterwards."""
     with Rollout(name, rollout=None, deploy=False, pods=2) as world:
-        install_last_release(world)
-        world.deploy_bare()
-        world.wait_ready()
-        apply(world, "before", podName="ticdc-1", dryRun=True)
-        wait_phase(world, "before", "DryRun")
-
-        change_version(world, "tasks.md", "Upgrade", guide.VERSION)
-        change_version(world, "operations.md", "Undo an upgrade", "last", REVISION="1", SYSTEM_REVISION="1")
-        change_version(world, "tasks.md", "Upgrade", guide.VERSION)
-        delete_a_pod(world, "after the upgrade")
+        upgrade_undo_and_upgrade(world, "last")
         change_version(world, "tasks.md", "Go back", "last")
         delete_a_pod(world, "after the way back")
+        return world.finish()
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
+def scenario_upgrade_from_0_4_0(name):
+    """An upgrade may skip a release."""
+    with Rollout(name, rollout=None, deploy=False, pods=2) as world:
+        upgrade_undo_and_upgrade(world, "0.4.0")
         return world.finish()

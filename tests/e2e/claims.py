@@ -8,8 +8,9 @@ import time
 
 from harness import Cluster, wait_for
 
-WORK = ("maintainers", "dispatchers", "triggers")
+WORK = ("maintainers", "dispatchers", "triggers", "preparing")
 ALL = (*WORK, "brokers")
+QUICK_BALANCE = ("--balance-ms", "2000")  # classic: a restarted capture gets tables soon, not within a minute
 
 
 @contextlib.contextmanager

@@ -123,7 +123,7 @@ class Cluster:
             self._start_simulators(changefeeds, tables, sim_args, kube_args)
             for pod in self.pods:
                 self.create_pod(pod)
-            wait_for("the cluster is placed and settled", lambda: self.sim("GET", "/sim/state").get("ready"), 60)
+            self.wait_for_ticdc()
             if not installed:
                 self.create_pod("preflight", app="preflight")
             wait_for("all sidecars are ready",
@@ -157,9 +157,15 @@ class Cluster:
             raise RuntimeError(f"{module} did not start; see {self.logs}/{module}.log")
         return line.split()[-1]
 
-    def _start_simulators(self, changefeeds, tables, sim_args, kube_args):
+    def start_ticdc(self, changefeeds, tables, sim_args):
         self.control = self._spawn("ticdc_sim", "cluster", "--family", self.family, "--changefeeds", str(changefeeds),
                                    "--tables", str(tables), "--expect", str(self.count), *sim_args)
+
+    def wait_for_ticdc(self):
+        wait_for("the cluster is placed and settled", lambda: self.sim("GET", "/sim/state").get("ready"), 60)
+
+    def _start_simulators(self, changefeeds, tables, sim_args, kube_args):
+        self.start_ticdc(changefeeds, tables, sim_args)
         self.service_account = os.path.join(self.dir, "serviceaccount")
         os.mkdir(self.service_account)
         self.kube_tls = ssl.create_default_context(cafile=make_authority(self.service_account))

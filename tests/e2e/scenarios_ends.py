@@ -140,7 +140,7 @@ def scenario_coordinator_dies_in_the_middle():
         totals = [int(status["tables"].partition("/")[2]) for status in said.of(stop) if status.get("tables")]
         assert totals == sorted(totals) and totals[0] == 200, totals
         begun = said.phases(stop)[said.phases(stop).index("Draining"):]
-        assert "Undrained" not in begun and not any(len(status["conditions"]) > 2 for status in said.of(stop)), said.of(stop)
+        assert "Undrained" not in begun and not any("Helped" in (c["type"] for c in status["conditions"]) for status in said.of(stop)), said.of(stop)
 
 
 def scenario_sidecar_dies_and_the_coordinator_leaves_too():

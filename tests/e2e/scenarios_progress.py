@@ -35,7 +35,7 @@ def block_a_sink(cluster):
 
 
 def scenario_progress_timeout_beside_a_blocked_sink_advises_no_more_time():
-    """The old replicas of the tables never close, although TiCDC counts them as moved."""
+    """The tables are prepared at their destinations, and never close at their origin."""
     with cluster_of("C", changefeeds=3, tables=90, grace=60, early_allowed=True) as cluster:
         stop = Stop(cluster)
         blocked = block_a_sink(cluster)

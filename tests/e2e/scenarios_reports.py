@@ -7,13 +7,13 @@ import subprocess
 import threading
 import time
 
-from claims import Stop, cluster_of, followers, holds, is_moving
+from claims import QUICK_BALANCE, Stop, cluster_of, followers, holds, is_moving
 from harness import NAMESPACE, PODS, ROOT, wait_for
 
 # The last release in which any number of helpers could write a report.
 RELEASED_COMMIT = "0816bc0"
-# 0.4.0, beside which today's sidecars run in an upgrade.
-LAST_COMMIT = "53c2147"
+# 0.5.0, beside which today's sidecars run in an upgrade.
+LAST_COMMIT = "12bdba0d"
 # Longer than the first helper waits for a silent sidecar.
 HELP_DELAY_SECONDS = 14
 
@@ -130,7 +130,7 @@ def scenario_second_helper_leaves_the_report_to_the_first():
 
 def scenario_second_stop_of_a_pod_is_reported():
     """All containers restart, as for a new sandbox. Later the pod is deleted, and that drain fails."""
-    with cluster_of("C", early_allowed=True) as cluster:
+    with cluster_of("C", early_allowed=True, sim_args=QUICK_BALANCE) as cluster:
         first = Stop(cluster)
         first.hooks_only("ticdc", "ticdc-drain").drained(60)
         wait_for_next_process_with_work(first)
@@ -146,7 +146,7 @@ def scenario_second_stop_of_a_pod_is_reported():
 
 def scenario_request_for_a_pod_without_sidecar_ends_with_its_process():
     """The drained TiCDC restarts and gets work. The first request says so, and a second request is served."""
-    with cluster_of("C", installed=False, early_allowed=True) as cluster:
+    with cluster_of("C", installed=False, early_allowed=True, sim_args=QUICK_BALANCE) as cluster:
         stop = Stop(cluster)
         cluster.apply("one", podName=stop.pod)
         cluster.wait_phase("one", "Drained")
@@ -253,7 +253,7 @@ def _build_released(commit):
     sources = subprocess.run(["git", "-C", ROOT, "archive", commit, "Makefile", "cmd", "pkg-c"],
                              check=True, stdout=subprocess.PIPE).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=sources, check=True)
-    subprocess.run(["make", "-s", "-C", folder, "MODE=mutate", f"VERSION={commit}", "all"],
+    subprocess.run(["make", "-s", "-C", folder, "MODE=mutate", "DEVELOPING=", f"VERSION={commit}", "all"],
                    check=True, stdout=subprocess.DEVNULL, env={**os.environ, "MAKEFLAGS": ""})
     return os.path.join(folder, "build", "mutate")
 

@@ -5,7 +5,7 @@ import signal
 import time
 from collections import Counter
 
-from claims import Stop, cluster_of, crash_until_backoff, daemon_of, followers, is_moving
+from claims import QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, daemon_of, followers, is_moving
 from harness import wait_for
 
 MAY_LINGER_S = 13  # one refresh of the event broker's gauge, half a second, and a machine that is busy
@@ -54,7 +54,7 @@ def scenario_undrainable_moves_a_table_at_most_twice():
 
 
 def every_pod(family):
-    with cluster_of(family, grace=90) as cluster:
+    with cluster_of(family, grace=90, sim_args=QUICK_BALANCE) as cluster:
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
             stop.drained(80)

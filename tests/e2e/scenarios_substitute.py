@@ -1,6 +1,6 @@
 """Pods whose sidecar does not run, or that have none yet: another one stands in."""
 
-from claims import Stop, cluster_of, followers, holds
+from claims import QUICK_BALANCE, Stop, cluster_of, followers, holds
 from harness import DRAINS, wait_for
 
 
@@ -37,7 +37,7 @@ def scenario_pod_without_sidecar_beside_others():
 
 def protected_first_rollout(family):
     """Each pod is drained by a request before it is replaced. Nobody's hook waits: there is none."""
-    with cluster_of(family, installed=False) as cluster:
+    with cluster_of(family, installed=False, sim_args=QUICK_BALANCE) as cluster:
         for pod in cluster.pods:
             cluster.wait_phase(f"preflight-{pod}", "DryRun", timeout=20)
         for pod in reversed(cluster.pods):

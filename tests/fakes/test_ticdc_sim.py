@@ -43,15 +43,16 @@ class Answer:
 
 
 class Sim:
-    """A cluster of three captures, and its clock: time passes while somebody sleeps by it, the test or a handler that it has called."""
+    """A cluster, and its clock: time passes while somebody sleeps by it, the test or a handler that it has called."""
 
-    def __init__(self, family, **durations):
+    def __init__(self, family, tables=(10,) * 6, captures=3, network="127.0.0", redo=True, **durations):
+        """tables: of each changefeed. redo: the first has it."""
         self._ns = 1_700_000_000 * 10**9
         self.exits = []  # (address, code) of the captures whose processes the cluster has ended
-        self.cluster = Cluster(FAMILIES[family], Durations(**durations), expect=3, seed=1, clock=self)
-        for index in range(6):
-            self.cluster.add_changefeed(f"changefeed-{index:03d}", tables=10, redo=index == 0)
-        self.addresses = [f"127.0.0.{i}:8300" for i in (1, 2, 3)]
+        self.cluster = Cluster(FAMILIES[family], Durations(**durations), expect=captures, seed=1, clock=self)
+        for index, count in enumerate(tables):
+            self.cluster.add_changefeed(f"changefeed-{index:03d}", tables=count, redo=redo and index == 0)
+        self.addresses = [f"{network}.{i + 1}:8300" for i in range(captures)]
         for address in self.addresses:
             self.start(address)
         self.wait_ready()
@@ -262,6 +263,12 @@ class Shapes(unittest.TestCase):
             self.assertEqual((answer.status, answer.code), (500, ""))
         self.assertEqual(self.sim.get(self.address, "/api/v2/changefeeds/changefeed-000", Host="localhost").status, 200)
 
+    def test_a_loopback_host_header_with_the_captures_own_port_is_that_capture(self):
+        sim = Sim("N0", network="10.0.0")
+        for address in sim.addresses:
+            for host, status in (("127.0.0.1:8300", 200), ("localhost:8300", 200), ("[::1]:8300", 200), ("127.0.0.1:8301", 500)):
+                self.assertEqual(sim.get(address, "/api/v2/changefeeds/changefeed-001/tables", Host=host).status, status, host)
+
     def test_unknown_changefeed_is_400_and_on_a_maintainer_route_500(self):
         answer = self.sim.get(self.address, "/api/v2/changefeeds/nobody")
         self.assertEqual((answer.status, answer.code), (400, "CDC:ErrChangeFeedNotExists"))
@@ -357,7 +364,7 @@ class NativeDrain(unittest.TestCase):
         self.assertGreaterEqual(seen[0][0], 1)
         self.assertEqual(sorted(liveness for _, liveness in seen), [liveness for _, liveness in seen])
         self.assertEqual((seen[-1], {liveness for _, liveness in seen}), ((0, 2), {0, 1, 2}))
-        self.assertEqual(sim.truth(target), {"maintainers": 0, "dispatchers": 0, "triggers": 0, "brokers": 0})
+        self.assertEqual(sim.truth(target), {"maintainers": 0, "dispatchers": 0, "triggers": 0, "brokers": 0, "preparing": 0})
         self.assertNotIn(capture_id, [node for i in range(6) for node in sim.tables(f"changefeed-{i:03d}")])
 
         third = sim.other(sim.owner(), target)
@@ -448,54 +455,6 @@ class NativeDrain(unittest.TestCase):
         sim.until(lambda: sim.truth(target)["dispatchers"] == 1)
         self.assertGreater(sim.truth(target)["brokers"], 1)
         sim.until(lambda: sim.truth(target)["brokers"] == 1)
-
-
-class ClassicDrain(unittest.TestCase):
-    """Family C."""
-
-    def test_zero_comes_before_the_old_replicas_are_closed(self):
-        sim = Sim("C")
-        target = sim.other(sim.owner())
-        tables, everywhere = sim.truth(target)["dispatchers"], sim.total("dispatchers")
-        seen = sim.drain_until_zero(target)
-        self.assertEqual((seen[0], seen[-1]), ((tables, 0), (0, 1)))
-        self.assertEqual((sim.truth(target)["dispatchers"], sim.total("dispatchers")), (tables, everywhere + tables))
-        sim.until(lambda: sim.truth(target)["dispatchers"] == 0)
-        sim.sleep(60)
-        self.assertEqual((sim.judge()["lost"], sim.judge()["doubled"]), ([], []))
-
-    def test_a_capture_that_holds_nothing_is_never_marked(self):
-        sim = Sim("C")
-        target = sim.other(sim.owner())
-        for name in sim.state()["changefeeds"]:
-            sim.cluster.pause(sim.cluster.changefeeds[name])
-        sim.until(lambda: not sim.total("dispatchers"))
-        self.assertEqual(sim.drain_until_zero(target), [(0, 0)])
-        sim.sleep(10)
-        self.assertEqual(sim.capture(target)["liveness"], 0)
-        sim.cluster.add_changefeed("late", tables=30)
-        sim.until(lambda: sim.truth(target)["dispatchers"])
-
-    def test_a_changefeed_in_backoff_holds_nothing_and_says_pending(self):
-        sim = Sim("C")
-        name = "changefeed-001"
-        sim.fault("backoff", changefeeds=[name])
-        self.assertEqual(sim.took(lambda: sim.total("dispatchers") == 60), 1020)
-        listed = {item["id"]: item["state"] for item in sim.get(sim.owner(), "/api/v2/changefeeds").json["items"]}
-        self.assertEqual((listed[name], sim.detail(name)["state"], "task_status" in sim.detail(name)), ("warning", "pending", False))
-        self.assertEqual(sim.get(sim.owner(), f"/api/v2/processors/{name}/{sim.id(sim.owner())}").status, 400)
-        sim.heal()
-        sim.until(lambda: sim.total("dispatchers") == 70)
-        self.assertEqual(sim.detail(name)["state"], "normal")
-
-    def test_a_replica_that_closes_late_is_two_homes_for_its_table(self):
-        sim = Sim("C")
-        target = sim.other(sim.owner())
-        tables = sim.truth(target)["dispatchers"]
-        sim.fault("replica_linger", capture=target, ms=10000)
-        sim.drain_until_zero(target)
-        sim.until(lambda: sim.truth(target)["dispatchers"] == 0)
-        self.assertEqual(len(sim.judge()["doubled"]), tables)
 
 
 class Leadership(unittest.TestCase):

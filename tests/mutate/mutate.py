@@ -6,7 +6,7 @@ usage: mutate.py LIST[,LIST] [NAME ...]      (from the top of the tree, with eve
 
 LIST says what is broken and how; the head of tests/mutate/mutations explains the form. Each mutation gets a copy of the tree with all
 that is built in it. The tests of the core or the controller are linked and run there one by one, until one fails: that one has caught it.
-Where a mutation names its scenario, that one alone is run. Fails when one is missed, and when the list is not true any more."""
+Where a mutation names its scenario, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
 import concurrent.futures
 import glob
 import os
@@ -21,12 +21,14 @@ BUILD = "build/mutate"
 # is busy.
 SECONDS = 5
 CONTROLLER_LIVES = 500
+REPORTS_LIVES = 500
 SCENARIOS = 4  # at once: they mostly wait
 
 
 class Mutation:
     def __init__(self, name):
         self.name, self.breaks, self.file, self.scenario, self.old, self.new = name, "", "", "", [], []
+        self.judges = ""
 
     def broken(self):
         """The text of the whole file when it is broken, or None: the original is not found exactly once."""
@@ -46,7 +48,7 @@ def read_list(path):
                 if value in mutations:
                     sys.exit("mutate: the list is not true: two are named %s" % value)
                 mutation = mutations[value] = Mutation(value)
-            elif key in ("breaks:", "file:", "scenario:"):
+            elif key in ("breaks:", "file:", "scenario:", "judges:"):
                 setattr(mutation, key[:-1], value)
             elif key in ("-", "+"):
                 (mutation.old if key == "-" else mutation.new).append(value)
@@ -97,7 +99,14 @@ def drain_tests():
     return [(binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
 
 
+def world_tests():
+    named, simulate = BUILD + "/simulate-named", BUILD + "/simulate-reports"
+    return [(named, [named]), (simulate, [simulate, "--seeds", str(REPORTS_LIVES)])]
+
+
 def tests_of(mutation):
+    if mutation.judges == "world":
+        return world_tests()
     if mutation.file.startswith("pkg-c/drain/") and not mutation.scenario:
         return drain_tests()
     if mutation.scenario:
@@ -143,7 +152,8 @@ def main():
     scenarios, unbroken = any(mutation.scenario for mutation in chosen), Mutation("")
     if scenarios:
         unbroken.scenario = "deleted_native"  # that all others pass as well, `make e2e` tells
-    for unbroken.file in [""] if scenarios else {os.path.dirname(mutation.file) + "/" for mutation in chosen}:
+    kinds = {("", mutation.judges) if mutation.judges else (os.path.dirname(mutation.file) + "/", "") for mutation in chosen}
+    for unbroken.file, unbroken.judges in [("", "")] if scenarios else kinds:
         caught = first_failure(".", unbroken)
         if caught:
             sys.exit("mutate: fails as it is, before any mutation: " + caught)

@@ -7,6 +7,7 @@
 #define NEWCOMER_MS 55000 /* a pod waits 60 s, by responses that take their time */
 #define OVERDUE_MS 30000  /* a successor that is created sooner costs no drain */
 #define FUTILE_MS 45000	  /* by then the pods have stopped draining into each other */
+#define GAINLESS_MS 55000 /* of the minute for which a pod between two marks tries, by reads that take their time */
 #define ALONE_MS 28000	  /* a pod stops within 30 s of the loss of its peers, and needs 2 s to stop */
 
 static void note(const struct world *w, int64_t *since_ms, bool is_so)
@@ -93,6 +94,33 @@ static bool has_overtaken_lowest(const struct world *w, const struct pod *pod)
 	       !w->ticdc.captures[lowest->capture].liveness;
 }
 
+static bool has_two_marks(const struct world *w, const struct pod *pod)
+{
+	const struct ticdc *t = &w->ticdc;
+
+	if (t->arch != CLASSIC || pod->capture == NOBODY || !t->captures[pod->capture].liveness)
+		return false;
+	for (int c = 0; c < t->capture_count; c++)
+		if (c != pod->capture && t->captures[c].listed && t->captures[c].liveness)
+			return true;
+	return false;
+}
+
+/* True if a sidecar has marked a second capture, although it could see all that happened. */
+static bool has_needless_second_mark(const struct world *w, const struct pod *pod)
+{
+	return !w->fault_count && w->latency_ms <= 50 && has_two_marks(w, pod) && world_others(w, pod).has_marked;
+}
+
+static void look_for_gain(const struct world *w, struct pod *pod, int tables)
+{
+	bool is_gainless = has_two_marks(w, pod) && tables >= pod->fewest;
+
+	note(w, &pod->gainless_ms, is_gainless);
+	if (!is_gainless)
+		pod->fewest = tables;
+}
+
 static void look(struct world *w, struct pod *pod)
 {
 	struct holding holding = {0};
@@ -112,6 +140,7 @@ static void look(struct world *w, struct pod *pod)
 	if (w->now_ms % (10 * TICK_MS))
 		return; /* the rest need not be so exact */
 	others = world_others(w, pod);
+	look_for_gain(w, pod, holding.tables + holding.preparing);
 	note(w, &pod->listed_ms, others.registered);
 	note(w, &pod->headed_ms, w->ticdc.coordinator != NOBODY);
 	note(w, &pod->placed_ms, others.available && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
@@ -148,6 +177,8 @@ static const char *object(const struct world *w, const struct pod *pod)
 	    for_long(w, pod->expected_ms, 3000) && !w->ticdc.captures[pod->capture].liveness &&
 	    for_long(w, pod->nowhere_ms, 3000) && !has_waited_for_newcomer(w, pod))
 		return "somebody may take the work soon";
+	if (state == TD_STATE_UNDRAINABLE && for_long(w, pod->gainless_ms, GAINLESS_MS))
+		return NULL;
 	if (state == TD_STATE_UNDRAINABLE && !is_old && !w->has_old_news && !for_long(w, pod->stranded_ms, 25000) &&
 	    pod->core.family != TD_FAMILY_UNKNOWN && !w->ticdc.captures[pod->capture].miscount)
 		return "this can be drained";
@@ -207,6 +238,8 @@ void judge(struct world *w, struct pod *pod)
 		w->complaint = "a pod stays although its peers are lost";
 	if (for_long(w, pod->futile_ms, futile_limit_ms(w, pod)) && pod->released == TD_STATE_COUNT)
 		w->complaint = "pods that stop for good drain into each other";
+	if (has_needless_second_mark(w, pod))
+		w->complaint = "two classic captures are marked, although nothing is wrong";
 	if (td_core_has_valid_proof(&pod->core, w->now_ms) && for_long(w, pod->working_ms, slack_ms))
 		w->complaint = "a gate opens while work is there";
 	if (pod->core.state == pod->state)

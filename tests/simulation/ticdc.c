@@ -1,16 +1,11 @@
 /* See ticdc.h. Numbers in brackets are sections of the analysis of TiCDC's source that it is written from. */
-#include "ticdc.h"
+#include "model.h"
 
 #define BATCH 10
 #define LEASE_MS 10000
 #define DELIST_MS 5000	/* after its key is gone, a capture stays in the list for this long (2.1) */
 #define GAUGE_MS 5000	/* the event broker counts its entries */
 #define BALANCE_MS 5000 /* tables of the old new architecture even out (4.7) */
-
-static int64_t soon(struct ticdc *t, int64_t low_ms, int64_t high_ms)
-{
-	return t->now_ms + rng_range(t->rng, low_ms, high_ms);
-}
 
 static bool is_maintainer(int piece)
 {
@@ -22,22 +17,14 @@ static struct feed *feed_of(struct ticdc *t, int piece)
 	return &t->feeds[piece / (1 + TABLES)];
 }
 
-static bool is_up(const struct ticdc *t, int capture)
-{
-	return capture != NOBODY && t->captures[capture].runs && t->captures[capture].listed;
-}
-
-static bool is_coordinated(const struct ticdc *t)
-{
-	return is_up(t, t->coordinator) && t->now_ms >= t->ready_ms;
-}
-
 /* Somebody schedules the tables of this piece's changefeed. */
 static bool is_led(const struct ticdc *t, int piece)
 {
-	if (t->feeds[piece / (1 + TABLES)].retry_ms > t->now_ms)
-		return false;
-	return t->arch == CLASSIC ? is_coordinated(t) && !t->asleep : is_up(t, t->pieces[piece - piece % (1 + TABLES)].at);
+	const struct feed *feed = &t->feeds[piece / (1 + TABLES)];
+
+	if (t->arch == CLASSIC)
+		return classic_is_scheduled(t, feed);
+	return feed->retry_ms <= t->now_ms && is_up(t, t->pieces[piece - piece % (1 + TABLES)].at);
 }
 
 /* ---- what runs where ---- */
@@ -57,9 +44,11 @@ struct holding ticdc_holding(const struct ticdc *t, int capture)
 
 	if (!t->captures[capture].runs)
 		return holding;
-	for (int i = 0; i < PIECES; i++)
+	for (int i = 0; i < PIECES; i++) {
 		if (t->pieces[i].at == capture)
 			*(is_maintainer(i) ? &holding.maintainers : &holding.tables) += 1;
+		holding.preparing += t->arch == CLASSIC && t->pieces[i].to == capture;
+	}
 	holding.triggers = holding.maintainers;
 	if (t->arch == CLASSIC)
 		holding.tables += lingering(t, capture);
@@ -99,14 +88,6 @@ static void leave(struct ticdc *t, struct piece *piece)
 	piece->at = piece->to = NOBODY;
 }
 
-static void send(struct ticdc *t, struct piece *piece, int to)
-{
-	if (to == NOBODY || to == piece->at)
-		return;
-	piece->to = to;
-	piece->move_ms = soon(t, 50, t->slowest_move_ms);
-}
-
 /* The least loaded other one. A table may land on a capture that was drained and stays (E). */
 static int destination(const struct ticdc *t, int piece)
 {
@@ -116,7 +97,7 @@ static int destination(const struct ticdc *t, int piece)
 		int load = 0;
 
 		if (!is_up(t, c) || c == t->pieces[piece].at || c == t->target ||
-		    (t->captures[c].liveness && (is_maintainer(piece) || t->arch == CLASSIC)))
+		    (t->captures[c].liveness && is_maintainer(piece)))
 			continue;
 		for (int i = 0; i < PIECES; i++)
 			load += is_maintainer(i) == is_maintainer(piece) && (t->pieces[i].at == c || t->pieces[i].to == c);
@@ -136,6 +117,8 @@ static void end_moves(struct ticdc *t)
 
 		if (to == NOBODY || piece->move_ms > t->now_ms)
 			continue;
+		if (t->arch == CLASSIC && t->captures[to].listed && !t->captures[to].runs)
+			continue; /* the owner waits for a dead capture until it leaves the list */
 		piece->to = NOBODY;
 		if (!is_up(t, to))
 			continue; /* it stays, and is tried again */
@@ -159,7 +142,7 @@ static void place(struct ticdc *t)
 			if (piece->at != NOBODY && (is_maintainer(i) || (!feed->keeps && rng_chance(t->rng, 100))))
 				leave(t, piece);
 		} else if (piece->at == NOBODY && piece->to == NOBODY) {
-			if (is_maintainer(i) ? t->arch != CLASSIC && !frozen : is_led(t, i))
+			if (t->arch != CLASSIC && (is_maintainer(i) ? !frozen : is_led(t, i)))
 				send(t, piece, destination(t, i));
 		} else if (t->churn_permille && !is_maintainer(i) && rng_chance(t->rng, t->churn_permille) && is_led(t, i)) {
 			leave(t, piece);
@@ -219,7 +202,7 @@ static void elect(struct ticdc *t)
 		if (is_up(t, c) && !t->captures[c].liveness &&
 		    (next == NOBODY || t->captures[c].place < t->captures[next].place))
 			next = c;
-		if (t->captures[c].listed && !t->captures[c].runs && t->arch == NATIVE &&
+		if (t->captures[c].listed && !t->captures[c].runs && t->arch != UNDRAINABLE &&
 		    t->captures[c].delist_ms > t->ready_ms)
 			t->ready_ms = t->captures[c].delist_ms;
 	}
@@ -236,15 +219,14 @@ void ticdc_resign(struct ticdc *t)
 
 /* ---- drains ---- */
 
-/* By the coordinator's books (6.1, 6.4): what nobody leads is not in them. */
+/* By the coordinator's books (6.4): what nobody leads is not in them. */
 static int count_left(const struct ticdc *t, int capture)
 {
 	int count = 0;
 
 	for (int i = 0; i < PIECES; i++) {
 		const struct piece *piece = &t->pieces[i];
-		bool counted =
-			is_maintainer(i) || (is_led(t, i) && (t->arch == CLASSIC || t->feeds[i / (1 + TABLES)].tracked));
+		bool counted = is_maintainer(i) || (is_led(t, i) && t->feeds[i / (1 + TABLES)].tracked);
 
 		count += counted && (piece->at == capture || piece->to == capture);
 	}
@@ -263,59 +245,32 @@ static void move_off(struct ticdc *t, int capture)
 		if (piece->at != capture || piece->to != NOBODY)
 			continue;
 		/* Tables follow when their maintainer has gone. */
-		if (!is_maintainer(i) &&
-		    (!is_led(t, i) || maintainer->at == capture || (t->arch == NATIVE && !feed_of(t, i)->tracked)))
+		if (!is_maintainer(i) && (!is_led(t, i) || maintainer->at == capture || !feed_of(t, i)->tracked))
 			continue;
 		send(t, piece, destination(t, i));
 		busy++;
 	}
 }
 
+/* Only the native family has a target here: classic.c schedules the classic one, and the fake drain begins nothing. */
 static void go_on_draining(struct ticdc *t)
 {
-	if (!is_coordinated(t) || t->asleep)
+	struct capture *capture;
+	bool done;
+
+	if (!is_coordinated(t) || !is_up(t, t->target))
 		return;
-	for (int c = 0; c < t->capture_count; c++) {
-		struct capture *capture = &t->captures[c];
-		bool done;
-
-		if (!is_up(t, c) || (c != t->target && (t->arch == NATIVE || !capture->liveness)))
-			continue;
-		done = count_left(t, c) == 0;
-		move_off(t, c);
-		if (capture->liveness < (t->arch == NATIVE && done ? 2 : 1)) {
-			if (capture->advance_ms == NEVER)
-				capture->advance_ms = soon(t, 50, capture->liveness ? 500 : 1500);
-			if (t->now_ms < capture->advance_ms)
-				continue;
-			capture->liveness++;
-		}
-		capture->advance_ms = NEVER;
-		if (t->arch == CLASSIC && done && c == t->target)
-			t->target = NOBODY;
+	capture = &t->captures[t->target];
+	done = count_left(t, t->target) == 0;
+	move_off(t, t->target);
+	if (capture->liveness < (done ? 2 : 1)) {
+		if (capture->advance_ms == NEVER)
+			capture->advance_ms = soon(t, 50, capture->liveness ? 500 : 1500);
+		if (t->now_ms < capture->advance_ms)
+			return;
+		capture->liveness++;
 	}
-}
-
-static void begin_drain(struct ticdc *t, int capture)
-{
-	t->target = capture;
-	t->target_ms = t->now_ms;
-}
-
-static enum verdict drain_classic(struct ticdc *t, int capture, int *ret_left)
-{
-	int others = 0;
-
-	for (int c = 0; c < t->capture_count; c++)
-		others += c != capture && t->captures[c].listed;
-	if (!others || capture == t->coordinator)
-		return REFUSED;
-	if (!t->captures[capture].listed)
-		return UNKNOWN_CAPTURE;
-	*ret_left = t->asleep ? 0 : count_left(t, capture) + (is_coordinated(t) ? 0 : FEEDS);
-	if (*ret_left && t->target == NOBODY && is_coordinated(t))
-		begin_drain(t, capture);
-	return ACCEPTED;
+	capture->advance_ms = NEVER;
 }
 
 /* The table of 6.4; in brackets its rows. */
@@ -350,21 +305,29 @@ static enum verdict drain_native(struct ticdc *t, int capture, int *ret_left)
 enum verdict ticdc_drain(struct ticdc *t, int capture, int *ret_left)
 {
 	if (t->arch == CLASSIC)
-		return drain_classic(t, capture, ret_left);
+		return classic_drain(t, capture, ret_left);
 	if (t->arch == NATIVE && !t->captures[t->coordinator].is_old)
 		return drain_native(t, capture, ret_left);
 	*ret_left = ++t->calls % 10 ? 0 : 10;
 	return ACCEPTED;
 }
 
-bool ticdc_move(struct ticdc *t, int capture)
+void ticdc_move_table(struct ticdc *t, struct piece *table, int to)
+{
+	if (t->arch != CLASSIC && table->to == NOBODY)
+		send(t, table, to);
+	else if (t->arch == CLASSIC && table->wish == NOBODY)
+		table->wish = to;
+}
+
+bool ticdc_move(struct ticdc *t, int capture, int classic_to)
 {
 	bool any = false;
 
 	for (int i = 0; i < PIECES; i++) {
 		if (is_maintainer(i) || t->pieces[i].at != capture || t->pieces[i].to != NOBODY || !is_led(t, i))
 			continue;
-		send(t, &t->pieces[i], destination(t, i));
+		ticdc_move_table(t, &t->pieces[i], t->arch == CLASSIC ? classic_to : destination(t, i));
 		any = true;
 	}
 	return any;
@@ -402,7 +365,10 @@ void ticdc_tick(struct ticdc *t, int64_t now_ms)
 	elect(t);
 	end_moves(t);
 	place(t);
-	go_on_draining(t);
+	if (t->arch == CLASSIC)
+		classic_tick(t);
+	else
+		go_on_draining(t);
 	if (t->arch == UNDRAINABLE && now_ms % BALANCE_MS < TICK_MS)
 		balance(t);
 }
@@ -411,5 +377,7 @@ void ticdc_init(struct ticdc *t, enum arch arch, struct rng *rng)
 {
 	*t = (struct ticdc){.arch = arch, .rng = rng, .coordinator = NOBODY, .target = NOBODY, .slowest_move_ms = 1000};
 	for (int i = 0; i < PIECES; i++)
-		t->pieces[i].at = t->pieces[i].to = NOBODY;
+		t->pieces[i].at = t->pieces[i].to = t->pieces[i].wish = NOBODY;
+	for (int i = 0; i < FEEDS; i++)
+		t->feeds[i].target = t->feeds[i].told_to_stop = NOBODY;
 }

@@ -37,12 +37,19 @@ struct capture {
 struct piece {
 	int at, to;	 /* where it is, and where it is being moved to */
 	int64_t move_ms; /* the move ends then */
+	int wish;	 /* classic: the destination of a queued move */
 };
 
 struct feed {
 	int64_t retry_ms; /* in backoff until then: it has no maintainer */
 	bool keeps;	  /* and its tables stay where they are; normally they are closed within a second (E) */
 	bool tracked;	  /* by the running drain (6.4) */
+
+	/* Its classic scheduler. */
+	int target;	    /* the capture that it drains */
+	int told_to_stop;   /* the target that its last heartbeat named */
+	int64_t balance_ms; /* its next look at the balance */
+	bool keeps_balancing;
 };
 
 struct ticdc {
@@ -81,6 +88,8 @@ void ticdc_tick(struct ticdc *t, int64_t now_ms); /* every TICK_MS */
 
 struct holding {
 	int maintainers, tables, triggers;
+	/* Tables that still run elsewhere, but that its metrics count: claim_a_classic_move_prepares_the_table_before_it_leaves */
+	int preparing;
 };
 struct holding ticdc_holding(const struct ticdc *t, int capture); /* the truth; classic: with replicas that close */
 int ticdc_entries(const struct ticdc *t, int capture);		  /* in its event broker, in truth */
@@ -91,7 +100,9 @@ bool ticdc_is_stranded(const struct ticdc *t, int capture);
 enum verdict { ACCEPTED, REFUSED, UNKNOWN_CAPTURE };
 enum verdict ticdc_drain(struct ticdc *t, int capture, int *ret_left);
 void ticdc_resign(struct ticdc *t);
-/* Moves all tables off a capture that have somebody who can. False: there is none that does not move already. */
-bool ticdc_move(struct ticdc *t, int capture);
+/* Moves all tables off a capture that have somebody who can. False: there is none that does not move already.
+ * A classic owner is asked to move them to classic_to. */
+bool ticdc_move(struct ticdc *t, int capture, int classic_to);
+void ticdc_move_table(struct ticdc *t, struct piece *table, int to);
 
 #endif

@@ -61,6 +61,19 @@ static bool leaves_before(const struct pod *a, const struct pod *b)
 	return a->leave_ms < b->leave_ms || (a->leave_ms == b->leave_ms && a < b);
 }
 
+static bool is_requested(const struct world *w, const struct pod *pod)
+{
+	return pod->request_ms <= w->now_ms && w->now_ms < pod->withdraw_ms;
+}
+
+/* True if a's turn comes before b's, given that each leaves or has a DrainRequest. */
+static bool comes_before(const struct world *w, const struct pod *a, const struct pod *b)
+{
+	if (is_leaving(w, a) != is_leaving(w, b))
+		return is_leaving(w, a);
+	return is_leaving(w, a) ? leaves_before(a, b) : a < b;
+}
+
 static void observe_full_stop(const struct world *w, struct full_stop *stop)
 {
 	int lowest = NOBODY;
@@ -77,7 +90,7 @@ static void observe_full_stop(const struct world *w, struct full_stop *stop)
 
 static struct td_desired goal_of(const struct world *w, const struct pod *mine)
 {
-	bool leaves = is_leaving(w, mine), requested = mine->request_ms <= w->now_ms && w->now_ms < mine->withdraw_ms;
+	bool leaves = is_leaving(w, mine), requested = is_requested(w, mine);
 	bool has_ended = mine->died_ms <= w->now_ms - STATUS_MS;
 	struct td_desired goal = {.pod_terminating = leaves,
 				  .requested = requested,
@@ -117,6 +130,11 @@ struct td_peers world_others(const struct world *w, const struct pod *mine)
 		others.has_terminating = others.has_terminating || (capture->runs && leaves);
 		others.has_only_terminating &= leaves || (!capture->runs && !w->is_silent[c]);
 		others.has_earlier_deadline = others.has_earlier_deadline || (capture->runs && before);
+		if (capture->runs && pod && (leaves || is_requested(w, pod))) {
+			others.has_contender = true;
+			others.ahead += comes_before(w, pod, mine);
+		}
+		others.has_marked |= capture->runs && capture->liveness;
 		others.has_draining = others.has_draining || (capture->runs && capture->liveness == 1 && leaves);
 		others.slot_pod_stays = others.slot_pod_stays || (capture->runs && capture->liveness == 2 && pod && !leaves);
 		if (w->is_silent[c] || (capture->runs && !capture->liveness && !before))
@@ -185,13 +203,21 @@ static void end_process(struct world *w, struct pod *pod, bool crash)
 	trace(w, pod, "* TiCDC's process %s", crash ? "is killed" : "ends");
 }
 
+/* True if a sidecar or a script has drained the pod. An idle sidecar does not notice a script's drain. */
+static bool was_drained(const struct world *w, const struct pod *pod)
+{
+	if (pod->core.state == TD_STATE_IDLE && w->ticdc.arch == CLASSIC && pod->capture != NOBODY)
+		return w->ticdc.captures[pod->capture].liveness && !pod->held;
+	return pod->core.state == TD_STATE_DRAINED;
+}
+
 /* A request that has ended is closed, and people delete a pod that was drained. The kubelet starts again what has crashed; a pod that leaves
  * has a successor. */
 static void run_kubelet(struct world *w, struct pod *pod)
 {
 	if (td_state_is_terminal(pod->core.state) && pod->core.desired.requested)
 		pod->withdraw_ms = w->now_ms;
-	if (pod->core.state == TD_STATE_DRAINED && pod->leave_ms == NEVER) {
+	if (was_drained(w, pod) && pod->leave_ms == NEVER) {
 		pod->leave_ms = pod->hook_ms = w->now_ms + rng_range(&w->rng, 0, 60000);
 		pod->deadline_ms = w->has_old_builds ? pod->leave_ms + 300000 : 0;
 	}
@@ -282,7 +308,7 @@ static void answer_counts(struct world *w, int capture, struct td_work_counts *r
 	struct holding holding = ticdc_holding(&w->ticdc, capture);
 
 	*ret = (struct td_work_counts){.maintainers = (uint32_t)(holding.maintainers + w->ticdc.captures[capture].miscount),
-				       .dispatchers = (uint32_t)holding.tables,
+				       .dispatchers = (uint32_t)(holding.tables + holding.preparing),
 				       .triggers = (uint32_t)holding.triggers,
 				       .brokers = (uint32_t)w->ticdc.captures[capture].gauge};
 }
@@ -311,6 +337,24 @@ static void answer_drain(struct world *w, const struct td_request *question, str
 	case REFUSED:
 		answer->error = "CDC:ErrSchedulerRequestFailed";
 	}
+}
+
+/* Where the pod's sidecar sends single tables: to an unmarked capture that stays, or else to one that leaves later. */
+static int pick_destination(const struct world *w, const struct pod *from)
+{
+	int picked = NOBODY;
+
+	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
+		if (pod == from || !pod->exists || pod->capture == NOBODY)
+			continue;
+		if (!w->ticdc.captures[pod->capture].listed || w->ticdc.captures[pod->capture].liveness)
+			continue;
+		if (!is_leaving(w, pod))
+			return pod->capture;
+		if (!is_leaving(w, from) || !leaves_before(pod, from))
+			picked = pod->capture;
+	}
+	return picked;
 }
 
 static bool can_list_pods(const struct world *w, const struct pod *pod)
@@ -386,7 +430,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 		answer_drain(w, &call->question, answer);
 		break;
 	case TD_REQUEST_MOVE:
-		answer->moved = ticdc_move(&w->ticdc, pod->capture);
+		answer->moved = ticdc_move(&w->ticdc, pod->capture, pick_destination(w, pod));
 		answer->unmovable = ticdc_is_stranded(&w->ticdc, pod->capture);
 		answer->covers_all = true;
 		break;
@@ -543,6 +587,8 @@ static void begin_fault(struct world *w, const struct fault *f)
 		pod->stop_ms = w->now_ms + 3000;
 		if (!is_leaving(w, pod))
 			plan_start(w, pod, pod->stop_ms + 2000);
+	} else if (pod->capture != NOBODY && f->kind == FAULT_FENCE && t->arch == CLASSIC && t->coordinator != NOBODY) {
+		(void)ticdc_drain(t, pod->capture, &(int){0});
 	} else if (pod->capture != NOBODY && f->kind == FAULT_CRASH) {
 		crash(w, pod, f->until_ms);
 	}
@@ -561,7 +607,7 @@ const char *world_fault_name(enum fault_kind kind)
 						       "a sidecar is killed",
 						       "a machine stands still",
 						       "a coordinator sleeps",
-						       "Stopping without a drain",
+						       "a mark that no sidecar asked for",
 						       "a maintainer too much is counted",
 						       "nodes or processes are lost",
 						       "the watch of the pods is silent"};

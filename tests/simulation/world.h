@@ -22,7 +22,7 @@ enum fault_kind {
 	FAULT_SIDECAR,	/* a sidecar is killed, and starts again */
 	FAULT_PAUSE,	/* a machine stands still, but for TiCDC's leases */
 	FAULT_ASLEEP,	/* classic: the coordinator does nothing */
-	FAULT_FENCE,	/* a process says Stopping without a drain, and ends soon */
+	FAULT_FENCE,	/* a process says Stopping without a drain, and ends soon; classic: a script drains it */
 	FAULT_MISCOUNT, /* its metrics count a maintainer too much (E) */
 	FAULT_LOSS,	/* nodes die, or processes crash and stay down: see begin_loss */
 	FAULT_WATCH,	/* a sidecar's watch of the pods is silent; half of the time its lists fail, too */
@@ -85,6 +85,8 @@ struct pod {
 	int64_t answered_ms; /* when its process last did */
 	int64_t drain_ms;    /* when its drain began */
 	int held;	     /* pieces of work */
+	int fewest;	     /* of them, since it and another classic capture have been marked */
+	int64_t gainless_ms; /* both are marked, and it has not held fewer */
 	int64_t fell_ms;     /* when they last became less */
 	unsigned resigns;    /* that its sidecar asked for */
 

@@ -543,6 +543,74 @@ static void lost_or_stopping_peers_are_named_as_the_cause(void **state)
 	assert_non_null(strstr(words_for(&core, POD).message, "(all TiCDC pods are terminating, and no new pod has come)"));
 }
 
+static struct td_core classic_core_beside_a_mark(enum td_core_state state)
+{
+	struct td_core core = core_in(state);
+
+	core.family = TD_FAMILY_CLASSIC;
+	core.peers = (struct td_peers){.has_marked = true, .slot_pod = "ticdc-0"};
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	return core;
+}
+
+static void a_request_beside_a_mark_that_stays_names_the_restart(void **state)
+{
+	static const enum td_core_state states[] = {TD_STATE_ASKING, TD_STATE_MOVING_OWNERSHIP};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(states); i++) {
+		struct td_core core = classic_core_beside_a_mark(states[i]);
+
+		core.desired.requested = true;
+		assert_string_equal(words_for(&core, POD).reason, "WaitingForSlot");
+		assert_non_null(strstr(words_for(&core, POD).message, "waits for ticdc-0 to restart"));
+		core.peers.has_draining = true;
+		assert_non_null(strstr(words_for(&core, POD).message, "waits for ticdc-0 to finish its own drain"));
+	}
+}
+
+static void a_restart_is_named_only_if_the_drain_waits_for_it(void **state)
+{
+	struct td_core core = classic_core_beside_a_mark(TD_STATE_ASKING);
+
+	(void)state;
+	core.family = TD_FAMILY_NATIVE;
+	core.desired.pod_terminating = true;
+	assert_non_null(strstr(words_for(&core, POD).message, "waits for ticdc-0 to finish its own drain"));
+	/* Without a destination the sidecar does not detect the family. */
+	core.family = TD_FAMILY_UNKNOWN;
+	core.state = TD_STATE_IDENTIFYING;
+	core.no_destination_ms = 1;
+	assert_non_null(strstr(words_for(&core, POD).message, "waits for ticdc-0 to restart"));
+	/* The marked pod has gone, and TiCDC's next list has yet to show that. */
+	core.desired.pod_terminating = false;
+	core.peers.slot_pod[0] = '\0';
+	assert_null(strstr(words_for(&core, POD).message, "to restart"));
+}
+
+static void giving_up_between_two_marks_names_the_other_pod(void **state)
+{
+	struct td_core core = classic_core_beside_a_mark(TD_STATE_UNDRAINABLE);
+
+	(void)state;
+	core.desired.pod_terminating = true;
+	core.status.liveness = TD_DRAINING;
+	assert_non_null(strstr(words_for(&core, POD).message, "draining it and ticdc-0 at the same time"));
+	assert_null(strstr(words_for(&core, POD).message, "TiCDC's log"));
+}
+
+static void only_a_marked_pod_is_promised_to_stay_empty(void **state)
+{
+	struct td_core core = core_in(TD_STATE_DRAINED);
+
+	(void)state;
+	core.family = TD_FAMILY_CLASSIC;
+	core.desired.requested = true;
+	assert_non_null(strstr(words_for(&core, POD).message, "may still give it work"));
+	core.status.liveness = TD_DRAINING;
+	assert_non_null(strstr(words_for(&core, POD).message, "gets no work until it restarts"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -568,6 +636,10 @@ int main(void)
 		cmocka_unit_test(changefeeds_that_nobody_can_move_are_named_whole),
 		cmocka_unit_test(a_hand_off_says_what_came_back),
 		cmocka_unit_test(lost_or_stopping_peers_are_named_as_the_cause),
+		cmocka_unit_test(a_request_beside_a_mark_that_stays_names_the_restart),
+		cmocka_unit_test(a_restart_is_named_only_if_the_drain_waits_for_it),
+		cmocka_unit_test(giving_up_between_two_marks_names_the_other_pod),
+		cmocka_unit_test(only_a_marked_pod_is_promised_to_stay_empty),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

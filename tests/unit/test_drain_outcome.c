@@ -21,6 +21,7 @@ static void start(struct test *test, enum td_core_state state)
 				       .status.id = "c-1",
 				       .desired = {.pod_terminating = true, .since_ms = 30000},
 				       .entered_ms = 80000,
+				       .unregistered_ms = INT64_MAX,
 				       .no_destination_ms = INT64_MAX,
 				       .unmovable_ms = INT64_MAX},
 			      .ending = {.is_terminating = true, .grace_ms = 600000},
@@ -33,7 +34,8 @@ static void start(struct test *test, enum td_core_state state)
 						.pod = &test->pod,
 						.previous = &test->previous,
 						.changefeeds = no_changefeeds,
-						.now_ms = 90000};
+						.now_ms = 90000,
+						.wall_ms = 1090000};
 }
 
 static void read_tables(struct test *test, uint32_t left, uint32_t initial)
@@ -42,6 +44,12 @@ static void read_tables(struct test *test, uint32_t left, uint32_t initial)
 	test->core.counts.dispatchers = left;
 	test->core.initial.dispatchers = initial;
 	test->core.initial_known = true;
+}
+
+static void read_empty_at(struct test *test, int64_t at_ms)
+{
+	read_tables(test, 0, 0);
+	test->core.polls[TD_REQUEST_COUNTS].fresh_ms = at_ms;
 }
 
 static const struct td_drain_status *summary(struct test *test)
@@ -89,7 +97,7 @@ static void an_empty_successor_does_not_make_up_for_a_process_that_died_in_its_d
 
 	(void)state;
 	start(&test, TD_STATE_DRAINED);
-	read_tables(&test, 0, 0);
+	read_empty_at(&test, 89000);
 	test.previous = (struct td_drainrequest){.process = "c-0", .initial.dispatchers = 200};
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 	assert_string_equal(summary(&test)->reason, "CaptureGone");
@@ -151,7 +159,7 @@ static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
 
 	(void)state;
 	start(&test, TD_STATE_TIMED_OUT);
-	read_tables(&test, 0, 0);
+	read_empty_at(&test, 83000);
 	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Drained");
 	assert_ends_with(&test, "ticdc-1 was drained earlier, and the last check found no work in it. No action is needed");
@@ -159,20 +167,17 @@ static void a_second_proof_that_runs_out_of_time_leaves_the_first(void **state)
 	assert_string_equal(td_phase_name(summary(&test)->phase), "Undrained");
 }
 
-static void a_pod_that_was_read_until_its_end_was_checked(void **state)
+static void an_old_proof_does_not_turn_a_timeout_into_drained(void **state)
 {
 	struct test test;
 
 	(void)state;
-	start(&test, TD_STATE_NOWHERE_TO_GO);
-	read_tables(&test, 0, 0);
+	start(&test, TD_STATE_TIMED_OUT);
+	read_empty_at(&test, 82999);
 	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true};
-	test.input.is_gone = true;
-	test.core.clock.now_ms = 90000;
-	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 87000;
-	assert_non_null(strstr(summary(&test)->message, "the last check found no work in it"));
-	test.core.polls[TD_REQUEST_COUNTS].fresh_ms = 80000;
-	assert_non_null(strstr(summary(&test)->message, "no later check was possible"));
+	assert_int_equal(summary(&test)->phase, TD_PHASE_UNDRAINED);
+	assert_string_equal(summary(&test)->reason, "TimedOut");
+	assert_ends_with(&test, "no check shows that it stayed empty until it stopped. Check the changefeeds' lag");
 }
 
 static void a_request_that_fails_after_a_helpers_proof_keeps_its_counts(void **state)
@@ -317,39 +322,61 @@ static void ticdcs_error_brings_no_control_characters(void **state)
 	assert_ends_with(&test, "500  [2Jrow");
 }
 
-static void an_old_proof_of_a_pod_that_is_gone_is_called_old(void **state)
+static void a_proof_ages_until_ticdc_closes_its_port(void **state)
 {
 	struct test test;
 
 	(void)state;
 	start(&test, TD_STATE_DRAINED);
-	read_tables(&test, 0, 0);
+	read_empty_at(&test, 40000);
+	assert_int_equal(summary(&test)->seen_empty_wall_ms, 1040000);
 	test.input.is_gone = true;
-	test.core.clock.now_ms = 5000;
-	assert_ends_with(&test, "ticdc-1 is empty: it holds no changefeeds or tables, and may stop");
-	test.core.clock.now_ms = 50000;
-	assert_ends_with(&test, "ticdc-1 was empty at its last report, so it counts as drained, although no later check was "
-				"possible. No action is needed");
+	assert_string_equal(summary(&test)->reason, "SidecarLost");
+	test.input.port_closed_ms = 47001;
+	assert_int_equal(summary(&test)->phase, TD_PHASE_UNDRAINED);
+	test.input.port_closed_ms = 47000;
+	assert_int_equal(summary(&test)->phase, TD_PHASE_DRAINED);
 }
 
-static void a_proof_is_current_only_if_ticdc_closed_its_port_soon_after_it(void **state)
+static void an_old_proof_does_not_cover_a_capture_that_has_left_unread(void **state)
 {
 	struct test test;
 
 	(void)state;
-	start(&test, TD_STATE_DRAINED);
-	read_tables(&test, 0, 0);
-	test.input.is_gone = true;
-	test.core.desired.since_ms = 0;
-	test.core.clock.now_ms = 15000;
-	assert_non_null(strstr(summary(&test)->message, "at its last report"));
-	test.core.refused_ms = 14000;
-	test.core.polls[TD_REQUEST_COUNTS].failing_ms = 13000;
-	assert_non_null(strstr(summary(&test)->message, "at its last report"));
-	test.core.polls[TD_REQUEST_COUNTS].failing_ms = 3000;
-	assert_non_null(strstr(summary(&test)->message, "is empty"));
-	test.core.clock.now_ms = 50000;
-	assert_non_null(strstr(summary(&test)->message, "at its last report"));
+	start(&test, TD_STATE_GONE);
+	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true, .seen_empty_wall_ms = 1040000};
+	assert_string_equal(summary(&test)->reason, "SidecarLost");
+	test.previous.seen_empty_wall_ms = 1085000;
+	assert_int_equal(summary(&test)->phase, TD_PHASE_DRAINED);
+}
+
+static void a_read_ages_until_ticdc_drops_the_capture(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_GONE);
+	read_empty_at(&test, 40000);
+	test.core.unregistered_ms = 47000;
+	assert_string_equal(summary(&test)->reason, "NotRegistered");
+	assert_int_equal(test.outcome.status.seen_empty_wall_ms, 1040000);
+	test.core.unregistered_ms = 47001;
+	assert_string_equal(summary(&test)->reason, "SidecarLost");
+}
+
+static void a_sidecar_that_cannot_read_leaves_an_old_proof_to_its_helper(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	test.previous = (struct td_drainrequest){.process = "c-1", .is_drained = true, .seen_empty_wall_ms = 1040000};
+	assert_int_equal(summary(&test)->phase, TD_PHASE_UNDRAINED);
+	test.previous.help = TD_HELP_GIVEN;
+	assert_false(summary(&test)->is_fault);
+	assert_true(test.outcome.is_left_to_helper);
+	test.core.desired.is_remote = true;
+	assert_int_equal(summary(&test)->phase, TD_PHASE_UNDRAINED);
 }
 
 static void drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later(void **state)
@@ -376,7 +403,7 @@ int main(void)
 		cmocka_unit_test(an_earlier_proof_stands_until_something_newer_is_read),
 		cmocka_unit_test(work_that_was_read_before_a_helpers_proof_is_gone),
 		cmocka_unit_test(a_second_proof_that_runs_out_of_time_leaves_the_first),
-		cmocka_unit_test(a_pod_that_was_read_until_its_end_was_checked),
+		cmocka_unit_test(an_old_proof_does_not_turn_a_timeout_into_drained),
 		cmocka_unit_test(a_request_that_fails_after_a_helpers_proof_keeps_its_counts),
 		cmocka_unit_test(a_capture_that_vanished_with_work_is_not_called_drained),
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
@@ -386,8 +413,10 @@ int main(void)
 		cmocka_unit_test(only_a_pod_that_a_request_has_drained_is_to_be_deleted),
 		cmocka_unit_test(a_lost_node_is_named_with_the_taint),
 		cmocka_unit_test(ticdcs_error_brings_no_control_characters),
-		cmocka_unit_test(an_old_proof_of_a_pod_that_is_gone_is_called_old),
-		cmocka_unit_test(a_proof_is_current_only_if_ticdc_closed_its_port_soon_after_it),
+		cmocka_unit_test(a_proof_ages_until_ticdc_closes_its_port),
+		cmocka_unit_test(an_old_proof_does_not_cover_a_capture_that_has_left_unread),
+		cmocka_unit_test(a_read_ages_until_ticdc_drops_the_capture),
+		cmocka_unit_test(a_sidecar_that_cannot_read_leaves_an_old_proof_to_its_helper),
 		cmocka_unit_test(drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later),
 	};
 

@@ -58,6 +58,22 @@ static void a_starting_pod_is_not_taken_for_its_drained_predecessor(void **state
 	"'status':{'podIP':'127.0.1." #n "'}}"
 #define STOPS_AT(time) "'deletionTimestamp':'2026-01-01T" time ":00Z','deletionGracePeriodSeconds':600,"
 
+/* TiCDC lists a single capture, which responds in ticdc-1. */
+static struct td_peers summarize_peer(const char *pods, const char *drains, struct td_node *ret_node)
+{
+	const struct td_probed_capture peer = {.capture = {.id = "peer", .address = "127.0.1.1:8300"},
+					       .reachability = TD_PROBED_ALIVE};
+	struct td_nodes nodes = {.at = ret_node};
+	struct cluster cluster;
+	struct td_peers peers;
+
+	cluster_start(&cluster, pods, drains, on_changed, NULL);
+	(void)cluster_run(&cluster, 100);
+	assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, &nodes, &peers));
+	cluster_stop(&cluster);
+	return peers;
+}
+
 /* If all pods are terminating and none took work, none could be drained. */
 static void a_terminating_peer_takes_work_unless_it_stops_before_the_local_pod(void **state)
 {
@@ -70,23 +86,40 @@ static void a_terminating_peer_takes_work_unless_it_stops_before_the_local_pod(v
 		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, STOPS_AT("10:10")), false}, /* the names decide */
 		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, ""), false},
 	};
-	const struct td_probed_capture peer = {.capture = {.id = "peer", .address = "127.0.1.1:8300"},
-					       .reachability = TD_PROBED_ALIVE};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct td_node node;
-		struct td_nodes nodes = {.at = &node};
-		struct cluster cluster;
-		struct td_peers peers;
+		struct td_peers peers = summarize_peer(cases[i].pods, "", &node);
 
-		cluster_start(&cluster, cases[i].pods, "", on_changed, NULL);
-		(void)cluster_run(&cluster, 100);
-		assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, &nodes, &peers));
 		assert_int_equal(peers.has_earlier_deadline, cases[i].stops_first);
 		assert_int_equal(peers.available, !cases[i].stops_first);
 		assert_int_equal(node.liveness, cases[i].stops_first ? TD_STOPPING : TD_ALIVE);
-		cluster_stop(&cluster);
+	}
+}
+
+static void terminating_pods_come_before_requests_and_names_break_ties(void **state)
+{
+	static const struct {
+		const char *pods, *drains;
+		bool is_contender, is_ahead;
+	} cases[] = {
+		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, STOPS_AT("10:09")), "", true, true},
+		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, STOPS_AT("10:10")), "", true, false},
+		{POD_AT(0, STOPS_AT("10:10")) "," POD_AT(1, ""), REQUEST(1, "", ""), true, false},
+		{POD_AT(0, "") "," POD_AT(1, STOPS_AT("10:10")), "", true, true},
+		{POD_AT(0, "") "," POD_AT(1, ""), REQUEST(1, "", ""), true, false},
+		{POD_AT(0, "") "," POD_AT(1, ""), REQUEST(1, "'dryRun':true,", ""), false, false},
+		{POD_AT(0, "") "," POD_AT(1, ""), "", false, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_node node;
+		struct td_peers peers = summarize_peer(cases[i].pods, cases[i].drains, &node);
+
+		assert_int_equal(peers.has_contender, cases[i].is_contender);
+		assert_int_equal(peers.ahead, cases[i].is_ahead);
 	}
 }
 
@@ -96,6 +129,7 @@ int main(void)
 		cmocka_unit_test(a_drained_pod_that_runs_on_keeps_the_slot_also_if_it_hangs),
 		cmocka_unit_test(a_starting_pod_is_not_taken_for_its_drained_predecessor),
 		cmocka_unit_test(a_terminating_peer_takes_work_unless_it_stops_before_the_local_pod),
+		cmocka_unit_test(terminating_pods_come_before_requests_and_names_break_ties),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -159,7 +159,7 @@ static void report_of_a_lost_pod_is_closed(void **state)
 	stop(&test);
 }
 
-/* It is not taken back because the sidecar had no time for one more word. */
+/* A sidecar of 0.5.0 does not record when it saw the pod empty. */
 static void a_lost_pod_that_was_proven_empty_stays_drained(void **state)
 {
 	struct test test = {0};
@@ -169,6 +169,21 @@ static void a_lost_pod_that_was_proven_empty_stays_drained(void **state)
 	      DRAIN("r", "\"podName\":\"ticdc-1\",\"podUID\":\"former\"",
 		    "\"phase\":\"Drained\",\"selector\":\"app=ticdc\""));
 	assert_done(&test, 5000, "close r ProvenEmpty ticdc-1 was empty at its last report, and has stopped; ");
+	stop(&test);
+}
+
+static void an_old_proof_of_a_lost_pod_is_not_closed_as_drained(void **state)
+{
+	struct test test = {0};
+
+	(void)state;
+	start(&test, "ticdc-0",
+	      DRAIN("r", "\"podName\":\"ticdc-1\",\"podUID\":\"former\"",
+		    "\"phase\":\"Drained\",\"conditions\":[{\"type\":\"SeenEmpty\",\"lastTransitionTime\":\"2020-01-01T00:"
+		    "00:00Z\"}]"));
+	assert_done(&test, 5000,
+		    "close r SidecarLost ticdc-1 is possibly undrained: it was drained earlier, but no check shows that it "
+		    "stayed empty until it stopped. Check the changefeeds' lag; ");
 	stop(&test);
 }
 
@@ -396,6 +411,7 @@ int main(void)
 		cmocka_unit_test(second_pod_waits_its_turn),
 		cmocka_unit_test(report_of_a_lost_pod_is_closed),
 		cmocka_unit_test(a_lost_pod_that_was_proven_empty_stays_drained),
+		cmocka_unit_test(an_old_proof_of_a_lost_pod_is_not_closed_as_drained),
 		cmocka_unit_test(pods_of_another_selector_are_not_ours_to_miss),
 		cmocka_unit_test(what_is_about_another_clusters_pod_is_left_to_it),
 		cmocka_unit_test(what_is_left_alone_keeps_nothing_else_waiting),

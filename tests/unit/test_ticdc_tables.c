@@ -97,13 +97,12 @@ static void lists_may_take_longer_than_small_calls(void **state)
 
 static size_t counted;
 
-static void count_tables(const struct td_table *tables, size_t count, bool no_maintainer, const struct td_error *err,
-			 void *userdata)
+static void count_tables(const struct td_table_list *list, const struct td_error *err, void *userdata)
 {
-	counted = count;
-	for (size_t i = 0; i < count; i++)
-		assert_int_equal(tables[i].id, 1000000 + i);
-	on_tables(NULL, 0, no_maintainer, err, userdata);
+	counted = list->count;
+	for (size_t i = 0; i < list->count; i++)
+		assert_int_equal(list->tables[i].id, 1000000 + i);
+	on_tables(&(struct td_table_list){.no_maintainer = list->no_maintainer}, err, userdata);
 }
 
 static void a_changefeed_may_have_330000_tables(void **state)

@@ -232,16 +232,15 @@ static inline void on_drain(const struct td_response *answer, const struct td_er
 	ended(peer, err);
 }
 
-static inline void on_tables(const struct td_table *tables, size_t count, bool no_maintainer, const struct td_error *err,
-			     void *userdata)
+static inline void on_tables(const struct td_table_list *list, const struct td_error *err, void *userdata)
 {
 	struct peer *peer = userdata;
 	size_t used = 0;
 
-	assert_true(err->code == TD_OK || (!tables && !count));
-	ADD("%s", err->code == TD_OK ? "tables" : no_maintainer ? " no maintainer" : "");
-	for (size_t i = 0; i < count && used < sizeof(peer->got) - 40; i++)
-		ADD(" %" PRId64 "%s", tables[i].id, tables[i].mode ? "r" : "");
+	assert_true(err->code == TD_OK || (!list->tables && !list->count));
+	ADD("%s", err->code == TD_OK ? "tables" : list->no_maintainer ? " no maintainer" : "");
+	for (size_t i = 0; i < list->count && used < sizeof(peer->got) - 40; i++)
+		ADD(" %" PRId64 "%s", list->tables[i].id, list->tables[i].mode ? "r" : "");
 	ended(peer, err);
 }
 

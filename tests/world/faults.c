@@ -44,6 +44,37 @@ const char *const fault_names[FAULT_COUNT] = {
 	[FAULT_CONTROLLER_DIES] = "fault: the controller dies",
 };
 
+/* The other faults are ordinary events, such as an upgrade or an election, and excuse no Warning. */
+static const enum mishap mishaps[FAULT_COUNT] = {
+	[FAULT_POD_DELETED] = MISHAP_POD,
+	[FAULT_POD_EVICTED] = MISHAP_POD,
+	[FAULT_SCALED] = MISHAP_POD,
+	[FAULT_MANUAL_DRAIN] = MISHAP_POD,
+	[FAULT_TICDC_RESTARTS] = MISHAP_POD,
+	[FAULT_NODE_DIES] = MISHAP_POD,
+	[FAULT_NO_ROOM] = MISHAP_POD,
+	[FAULT_BROKEN_IMAGE] = MISHAP_POD,
+	[FAULT_BROKEN_TEXT] = MISHAP_POD,
+	[FAULT_MOVES_STUCK] = MISHAP_MOVES,
+	[FAULT_CHANGEFEED_STALLS] = MISHAP_CHANGEFEED,
+	[FAULT_NEW_PODS_STALL] = MISHAP_CHANGEFEED,
+	[FAULT_PAUSED] = MISHAP_REFUSAL,
+	[FAULT_BUDGET_BLOCKS] = MISHAP_REFUSAL,
+	[FAULT_QUOTA_CUT] = MISHAP_REFUSAL,
+	[FAULT_PODS_REFUSED] = MISHAP_REFUSAL,
+	[FAULT_OTHER_WEBHOOK_FAILS] = MISHAP_REFUSAL,
+	[FAULT_WEBHOOK_AWAY] = MISHAP_INJECTION,
+	[FAULT_SIDECAR_REFUSED] = MISHAP_INJECTION,
+	[FAULT_SIDECAR_STRIPPED] = MISHAP_INJECTION,
+	[FAULT_IMAGE_SET_BACK] = MISHAP_INJECTION,
+	[FAULT_TEMPLATE_DELETED] = MISHAP_CONTROLLER,
+	[FAULT_LOSSY_NETWORK] = MISHAP_CONTROLLER,
+	[FAULT_STALE_WATCH] = MISHAP_CONTROLLER,
+	[FAULT_CONTROLLER_CUT_OFF] = MISHAP_CONTROLLER,
+	[FAULT_CONTROLLER_FREEZES] = MISHAP_CONTROLLER,
+	[FAULT_CONTROLLER_DIES] = MISHAP_CONTROLLER,
+};
+
 enum stage { STAGE_WAITS, STAGE_SCHEDULED, STAGE_ACTIVE, STAGE_OVER };
 
 /* Faults that are hard together, and that chance alone would rarely bring together. */
@@ -287,7 +318,7 @@ static void begin(void *userdata)
 	sim_count(fault_names[fault]);
 	strike->stage = STAGE_ACTIVE;
 	strike->end_ms = sim_now_ms() + strike->plan.duration_ms;
-	world.has_had_mishap |= fault != FAULT_API_RESTARTS;
+	note_mishap(mishaps[fault], strike->plan.duration_ms);
 	strike->former_mode = world.release.mode;
 	faults.active[fault]++;
 	if (fault == FAULT_POD_DELETED || fault == FAULT_POD_EVICTED || fault == FAULT_MANUAL_DRAIN ||

@@ -62,6 +62,7 @@ static void suspend(struct pod *pod, const struct incident *incident)
 	for (int i = 0; i < world.owner_count; i++)
 		world.owners[i].next_try_ms = sim_now_ms() + SUSPENSION_MS;
 	world.busy_until_ms = later(world.busy_until_ms, sim_now_ms() + SUSPENSION_MS);
+	note_mishap(MISHAP_POD, SUSPENSION_MS);
 	delete_all(pod, incident);
 }
 
@@ -76,6 +77,12 @@ static void restart_ticdc(struct pod *pod, const struct incident *incident)
 {
 	(void)incident;
 	container_restart(pod, &pod->ticdc);
+}
+
+static void call_drain_api(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	(void)cluster_drain(pod);
 }
 
 struct request {
@@ -107,6 +114,7 @@ static void follow_request(void *userdata)
 	free(request);
 	if (!pod || pod->ended_ms != NEVER || (!is_open && !is_draining(pod)))
 		return;
+	note_mishap(MISHAP_POD, 0);
 	if (says_drained && sim_chance(400))
 		container_kill(pod, &pod->ticdc);
 	else
@@ -225,6 +233,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
 	[INCIDENT_DRY_RUN] = {"a dry run", 0, .begin = apply_request},
+	[INCIDENT_DRAIN_CALL] = {"a script calls TiCDC's drain API", 0, .begin = call_drain_api},
 	[INCIDENT_NEW_SANDBOX] = {"a new sandbox", 2, .begin = restart_sandbox},
 	[INCIDENT_TICDC_RESTART] = {"a restart of TiCDC's container", 1, .begin = restart_ticdc},
 	[INCIDENT_DAEMON_KILLED] = {"a daemon is killed", 4, .begin = kill_daemon},
@@ -261,7 +270,7 @@ static void begin_incident(void *userdata)
 	struct pod *pod = find_pod(incident->ordinal);
 
 	if (pod) {
-		world.has_had_mishap = true;
+		note_mishap(incident->kind == INCIDENT_API_RESTART ? MISHAP_CONTROLLER : MISHAP_POD, incident->span_ms);
 		sim_count(kind->name);
 		sim_trace(pod->name, "* %s (span: %.1f s)", kind->name, (double)incident->span_ms / SECOND);
 		kind->begin(pod, incident);

@@ -131,7 +131,8 @@ static void install(void *userdata)
 {
 	(void)userdata;
 	FOR_EACH_REPLICA (pod)
-		world.has_had_mishap |= !pod->is_shown_ready;
+		if (!pod->is_shown_ready)
+			note_mishap(MISHAP_POD, 0);
 	release_apply(world.release.mode, (struct version){FIRST_VERSION, FIRST_VERSION});
 }
 

@@ -71,7 +71,8 @@ void cluster_start_capture(struct pod *pod)
 	pod->cannot_replicate = has_fault(FAULT_NEW_PODS_STALL);
 	pod->trouble_until_ms[TROUBLE_TICDC_HUNG] = 0;
 	world.capture_pods[pod->capture] = pod;
-	world.has_had_mishap |= world.ticdc.captures[pod->capture].list_ms > sim_now_ms() + USUAL_JOIN_MS;
+	if (world.ticdc.captures[pod->capture].list_ms > sim_now_ms() + USUAL_JOIN_MS)
+		note_mishap(MISHAP_POD, silence_ms);
 	sim_trace(pod->name, "* TiCDC starts as capture-%d, responds at %.1f, and joins at %.1f", pod->capture,
 		  (double)pod->silent_until_ms / SECOND, (double)world.ticdc.captures[pod->capture].list_ms / SECOND);
 }

@@ -15,6 +15,8 @@
 #define CONNECT_TIMEOUT_MS (2 * SECOND)
 #define TIMEOUT_MS (5 * SECOND)
 #define METRICS_TIMEOUT_MS (60 * SECOND)
+#define WAIT_TIMEOUT_MS (60 * SECOND)
+#define WAIT_STEP_MS (2 * SECOND)
 
 /* How far a request has to get. */
 enum reach { REACH_PROCESS, REACH_COORDINATOR, REACH_COORDINATOR_WITH_PASSWORD };
@@ -31,6 +33,7 @@ struct td_ticdc_call {
 	char address[TD_ADDRESS_MAX];
 	struct td_timer *timer; /* delivers the response or the timeout; NULL once the caller has let go */
 	int64_t deadline_ms;
+	int64_t wait_ms; /* TiCDC holds the response back for this long */
 	bool has_arrived;
 	union {
 		td_ticdc_response_fn answer;
@@ -200,10 +203,10 @@ static void arrive(void *userdata)
 	call->has_arrived = true;
 	if (!call->timer)
 		free_call(call);
-	else if (!is_answered || delay_ms > call->deadline_ms - sim_now_ms())
+	else if (!is_answered || delay_ms > call->deadline_ms - sim_now_ms() - call->wait_ms)
 		time_out(call);
 	else
-		td_timer_arm(call->timer, delay_ms);
+		td_timer_arm(call->timer, call->wait_ms + delay_ms);
 }
 
 static void deliver(void *userdata)
@@ -213,6 +216,8 @@ static void deliver(void *userdata)
 	call->endpoint->deliver(call);
 	td_ticdc_cancel(call);
 }
+
+static void serve_load(struct td_ticdc_call *call, int capture);
 
 /* The caller sets `done` and the arguments afterwards: the request arrives in a later turn. */
 static struct td_ticdc_call *send_request(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
@@ -230,7 +235,7 @@ static struct td_ticdc_call *send_request(struct td_ticdc_client *client, const 
 	call->timer = td_timer_new(call->daemon->loop, deliver, call);
 	td_timer_arm(call->timer, timeout_ms);
 	delay_ms = draw_delay_ms(call->daemon);
-	if (delay_ms == NEVER || (timeout_ms == METRICS_TIMEOUT_MS && has_trouble(call->daemon->pod, TROUBLE_METRICS_LOST)))
+	if (delay_ms == NEVER || (endpoint->serve == serve_load && has_trouble(call->daemon->pod, TROUBLE_METRICS_LOST)))
 		call->has_arrived = true;
 	else
 		sim_after(delay_ms, arrive, call);
@@ -387,18 +392,12 @@ static bool has_maintainer(int feed)
 
 static void serve_move(struct td_ticdc_call *call, int capture)
 {
-	struct piece *piece;
-
 	(void)capture;
 	if (call->feed == NOBODY || !has_maintainer(call->feed)) {
 		refuse(call, 400, "CDC:ErrMaintainerNotFounded");
 		return;
 	}
-	piece = piece_of(call->feed, call->table);
-	if (piece->to == NOBODY && piece->at != call->capture) {
-		piece->to = call->capture;
-		piece->move_ms = sim_now_ms() + sim_range(TICK_MS, world.ticdc.slowest_move_ms);
-	}
+	ticdc_move_table(&world.ticdc, piece_of(call->feed, call->table), call->capture);
 }
 
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, enum td_family family,
@@ -413,6 +412,47 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, e
 	call->feed = parse_changefeed(changefeed);
 	call->table = table.id;
 	call->capture = parse_capture(to_capture);
+	return call;
+}
+
+/* claim_a_waiting_move_responds_in_steps_of_two_seconds */
+static void serve_waiting_move(struct td_ticdc_call *call, int capture)
+{
+	const struct piece *table;
+
+	serve_move(call, capture);
+	if (call->err.code != TD_OK)
+		return;
+	table = piece_of(call->feed, call->table);
+	if (table->to != NOBODY)
+		call->wait_ms = ((table->move_ms - world.ticdc.now_ms) / WAIT_STEP_MS + 1) * WAIT_STEP_MS;
+}
+
+static void judge_batch_move(const struct td_ticdc_call *call)
+{
+	int source = piece_of(call->feed, call->table)->at;
+
+	if (world.ticdc.arch != NATIVE)
+		sim_fail("a sidecar moves tables in batches, although TiCDC is not native");
+	else if (source != NOBODY && source == world.ticdc.target && source == piece_of(call->feed, 0)->at)
+		sim_fail("a sidecar moves a table of %s before its maintainer has left", changefeed_names[call->feed]);
+	else
+		sim_count("moves: a table was moved in a batch");
+}
+
+struct td_ticdc_call *td_ticdc_move_table_and_wait(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
+						   const char *changefeed, struct td_table table, const char *to_capture,
+						   td_ticdc_response_fn done, void *userdata)
+{
+	static const struct endpoint endpoint = {REACH_COORDINATOR_WITH_PASSWORD, serve_waiting_move, deliver_answer};
+	struct td_ticdc_call *call = send_request(client, peer, &endpoint, WAIT_TIMEOUT_MS, userdata);
+
+	call->answer.kind = TD_REQUEST_MOVE;
+	call->done.answer = done;
+	call->feed = parse_changefeed(changefeed);
+	call->table = table.id;
+	call->capture = parse_capture(to_capture);
+	judge_batch_move(call);
 	return call;
 }
 
@@ -497,9 +537,12 @@ static size_t list_tables(int feed, int capture, struct td_table ret[TABLES])
 {
 	size_t count = 0;
 
-	for (int64_t table = 1; table <= TABLES; table++)
-		if (piece_of(feed, table)->at == capture)
+	for (int64_t table = 1; table <= TABLES; table++) {
+		const struct piece *piece = piece_of(feed, table);
+
+		if (piece->at == capture || (world.ticdc.arch == CLASSIC && piece->to == capture))
 			ret[count++] = (struct td_table){.id = table};
+	}
 	return count;
 }
 
@@ -521,7 +564,7 @@ static void serve_load(struct td_ticdc_call *call, int capture)
 	serve_status(call, capture);
 	call->load.status = call->answer.status;
 	call->load.counts = (struct td_work_counts){.maintainers = (uint32_t)holding.maintainers,
-						    .dispatchers = (uint32_t)holding.tables,
+						    .dispatchers = (uint32_t)(holding.tables + holding.preparing),
 						    .triggers = (uint32_t)holding.triggers,
 						    .brokers = (uint32_t)world.ticdc.captures[capture].gauge};
 	for (int work = 0; work < TD_WORK_COUNT; work++)
@@ -536,6 +579,9 @@ static void serve_load(struct td_ticdc_call *call, int capture)
 
 static void deliver_load(struct td_ticdc_call *call)
 {
+	if (call->err.code == TD_OK)
+		truth_note_read(call->daemon->pod, parse_capture(call->load.status.id),
+				call->deadline_ms - METRICS_TIMEOUT_MS);
 	call->done.load(call->err.code == TD_OK ? &call->load : NULL, &call->err, call->userdata);
 }
 
@@ -562,10 +608,11 @@ static void serve_tables(struct td_ticdc_call *call, int capture)
 static void deliver_tables(struct td_ticdc_call *call)
 {
 	bool is_ok = call->err.code == TD_OK;
-	bool no_maintainer = strstr(call->err.text, "CDC:ErrMaintainerNotFounded") != NULL;
+	const struct td_table_list list = {.tables = is_ok ? call->items.tables : NULL,
+					   .count = is_ok ? call->count : 0,
+					   .no_maintainer = strstr(call->err.text, "CDC:ErrMaintainerNotFounded") != NULL};
 
-	call->done.tables(is_ok ? call->items.tables : NULL, is_ok ? call->count : 0, no_maintainer, &call->err,
-			  call->userdata);
+	call->done.tables(&list, &call->err, call->userdata);
 }
 
 struct td_ticdc_call *td_ticdc_get_tables(struct td_ticdc_client *client, enum td_family family,

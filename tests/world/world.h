@@ -235,6 +235,18 @@ struct release {
 
 /* ---- the whole ---- */
 
+/* Where something has gone wrong. A Warning of the controller needs a mishap that can explain it. */
+enum mishap {
+	MISHAP_NONE,
+	MISHAP_POD,	   /* a TiCDC pod is missing, not Ready, or taken out by others */
+	MISHAP_MOVES,	   /* TiCDC moves work late, or never */
+	MISHAP_CHANGEFEED, /* a checkpoint stands still */
+	MISHAP_REFUSAL,	   /* a pod may not be evicted, or its successor would not be created */
+	MISHAP_INJECTION,  /* a new pod would not get, or not keep, the release's sidecar */
+	MISHAP_CONTROLLER, /* it is down or cut off, or has lost its SidecarTemplate */
+	MISHAP_COUNT
+};
+
 struct world {
 	struct traits traits;
 	struct owner owners[OWNERS_MAX];
@@ -253,8 +265,8 @@ struct world {
 	int64_t api_started_ms, pods_served_ms, requests_served_ms;
 	bool api_refuses_all_verbs;
 
-	int64_t busy_until_ms; /* what is scheduled for this life has ended by then */
-	bool has_had_mishap;   /* something has gone wrong, other than a restart of the API server */
+	int64_t busy_until_ms;		       /* what is scheduled for this life has ended by then */
+	int64_t mishap_until_ms[MISHAP_COUNT]; /* 0 if there has been none */
 	int images_set_back;
 	int64_t scaled_up_ms; /* the last time at which an owner began to want more pods */
 };
@@ -307,6 +319,11 @@ static inline bool has_trouble(const struct pod *pod, enum trouble trouble)
 static inline void add_trouble(struct pod *pod, enum trouble trouble, int64_t span_ms)
 {
 	pod->trouble_until_ms[trouble] = later(pod->trouble_until_ms[trouble], sim_now_ms() + span_ms);
+}
+
+static inline void note_mishap(enum mishap mishap, int64_t span_ms)
+{
+	world.mishap_until_ms[mishap] = later(world.mishap_until_ms[mishap], sim_now_ms() + span_ms);
 }
 
 /* True if the container's process serves requests. */
@@ -433,6 +450,7 @@ enum incident_kind {
 	INCIDENT_SUSPENSION, /* all pods stop, and get no successors for a long time */
 	INCIDENT_REQUEST,    /* now and then it is a dry run */
 	INCIDENT_DRY_RUN,
+	INCIDENT_DRAIN_CALL,
 	INCIDENT_NEW_SANDBOX,
 	INCIDENT_TICDC_RESTART,
 	/* What goes wrong. */

@@ -111,7 +111,7 @@ spec:
                 completionTime: {type: string, format: date-time}
                 conditions:
                   type: array
-                  description: Progressing (True until the drain has finished), Drained, and Helped (another pod drains this one).
+                  description: Progressing (True until the drain has finished), Drained, Helped (another pod drains this one), and SeenEmpty (when a stopping pod was read as empty).
                   items:
                     type: object
                     required: [type, status]

@@ -28,6 +28,10 @@ on-timeout: {{ .Values.onTimeout }}
 replication-wait-seconds: {{ int .Values.replicationWaitSeconds }}
 replication-lag-seconds: {{ int .Values.replicationLagSeconds }}
 log-level: {{ .Values.logLevel }}
+{{- /* Only if it is set: sidecars older than 0.6.0 refuse a file with this key. */}}
+{{- if not (kindIs "invalid" .Values.maxBatchSize) }}
+max-batch-size: {{ int .Values.maxBatchSize }}
+{{- end }}
 {{- end }}
 
 {{/* What the sidecar and the controller's container have in common. With isRollout this is the container of the controller, and does the rollout: it

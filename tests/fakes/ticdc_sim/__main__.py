@@ -8,11 +8,16 @@ import threading
 from . import gateway, relay
 from .cluster import Cluster
 from .families import FAMILIES, Durations
+from .scans import Scans
 
 
 def _address(text):
     host, _, port = text.rpartition(":")
     return host, int(port)
+
+
+def _numbers(text):
+    return [int(number) for number in text.split(",")]
 
 
 def _arguments():
@@ -26,14 +31,19 @@ def _arguments():
     cluster.add_argument("--redo", type=int, default=0, help="the first so many changefeeds have redo enabled")
     cluster.add_argument("--keyspaces", help="a,b,...: a next-generation kernel, its changefeeds spread over these (3.4)")
     cluster.add_argument("--data-sharing", action="store_true", help="debug.event_store.enable_data_sharing")
+    cluster.add_argument("--schema", default="", help="db.a,db.b,...: the tables that a new changefeed can name")
+    cluster.add_argument("--follow-sigstop", action="store_true", help="a suspended capture takes no table, and in family C obeys no order; needs one pid namespace")
     cluster.add_argument("--seed", type=int, default=1)
     cluster.add_argument("--captures", type=int, default=0, help="start so many captures inside this process")
     cluster.add_argument("--expect", type=int, help="place the work when so many captures are registered (default 3)")
     cluster.add_argument("--move-ms", type=int, default=Durations.move_ms)
+    cluster.add_argument("--scan-ms", type=_numbers, default=[0], help="a,b,...: a table's scan adds one of these to its move; not in family C")
+    cluster.add_argument("--scan-slots", type=int, default=0, help="scans at a time, in the whole cluster; default: no limit")
     cluster.add_argument("--ttl-ms", type=int, default=Durations.ttl_ms)
     cluster.add_argument("--stop-ms", type=int, default=Durations.stop_ms)
     cluster.add_argument("--register-ms", type=int, default=Durations.register_ms, help="from a capture's first response to its registration")
     cluster.add_argument("--bootstrap-ms", type=int, default=Durations.bootstrap_ms, help="of a new coordinator")
+    cluster.add_argument("--balance-ms", type=int, default=Durations.balance_ms, help="family C: between two timed looks of the balance")
     capture = commands.add_parser("capture", help="the cdc container of one pod")
     capture.add_argument("--control", type=_address, required=True)
     capture.add_argument("--listen", type=_address, required=True)
@@ -46,10 +56,13 @@ def _arguments():
 
 def _run_cluster(args):
     durations = Durations(move_ms=args.move_ms, ttl_ms=args.ttl_ms, stop_ms=args.stop_ms, bootstrap_ms=args.bootstrap_ms,
-                          register_ms=args.register_ms)
+                          register_ms=args.register_ms, balance_ms=args.balance_ms)
     cluster = Cluster(FAMILIES[args.family], durations, args.expect or args.captures or 3, args.seed)
     cluster.keyspaces = args.keyspaces.split(",") if args.keyspaces else []
+    cluster.scans = Scans(args.scan_ms, args.scan_slots)
     cluster.shares_data = args.data_sharing
+    cluster.schema = set(args.schema.split(","))
+    cluster.follows_sigstop = args.follow_sigstop
     for index in range(args.changefeeds):
         tables = args.tables // args.changefeeds + (index < args.tables % args.changefeeds)
         keyspaces = cluster.keyspaces or ["default"]

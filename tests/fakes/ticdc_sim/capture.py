@@ -11,6 +11,8 @@ class Capture:
     def __init__(self, address, rng, unix_ms, kill, disconnect):
         self.address = address
         self.place = None  # (address, pod uid): the same for a process that restarts in its pod
+        self.tls = False
+        self.listener = None  # its port: see listener.py
         self.token = uuid.uuid4().hex  # names this process on relayed connections
         self.kill = kill  # ends the process that holds the socket
         self.disconnect = disconnect  # disconnect(how) takes that socket off the network; see incidents.LOSSES
@@ -20,6 +22,7 @@ class Capture:
         self.id = new_id(rng)
         self.pid = rng.randrange(2, 60000)
         self.start_time = unix_ms() / 1000
+        self.relay_pid = None  # of the process that holds the socket, if SIGSTOP is followed
         self.up = True
         self.stopping = False
         self.registered = False
@@ -35,6 +38,7 @@ class Capture:
         self.maintainers = set()
         self.triggers = set()  # (changefeed, mode)
         self.dispatchers = set()  # (changefeed, table, mode)
+        self.preparing = set()  # family C: keys of tables that are on their way here, and that it does not replicate yet
         self.had_work = False
         self.emptied_ms = None  # unix time at which the last of its work ended, while it has none
         self.maintainer_labels = set()
@@ -48,6 +52,16 @@ class Capture:
     def serving(self):
         """The process still answers on connections that it has."""
         return self.up or self.stopping
+
+    def obeys(self):
+        """True if the process runs and is not suspended. The end of a suspended process' lease is not simulated."""
+        if not self.up or not self.relay_pid:
+            return self.up
+        try:
+            with open(f"/proc/{self.relay_pid}/stat", encoding="utf-8") as stat:
+                return stat.read().rpartition(") ")[2][0] != "T"
+        except OSError:
+            return False
 
     def add_maintainer(self, changefeed):
         self._take_work()
@@ -66,12 +80,18 @@ class Capture:
                 self._broker[(changefeed.id, 0, mode)] = broker_end_ms
         self._note_empty()
 
+    def prepare(self, key):
+        self._take_work()
+        self.preparing.add(key)
+
     def add_dispatcher(self, key):
         self._take_work()
+        self.preparing.discard(key)
         self.dispatchers.add(key)
         self._register(key)
 
     def drop_dispatcher(self, key, broker_end_ms):
+        self.preparing.discard(key)
         if key in self.dispatchers:
             self.dispatchers.discard(key)
             if self.has_broker:
@@ -95,6 +115,7 @@ class Capture:
         self.maintainers.clear()
         self.triggers.clear()
         self.dispatchers.clear()
+        self.preparing.clear()
         self._broker.clear()
 
     def brokers(self, now_ms):
@@ -104,11 +125,11 @@ class Capture:
         return len(self._broker)
 
     def empty(self):
-        return not (self.maintainers or self.triggers or self.dispatchers)
+        return not (self.maintainers or self.triggers or self.dispatchers or self.preparing)
 
     def truth(self, now_ms):
         return {"maintainers": len(self.maintainers), "dispatchers": len(self.dispatchers), "triggers": len(self.triggers),
-                "brokers": self.brokers(now_ms)}
+                "brokers": self.brokers(now_ms), "preparing": len(self.preparing)}
 
 
 def new_id(rng):

@@ -2,7 +2,7 @@
 
 import json
 
-from . import endpoints, errors, views
+from . import classic, endpoints, errors, views
 from .endpoints import Response, answer
 from .errors import ApiError
 
@@ -21,33 +21,40 @@ def status(cluster, capture, request):
             if cluster.faults.find("not_ready", capture):
                 raise ApiError("CDC:ErrServerIsNotReady", "cdc server is not ready", 503)
             return answer(whole, indent=4)
-        return answer({key: value for key, value in whole.items() if key not in ("cluster_id", "liveness")}, indent=1)
+        short = {key: value for key, value in whole.items() if key not in ("cluster_id", "liveness")}
+        return Response(200, answer(short, indent=1).body, "application/json")
 
 
 def health(cluster, capture, request):
     with cluster.lock:
         owner = owner_of(capture)
-        normal = any(changefeed.state == "normal" for changefeed in owner.changefeeds())
-        if not owner.ticks() or not owner.changefeeds() or (normal and not owner.initialized()):
-            if cluster.changefeeds or not owner.ticks():
-                raise ApiError("CDC:ErrClusterIsUnhealthy", "TiCDC cluster is unhealthy")
+        if not owner.ticks() or (cluster.changefeeds and not owner.initialized()):
+            raise ApiError("CDC:ErrClusterIsUnhealthy", "TiCDC cluster is unhealthy")
         return Response() if request.path.startswith("/api/v1/") else answer({})
+
+
+def captures_v1(cluster, capture, request):
+    with cluster.lock:
+        return answer(views.captures(cluster, capture), indent=4)
 
 
 def _listed(cluster, capture, request):
     state, namespace = request.query.get("state"), request.query.get("namespace", "default")
     known = owner_of(capture).changefeeds() if namespace == "default" else []
-    return [views.classic_item(cluster, cf) for cf in known if views.wanted(cf.state, state)]
+    items = [views.classic_item(cluster, cf, classic.state_of(cluster, cf)) for cf in known]
+    return [item for item in items if views.wanted(item["state"], state)]
 
 
 def changefeeds_v1(cluster, capture, request):
     with cluster.lock:
-        return answer(_listed(cluster, capture, request))
+        return answer(_listed(cluster, capture, request), indent=4)
 
 
 def changefeeds_v2(cluster, capture, request):
+    """Only this list calls a pending changefeed "warning"."""
     with cluster.lock:
-        return endpoints.listing(_listed(cluster, capture, request))
+        items = _listed(cluster, capture, request)
+    return endpoints.listing([{**item, "state": "warning"} if item["state"] == "pending" else item for item in items])
 
 
 def _find(cluster, capture, request, changefeed_id):
@@ -58,22 +65,26 @@ def _find(cluster, capture, request, changefeed_id):
     return changefeed
 
 
+def _processors_of(cluster, capture, changefeed):
+    """The captures that the changefeed's scheduler knows. Only a running changefeed has a scheduler."""
+    scheduler = owner_of(capture).schedulers.get(changefeed.id)
+    return [member for member in cluster.members() if scheduler and member.id in scheduler.liveness]
+
+
 def changefeed(cluster, capture, request, changefeed_id):
     with cluster.lock:
         found = _find(cluster, capture, request, changefeed_id)
-        return answer(views.classic_changefeed(cluster, found, owner_of(capture).initialized()))
+        return answer(views.classic_changefeed(cluster, found, classic.state_of(cluster, found), _processors_of(cluster, capture, found)))
 
 
 def _processors(cluster, capture):
-    owner = owner_of(capture)
     return [{"namespace": "default", "changefeed_id": changefeed.id, "capture_id": member.id}
-            for changefeed in owner.changefeeds() if owner.initialized() and changefeed.state != "stopped"
-            for member in cluster.members()]
+            for changefeed in owner_of(capture).changefeeds() for member in _processors_of(cluster, capture, changefeed)]
 
 
 def processors_v1(cluster, capture, request):
     with cluster.lock:
-        return answer(_processors(cluster, capture))
+        return answer(_processors(cluster, capture), indent=4)
 
 
 def processors_v2(cluster, capture, request):
@@ -84,18 +95,29 @@ def processors_v2(cluster, capture, request):
 def processor(cluster, capture, request, changefeed_id, capture_id):
     with cluster.lock:
         changefeed = _find(cluster, capture, request, changefeed_id)
-        if changefeed.state != "normal":
-            raise ApiError("CDC:ErrAPIInvalidParam", f"invalid api parameter: changefeed in abnormal state: {changefeed.state}")
-        member = cluster.registered(capture_id)
-        if not member:
+        if not changefeed.running():
+            raise ApiError("CDC:ErrAPIInvalidParam", f"invalid api parameter: changefeed in abnormal state: {classic.state_of(cluster, changefeed)}, "
+                           "can'duration get processor of an abnormal changefeed")
+        schedulers, member = owner_of(capture).schedulers, cluster.registered(capture_id)
+        if not member or not any(capture_id in scheduler.liveness for scheduler in schedulers.values()):
             raise errors.capture_not_exist(capture_id)
-        known = owner_of(capture).initialized()
-        return answer({"table_ids": views.tables_of(changefeed, member) if known else None})
+        if member not in _processors_of(cluster, capture, changefeed):
+            return answer({"table_ids": None})
+        has_reported = schedulers[changefeed_id].liveness[capture_id] is not None
+        return answer({"table_ids": views.tables_of(changefeed, member) if has_reported else []})
+
+
+def _drain_target(body):
+    """A bad body is refused as JSON: claim_a_malformed_drain_request_is_a_400_in_json."""
+    try:
+        return endpoints.drain_target(body)
+    except errors.BindError:
+        raise ApiError("CDC:ErrAPIInvalidParam", "invalid api parameter: cannot bind the body") from None
 
 
 def drain(cluster, capture, request, *path):
     """v1 has the capture in its body, v2 in its path."""
-    target_id = path[0] if path else endpoints.drain_target(request.body)
+    target_id = path[0] if path else _drain_target(request.body)
     with cluster.lock:
         owner = owner_of(capture)
         if len(cluster.members()) <= 1:
@@ -115,6 +137,14 @@ def drain(cluster, capture, request, *path):
         return answer({} if missing else {"current_table_count": count}, 202)
 
 
+def _scheduler(cluster, capture, changefeed_id):
+    """None for a changefeed that has none now: a call for it is accepted, and does nothing."""
+    endpoints.check_name(changefeed_id)
+    if cluster.changefeeds.get(changefeed_id) not in owner_of(capture).changefeeds():
+        raise errors.changefeed_not_exists(changefeed_id)
+    return owner_of(capture).schedulers.get(changefeed_id)
+
+
 def move_table(cluster, capture, request, changefeed_id):
     endpoints.authenticate(cluster, capture, request)
     try:
@@ -123,10 +153,16 @@ def move_table(cluster, capture, request, changefeed_id):
     except (ValueError, KeyError, TypeError):
         raise ApiError("CDC:ErrAPIInvalidParam", "invalid api parameter: cannot bind the body") from None
     with cluster.lock:
-        endpoints.check_name(changefeed_id)
-        if cluster.changefeeds.get(changefeed_id) not in owner_of(capture).changefeeds():
-            raise errors.changefeed_not_exists(changefeed_id)
-        owner_of(capture).wish(cluster.changefeeds[changefeed_id], table_id, capture_id)
+        if scheduler := _scheduler(cluster, capture, changefeed_id):
+            scheduler.request_move(table_id, capture_id)
+        return Response(202)
+
+
+def rebalance(cluster, capture, request, changefeed_id):
+    endpoints.authenticate(cluster, capture, request)
+    with cluster.lock:
+        if scheduler := _scheduler(cluster, capture, changefeed_id):
+            scheduler.request_rebalance()
         return Response(202)
 
 
@@ -141,12 +177,13 @@ def routes():
         ("GET", "/status", "self", status),
         ("GET", "/metrics", "self", endpoints.process_metrics),
         ("GET", "/config", "self", endpoints.config),
-        ("GET", "/api/v1/captures", "owner", endpoints.captures_v1),
+        ("GET", "/api/v1/captures", "owner", captures_v1),
         ("GET", "/api/v2/captures", "owner", endpoints.captures_v2),
         ("GET", "/api/v1/changefeeds", "owner", changefeeds_v1),
         ("GET", "/api/v2/changefeeds", "owner", changefeeds_v2),
         ("GET", "/api/v2/changefeeds/:id", "owner", changefeed),
         ("POST", "/api/v1/changefeeds/:id/tables/move_table", "owner", move_table),
+        ("POST", "/api/v1/changefeeds/:id/tables/rebalance_table", "owner", rebalance),
         ("PUT", "/api/v1/captures/drain", "owner", drain),
         ("POST", "/api/v2/captures/:id/drain", "owner", drain),
         ("GET", "/api/v1/processors", "owner", processors_v1),

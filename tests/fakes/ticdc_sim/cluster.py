@@ -16,10 +16,13 @@ from collections import Counter
 
 from . import classic, incidents, schedulers, settling
 from .capture import Capture
+from .classic_move import TableMove
 from .election import Election
 from .faults import Faults
 from .judge import Judge
+from .listener import Listener
 from .operators import MaintainerOperator, SpanOperator
+from .scans import Scans
 from .work import Changefeed
 
 TICK_SECONDS = 0.02
@@ -41,6 +44,9 @@ class Cluster:
         self.changefeeds = {}
         self.keyspaces = []  # of a next-generation kernel; none: the classic kernel, which has "default" and ignores what is asked for
         self.shares_data = False  # captures read through each other's event brokers: told, not simulated
+        self.schema = set()  # the names of the upstream's tables
+        self.follows_sigstop = False
+        self.scans = Scans()
         self.span_operators = {}
         self.maintainer_operators = {}
         self.faults = Faults(self.now)
@@ -158,10 +164,12 @@ class Cluster:
         leader = self.registered(self.election.leader_id())
         return leader.coordinator if leader and leader.up else None
 
-    def start_capture(self, address, kill, disconnect=lambda how: None, pod=""):
+    def start_capture(self, address, kill, disconnect=lambda how: None, pod="", tls=False):
         with self.lock:
             capture = Capture(address, self.rng, self.unix_ms, kill, disconnect)
             capture.place = (address, pod)
+            capture.tls = tls
+            capture.listener = Listener(self, capture)
             capture.has_broker = not self.family.classic
             self.captures.append(capture)
             self.judge.event("capture_started", capture_id=capture.id, address=address)
@@ -191,7 +199,7 @@ class Cluster:
 
     def note_stop(self, capture, how):
         self.judge.stop(capture, how, capture.truth(self.now()))
-        if capture.had_work and not capture.dispatchers:
+        if capture.had_work and not capture.dispatchers and not self.family.classic:  # classic has only its balance
             self.drained_places.add(capture.place)
 
     def stop_capture(self, capture, on_exit):
@@ -201,6 +209,8 @@ class Cluster:
                 return
             self.note_stop(capture, "sigterm")
             capture.up, capture.stopping = False, True
+            if self.family.classic:
+                capture.liveness = 1  # its processors end before a heartbeat could tell the owner
             capture.clear()
             self.election.leave(capture.id)
             self.later(self.durations.stop_ms, lambda: self._stopped(capture, on_exit))
@@ -304,7 +314,7 @@ class Cluster:
         return operator
 
     def move_span(self, changefeed, span, destination):
-        operator = (classic.ReplicaOperator if self.family.classic else SpanOperator)(self, changefeed, span, destination)
+        operator = (TableMove if self.family.classic else SpanOperator)(self, changefeed, span, destination)
         self.span_operators[span.key] = operator
         self._judge_move("dispatchers", operator, self.span_operators, destination)
         return operator
@@ -325,8 +335,8 @@ class Cluster:
             operator.finished = True
 
     def cancel_spans_of(self, changefeed):
+        """Their maintainer has gone. They never finish, so a call that waits for one of them hangs."""
         for operator in self.span_operators_of(changefeed):
-            operator.finished = True
             del self.span_operators[operator.span.key]
 
     def _step_operators(self, now):

@@ -22,7 +22,8 @@ def serve_connection(sock, cluster, capture):
     sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     sock.settimeout(_FIRST_BYTE_SECONDS)
     try:
-        _Handler(sock, cluster, capture)
+        with capture.listener.connection():
+            _Handler(sock, cluster, capture)
     except (OSError, ValueError):
         pass  # the other side is gone, which is its right
     finally:
@@ -71,6 +72,8 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_response_only(response.status)
         if response.content_type:
             self.send_header("Content-Type", response.content_type)
+        if self.close_connection:
+            self.send_header("Connection", "close")
         self.send_header("Date", self.date_time_string())
         self.send_header("Content-Length", str(len(response.body) + (_TRUNCATED_BYTES if truncated else 0)))
         self.end_headers()

@@ -1,6 +1,6 @@
 """The control API under /sim/: set faults, look at belief and truth, read the judge. For the test harness only; no TiCDC has it.
 
-GET /sim/state, GET /sim/work, GET /sim/judge, GET|POST|DELETE /sim/fault, POST /sim/changefeed, POST /sim/changefeed/{id}/pause|resume.
+GET /sim/state, GET /sim/work, GET /sim/judge, GET /sim/costs, GET|POST|DELETE /sim/fault, POST /sim/changefeed, POST /sim/changefeed/{id}/pause|resume.
 """
 
 import json
@@ -19,7 +19,7 @@ def state(cluster):
     session = coordinator.native.session if coordinator else None
     absent = _absent(cluster)
     ready = bool(cluster.placed and coordinator and coordinator.bootstrapped and len(cluster.members()) >= cluster.expect
-                 and not any(absent.values()) and (cluster.family.classic or all(
+                 and not any(absent.values()) and (coordinator.classic.initialized() if cluster.family.classic else all(
                      cluster.replicating(cf) for cf in cluster.changefeeds.values() if cf.running())))
     return {
         "ready": ready, "family": cluster.family.name, "placed": cluster.placed,
@@ -49,6 +49,7 @@ def _capture(cluster, capture):
     maintainers = sum(cf.maintainer == capture.id for cf in cluster.changefeeds.values())
     return {"id": capture.id, "address": capture.address, "pid": capture.pid, "liveness": capture.liveness,
             "is_owner": bool(capture.coordinator), "registered": capture.registered, "up": capture.up,
+            "connections": capture.listener.count(),
             "truth": capture.truth(cluster.now()), "belief": {"maintainers": maintainers, "dispatchers": spans}}
 
 
@@ -100,6 +101,8 @@ class _Handler(BaseHTTPRequestHandler):
             return work(cluster)
         if call == ("GET", "/sim/judge"):
             return cluster.judge.report()
+        if call == ("GET", "/sim/costs"):
+            return cluster.judge.costs()
         if call == ("GET", "/sim/fault"):
             return {"faults": cluster.faults.list()}
         if call == ("POST", "/sim/fault"):

@@ -207,7 +207,7 @@ def move_table(cluster, capture, request, changefeed_id):
         with cluster.lock:
             operator, again = _begin_move_table(cluster, capture, request, changefeed_id, table_id, wait)
         if operator and wait:
-            _wait_for(cluster, operator)
+            _wait_for(cluster, capture, operator)
         if not again:
             return answer({})
 
@@ -244,7 +244,7 @@ def move_maintainer(cluster, capture, request, changefeed_id):
             raise errors.operator_is_nil("the changefeed is stopped or has an operator")
         operator = None if changefeed.maintainer == destination.id else cluster.move_maintainer(changefeed, destination)
     if operator and wait:
-        _wait_for(cluster, operator)
+        _wait_for(cluster, capture, operator)
     return answer({})
 
 
@@ -256,10 +256,10 @@ def _destination(cluster, request):
     return destination
 
 
-def _wait_for(cluster, operator):
-    """Every 2 s, up to 30 times. Over is over: it does not look at how the operator ended."""
+def _wait_for(cluster, capture, operator):
+    """Every 2 s, up to 30 times. Over is over: it does not look at how the operator ended. claim_a_waiting_move_responds_in_steps_of_two_seconds"""
     for _ in range(_WAIT_POLLS):
-        if operator.finished:
+        if operator.finished or not capture.serving():
             return
         cluster.clock.sleep(_WAIT_POLL_SECONDS)
     if not operator.finished:

@@ -1,7 +1,7 @@
 """What differs between the families of TiCDC, as data, and the durations of the model.
 
 N0 answers the drain call from a counter, N1 drains natively, M is N0 plus an explicit maintainer move and without a balance scheduler.
-C is the classic architecture: classic.py and classic_endpoints.py.
+C is the classic architecture: see classic.py.
 """
 
 from dataclasses import dataclass
@@ -38,3 +38,4 @@ class Durations:
     first_work_ms: tuple = (4000, 20000)  # N1: from the start of a process until the balance gives it its first tables
     elect_ms: int = 150
     bootstrap_ms: int = 1000
+    balance_ms: int = 60000  # C: debug.scheduler.check-balance-interval

@@ -1,6 +1,6 @@
 """The sockets of the central process: one control address for the harness (HTTP) and for capture processes (relay protocol).
 
-The relay protocol: a connection that starts with "TICDC-SIM " and one JSON line. {"capture": address, "pod": uid} opens the session of a capture
+The relay protocol: a connection that starts with "TICDC-SIM " and one JSON line. {"capture": address, "pod": uid, "pid": pid, "tls": bool} opens the session of a capture
 process: it is answered with its id and token, it sends "stopping", it gets {"exit": code}, {"die": true} or {"disconnect": how};
 its end is a crash.
 {"connection": token} is followed by the bytes of one client connection. Claims nothing about TiCDC.
@@ -52,7 +52,7 @@ def serve_control(sock, cluster):
             return
         hello = json.loads(_line(sock)[len(_PREFACE):])
         if "capture" in hello:
-            _serve_session(sock, cluster, hello["capture"], hello.get("pod", ""))
+            _serve_session(sock, cluster, hello["capture"], hello.get("pod", ""), hello.get("pid"), hello.get("tls", False))
         else:
             _serve_relayed(sock, cluster, hello["connection"])
     except (OSError, ValueError):
@@ -61,13 +61,15 @@ def serve_control(sock, cluster):
         sock.close()
 
 
-def _serve_session(sock, cluster, address, pod):
+def _serve_session(sock, cluster, address, pod, pid, tls):
     def send(message):
         try:
             sock.sendall(json.dumps(message).encode() + b"\n")
         except OSError:
             pass  # its end is noticed below
-    capture = cluster.start_capture(address, lambda: send({"die": True}), lambda how: send({"disconnect": how}), pod)
+    capture = cluster.start_capture(address, lambda: send({"die": True}), lambda how: send({"disconnect": how}), pod, tls)
+    if cluster.follows_sigstop:
+        capture.relay_pid = pid
     try:
         send({"id": capture.id, "token": capture.token})
         while line := _line(sock):

@@ -1,6 +1,7 @@
 """The judge: what really happened, for tests to read. It never influences the model.
 
-Claims: what each capture truly held when its SIGTERM arrived or its crash was seen; the most moves at one time; moves towards a draining
+Claims: what each capture truly held when its SIGTERM arrived or its crash was seen (a stop is not early for tables that
+were only being prepared: their origins still replicate them); the most moves at one time; moves towards a draining
 capture; work without a home, or with two, in truth, for longer than 5 s. Times are unix milliseconds.
 """
 
@@ -8,6 +9,7 @@ from collections import Counter, deque
 
 _PATIENCE_MS = 5000
 _TIMELINE_MAX = 50000
+_HIGH_LAG_MS = 5000
 
 
 class Judge:
@@ -21,7 +23,8 @@ class Judge:
         self._since = {}  # (kind, work) -> [since, its incident or None]
         self._resigns = 0
         self._looked_ms = unix_ms()
-        self._replication = {"absent_table_ms": 0, "lag_ms": 0, "worst_lag_ms": 0}
+        self._replication = {"absent_table_ms": 0, "lag_ms": 0, "worst_lag_ms": 0, "high_lag_ms": 0}
+        self._connections = Counter()  # address -> the most that were open at a time
         self._requests = {}  # address -> Counter
 
     def event(self, name, /, **details):
@@ -30,12 +33,15 @@ class Judge:
     def stop(self, capture, how, truth):
         held = truth["maintainers"] + truth["dispatchers"] + truth["triggers"]
         record = {"t": self._unix_ms(), "capture_id": capture.id, "address": capture.address, "how": how, "truth": truth,
-                  "emptied_ms": capture.emptied_ms, "early": how == "sigterm" and held > 0}
+                  "emptied_ms": capture.emptied_ms, "early": how == "sigterm" and held > 0, "worst_lag_ms": self._replication["worst_lag_ms"]}
         self._stops.append(record)
         self._timeline.append({"event": "stop", **record})
 
     def request(self, address, name):
         self._requests.setdefault(address, Counter())[name] += 1
+
+    def connections(self, address, count):
+        self._connections[address] = max(self._connections[address], count)
 
     def resign(self, capture):
         self._resigns += 1
@@ -68,15 +74,20 @@ class Judge:
                 self._incidents[key[0]].append(entry[1])
 
     def replication(self, absent, lag_ms):
-        """Called often: tables that run nowhere, and how far the slowest changefeed is behind."""
+        """Called often: tables that stand still, and how far the slowest changefeed is behind. high_lag_ms: the time with a lag above 5 s."""
         now = self._unix_ms()
         self._replication = {"absent_table_ms": self._replication["absent_table_ms"] + absent * (now - self._looked_ms), "lag_ms": lag_ms,
-                             "worst_lag_ms": max(lag_ms, self._replication["worst_lag_ms"])}
+                             "worst_lag_ms": max(lag_ms, self._replication["worst_lag_ms"]),
+                             "high_lag_ms": self._replication["high_lag_ms"] + (lag_ms > _HIGH_LAG_MS) * (now - self._looked_ms)}
         self._looked_ms = now
+
+    def costs(self):
+        """The part of the report that is small enough to be polled."""
+        return {**self._replication, "most_connections": self._connections}
 
     def report(self):
         total = sum(self._requests.values(), Counter())
-        return {"stops": self._stops, "max_concurrent": self._max, "moves_to_draining": self._moves_to_draining, **self._incidents, **self._replication,
+        return {"stops": self._stops, "max_concurrent": self._max, "moves_to_draining": self._moves_to_draining, **self._incidents, **self.costs(),
                 "resigns": self._resigns, "requests": {"total": total, "captures": self._requests}, "timeline": list(self._timeline)}
 
 

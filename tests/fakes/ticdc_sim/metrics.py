@@ -16,7 +16,7 @@ _BUCKETS = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10)
 
 def render(cluster, capture):
     if cluster.family.classic:
-        families = list(_process(capture)) + list(_classic(capture))
+        families = list(_process(capture)) + list(_classic(cluster, capture))
     else:
         families = list(_process(capture)) + list(_dispatchers(cluster, capture)) + list(_broker(cluster, capture))
     if capture.coordinator and not cluster.family.classic:
@@ -109,9 +109,11 @@ def _by_type(kinds, counts):
     return [("", {"changefeed": cf, "event_type": _EVENT_TYPES[mode], "namespace": "default"}, counts.get((cf, mode), 0)) for cf, mode in kinds]
 
 
-def _classic(capture):
-    """A series for each processor that has tables; it goes when the processor closes."""
-    tables = _counts(capture.dispatchers, 2)
+def _classic(cluster, capture):
+    """A series for each processor, also at 0 (claim_the_classic_table_gauge_stays_at_zero); it goes when the processor closes.
+    Tables that are being prepared count (claim_a_classic_move_prepares_the_table_before_it_leaves)."""
+    tables = {(cf.id, 0): 0 for cf in cluster.changefeeds.values() if cf.running() and cluster.placed and capture.registered}
+    tables.update(_counts(capture.dispatchers | capture.preparing, 2))
     yield ("ticdc_processor_num_of_tables", "gauge", "number of synchronized table of processor",
            [("", labels(cf), count) for (cf, _), count in sorted(tables.items())])
 

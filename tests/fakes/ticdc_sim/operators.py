@@ -3,7 +3,21 @@
 A move: the origin stops, the belief changes to the destination, the destination is created later. For a maintainer, bootstrap comes
 later still. A destination that leaves before the origin stopped ends the move where it was; after that the work is absent.
 A process that is dead but still holds its key does not answer, so an operator waits for it.
+
+A table stands still for all of its move: the origin is told to stop first, and takes half of move_ms to close it. The move ends
+when the destination has scanned the table (scans.py). Until then it holds the checkpoint at the origin's last report.
+See claim_a_native_move_stops_the_table_before_it_arrives.
 """
+
+import zlib
+
+_REPORT_MS = 10000  # a capture reports the checkpoints of single tables this often (dispatchermanager/task.go)
+
+
+def _last_report_ms(cluster, changefeed, capture_id):
+    """Unix time. Each capture has a timer for each changefeed."""
+    now, phase_ms = cluster.unix_ms(), zlib.crc32(f"{changefeed.id} {capture_id}".encode())
+    return now - (now + phase_ms) % _REPORT_MS
 
 
 class SpanOperator:
@@ -17,6 +31,8 @@ class SpanOperator:
         now = cluster.now()
         self._stop_ms = now + cluster.durations.move_ms * 0.5
         self._create_ms = now + cluster.durations.move_ms
+        self._scanned_ms = None  # known once the destination has the dispatcher
+        self.reported_ms = _last_report_ms(cluster, changefeed, self.origin) if self.origin else 0
         self.finished = False
         self.stopped = self.kind == "add"
         self.unrelated = False  # somebody else's, see incidents.py
@@ -47,10 +63,12 @@ class SpanOperator:
         if not destination:
             self.span.node = ""
             return True
-        if now < self._create_ms or not destination.up:
+        if now < self._create_ms or not destination.obeys():
             return False
-        destination.add_dispatcher(self.span.key)
-        return True
+        if self._scanned_ms is None:
+            destination.add_dispatcher(self.span.key)
+            self._scanned_ms = self.cluster.scans.book(self.span.table_id, now)
+        return now >= self._scanned_ms
 
 
 class MaintainerOperator:

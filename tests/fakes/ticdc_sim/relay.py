@@ -28,7 +28,8 @@ class _Relay:
         self._control_address = control
         self._listener = listen(address)
         self._session = socket.create_connection(control)
-        self._session.sendall(b"TICDC-SIM " + json.dumps({"capture": advertise, "pod": os.environ.get("POD_UID", "")}).encode() + b"\n")
+        introduction = {"capture": advertise, "pod": os.environ.get("POD_UID", ""), "pid": os.getpid(), "tls": bool(tls)}
+        self._session.sendall(b"TICDC-SIM " + json.dumps(introduction).encode() + b"\n")
         self._replies = self._session.makefile("r")
         hello = json.loads(self._replies.readline())
         self._token = hello["token"]

@@ -1,6 +1,6 @@
 """The way of a request through the captures: faults, route table, owner forwarding (2.2, 2.3), maintainer routing with the Host trap (4.1).
 
-Claims: no capture opens a connection to another one here; a forward is a call, which fails as the connection would. A route is answered
+Claims: no capture opens a connection to another one here; a forward is a call, which fails and counts as the connection would. A route is answered
 by the process itself ("self"), by the coordinator ("owner") or by the maintainer's process ("maintainer").
 """
 
@@ -8,11 +8,13 @@ import json
 import re
 from dataclasses import dataclass, replace
 
-from . import classic_endpoints, endpoints, errors
+from . import administration, classic_endpoints, endpoints, errors
 from .endpoints import Response
 from .errors import ApiError, BindError
 
 _FORWARDS_MAX = 2
+_LOOPBACK = ("127.0.0.1", "localhost", "[::1]")
+_HANDSHAKE_MS = 10000  # Go's limit, which a port without room lets pass
 _DIAL_SECONDS = 30  # a forward has no timeout of its own (2.2); any wait beyond a client's patience looks the same
 
 
@@ -65,8 +67,8 @@ def _compiled(table):
     return [(method, path, re.compile(path.replace(":id", "([^/]+)")), place, handler) for method, path, place, handler in table]
 
 
-_ROUTES = _compiled(_routes())
-_CLASSIC_ROUTES = _compiled(classic_endpoints.routes())
+_ROUTES = _compiled(_routes() + administration.ROUTES)
+_CLASSIC_ROUTES = _compiled(classic_endpoints.routes() + administration.ROUTES)
 
 
 def match(cluster, request):
@@ -118,10 +120,10 @@ def _to_owner(cluster, capture, request):
 def _forward(cluster, capture, request, address):
     if request.forwards > _FORWARDS_MAX:
         raise errors.cluster_unavailable()
-    return _call(cluster, address, request.forwarded(capture, address))
+    return _call(cluster, capture, address, request.forwarded(capture, address))
 
 
-def _call(cluster, address, request):
+def _call(cluster, caller, address, request):
     with cluster.lock:
         peer, is_silent = cluster.by_address(address), cluster.is_silent(address)
     if is_silent:
@@ -129,8 +131,13 @@ def _call(cluster, address, request):
         raise errors.dial_error(request.method, address, request.target, "i/o timeout")
     if not peer:
         raise errors.dial_error(request.method, address, request.target)
-    response = serve(cluster, peer, request)
-    if response.action == "reset":
+    stays_open = caller.tls and request.headers.get("connection", "").lower() != "close"  # a forward copies all headers
+    try:
+        with peer.listener.connection(_HANDSHAKE_MS, left_open_by=caller if stays_open else None):
+            response = serve(cluster, peer, request)
+    except TimeoutError:
+        raise ApiError("", f'{request.method.title()} "https://{address}{request.target}": net/http: TLS handshake timeout') from None
+    if response.action == "reset" or not peer.serving():
         raise ApiError("", f'{request.method.title()} "http://{address}{request.target}": EOF')
     return response
 
@@ -138,9 +145,10 @@ def _call(cluster, address, request):
 def _maintainer_address(cluster, capture, request, changefeed_id):
     """The process fetches the detail from itself, at the address in the Host header; an error there decodes to an empty detail."""
     path = f"/api/v2/changefeeds/{changefeed_id}"
-    itself = Request("GET", path, path, request.query, {"host": request.headers.get("host", "")})
+    host = request.headers.get("host", "")
+    itself = Request("GET", path, path, request.query, {"host": host})
     endpoints.check_name(changefeed_id)
-    response = _call(cluster, request.headers.get("host", ""), itself)
+    response = _call(cluster, capture, capture.address if _is_own_loopback(capture, host) else host, itself)
     try:
         address = json.loads(response.body).get("maintainer_addr", "")
     except (ValueError, AttributeError):
@@ -148,6 +156,12 @@ def _maintainer_address(cluster, capture, request, changefeed_id):
     if not address:
         raise errors.no_maintainer(changefeed_id)
     return address
+
+
+def _is_own_loopback(capture, host):
+    """True if the process reaches itself at this address, as in a pod of its own."""
+    name, _, port = host.rpartition(":")
+    return name in _LOOPBACK and port == capture.address.rpartition(":")[2]
 
 
 def _fault(cluster, capture, request):

@@ -53,7 +53,8 @@ def drain_spans(cluster):
 
 
 def _drain_mode(cluster, changefeed, mode, target, epoch, nodes, load):
-    spans = [s for s in changefeed.spans.values() if s.mode == mode and s.node == target]
+    """claim_requested_moves_use_the_slots_of_a_native_drain"""
+    spans = [s for s in changefeed.spans.values() if s.node == target and s.mode == mode]
     if not changefeed.drain_limit or changefeed.drain_limit[0] != epoch:
         changefeed.drain_limit = (epoch, {})
     limit = changefeed.drain_limit[1].setdefault(mode, max(10, ceil(len(spans) / 100)))

@@ -6,6 +6,8 @@ dead process that still holds its key blocks both.
 
 from collections import Counter
 
+from . import incidents
+
 _LAG_MS = 400
 _CATCH_UP_MS = 2000  # in each look, 200 ms apart: what was missed is replicated ten times as fast as time passes
 
@@ -59,9 +61,10 @@ def notice_departures(cluster):
         if (coordinator and coordinator.bootstrapped and changefeed.maintainer and not cluster.registered(changefeed.maintainer)
                 and changefeed.id not in cluster.maintainer_operators):
             changefeed.lose_maintainer()
+    members = {capture.id for capture in cluster.members()}
     for changefeed, _ in cluster.living_maintainers():
         for span in changefeed.spans.values():
-            if span.node and not cluster.registered(span.node) and span.key not in cluster.span_operators:
+            if span.node and span.node not in members and span.key not in cluster.span_operators:
                 span.node = ""
 
 
@@ -81,13 +84,27 @@ def look_at_homes(cluster):
         homes.update((cf, "trigger", mode) for cf, mode in capture.triggers)
         homes.update(capture.dispatchers)
     cluster.judge.homes(wanted, homes)
-    absent = {key[0] for key in wanted if not homes[key]} | set((cluster.faults.find("sink_hangs") or {}).get("changefeeds", ()))
-    _advance_checkpoints(cluster, {cf.id for cf in running} - absent, _CATCH_UP_MS)
-    cluster.judge.replication(sum(not homes[span.key] for cf in running for span in cf.spans.values()),
+    moving = _moving_tables(cluster)
+    homeless = {key for key in wanted if not homes[key]}
+    absent = {key[0] for key in homeless - moving.keys()}
+    for fault in ("sink_hangs", "sink_fails"):
+        absent.update((cluster.faults.find(fault) or {}).get("changefeeds", ()))
+    _advance_checkpoints(cluster, {cf.id for cf in running} - absent, _CATCH_UP_MS, moving.values())
+    cluster.judge.replication(sum(key[1:] in cluster.changefeeds[key[0]].spans for key in homeless | moving.keys()),
                               max((cluster.unix_ms() - cf.checkpoint_ms for cf in running), default=0))
 
 
-def _advance_checkpoints(cluster, changefeeds, most_ms):
-    """That of a changefeed stands still while any part of it runs nowhere, and never goes back."""
+def _moving_tables(cluster):
+    """{span key: operator} of the tables that stand still for a move. A classic origin replicates until the destination is ready."""
+    if cluster.family.classic:
+        return {}
+    return {key: operator for key, operator in cluster.span_operators.items() if not incidents.frozen(cluster, operator)}
+
+
+def _advance_checkpoints(cluster, changefeeds, most_ms, operators=()):
+    """That of a changefeed stands still while any part of it runs nowhere, does not pass the last report of a moving table, and never goes back."""
+    known_ms = dict.fromkeys(cluster.changefeeds, cluster.unix_ms())
+    for operator in operators:
+        known_ms[operator.changefeed.id] = min(known_ms[operator.changefeed.id], operator.reported_ms)
     for changefeed in map(cluster.changefeeds.get, changefeeds):
-        changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, min(cluster.unix_ms() - _LAG_MS, changefeed.checkpoint_ms + most_ms))
+        changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, min(known_ms[changefeed.id] - _LAG_MS, changefeed.checkpoint_ms + most_ms))

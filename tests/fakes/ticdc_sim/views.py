@@ -109,7 +109,8 @@ def dispatcher_count(changefeed, mode):
 
 def server_config(cluster, capture):
     """Hyphens and underscores are mixed in the real one, too."""
-    debug = {"scheduler": {"max-task-concurrency": 10, "check-balance-interval": 15000000000}}
+    balance_ms = cluster.durations.balance_ms if cluster.family.classic else 15000
+    debug = {"scheduler": {"max-task-concurrency": 10, "check-balance-interval": balance_ms * 10**6}}
     if not cluster.family.classic:
         debug["event_store"] = {"compression_threshold": 16384, "enable_zstd_compression": False, "enable_data_sharing": cluster.shares_data}
     return {**({} if cluster.family.classic else {"newarch": True}), "addr": capture.address, "advertise-addr": capture.address,
@@ -134,23 +135,24 @@ def _rfc3339(seconds):
 
 
 def tables_of(changefeed, capture):
-    """What a capture reports: replicas that are being prepared or closed too."""
-    return sorted(table_id for name, table_id, _ in capture.dispatchers if name == changefeed.id)
+    """What a capture reports: tables that are being prepared or closed too."""
+    return sorted(table_id for name, table_id, _ in capture.dispatchers | capture.preparing if name == changefeed.id)
 
 
-def classic_item(cluster, changefeed):
-    item = {**_list_item(cluster, changefeed), "namespace": "default"}
+def classic_item(cluster, changefeed, state):
+    item = {**_list_item(cluster, changefeed), "namespace": "default", "state": state}
     del item["keyspace"]
+    if state in ("warning", "pending", "failed"):
+        item["error"] = {"code": "CDC:ErrProcessorUnknown", "message": "injected"}
     return item
 
 
-def classic_changefeed(cluster, changefeed, initialized):
-    detail = _detail(cluster, changefeed)
+def classic_changefeed(cluster, changefeed, state, captures):
+    """captures: those that its scheduler knows."""
+    detail = {**_detail(cluster, changefeed), "state": state}
     detail["namespace"] = detail.pop("keyspace")
-    if changefeed.state == "warning":  # only the list calls it so
-        detail["state"] = "pending"
-    if changefeed.state == "normal" and initialized:
-        detail["task_status"] = [_task(changefeed, capture) for capture in cluster.members()]
+    if state == "normal" and captures:
+        detail["task_status"] = [_task(changefeed, capture) for capture in captures]
     return detail
 
 

@@ -29,6 +29,7 @@ void judge_end_quiet_period(void);
 /* ---- drains and reports ---- */
 
 void truth_note_new_pod(void);
+void truth_note_read(const struct pod *reader, int capture, int64_t sent_ms); /* of its metrics */
 void truth_note_drain_served(int capture);
 void truth_note_ticdc_ends(struct pod *pod, bool was_killed); /* before the process loses its work */
 

@@ -93,13 +93,12 @@ static void judge_witnessed_report(const struct pod *pod, const struct record *r
 	bool could_not_read = is_by_helper && (!ending->was_readable || pod->node_lost_ms != NEVER || has_outlived_ticdc);
 	/* If TiCDC hangs or stops during a second proof, the witness can only repeat the first proof. */
 	bool was_cut_short = report->second_prover == ending->witness && !ending->held_work;
-	/* So can the pod's own sidecar, if its reads are lost while a helper empties the pod. */
-	bool repeats_helper = report->writer == pod && !ending->was_readable && !ending->held_work;
 
-	if (is_guess(message) && repeats_helper)
-		sim_count("report: the pod's own sidecar repeated a proof");
-	else if (is_guess(message) && !could_not_read && !was_cut_short)
+	if (is_guess(message) && !could_not_read && !was_cut_short)
 		sim_fail("%s has not written the last status of %s: %s", ending->witness->name, pod->name, message);
+	if (strstr(message, "no check shows") && ending->was_readable && !could_not_read && !was_cut_short)
+		sim_fail("%s could read %s until it stopped, and says that it cannot tell", ending->witness->name,
+			 pod->name);
 	if (!says_drained && ending->was_proven && ending->witness == pod)
 		sim_fail("%s was proven empty, and its own sidecar says Undrained: %s", pod->name, message);
 	/* A report stays about an earlier process that has lost its work during the same stop. If it
@@ -139,12 +138,14 @@ static void judge_report(const struct pod *pod)
 		sim_count("report: about an earlier process, for lack of an observer");
 		return;
 	}
+	if (says_drained && ending->held_work && ending->was_never_empty)
+		sim_fail("%s was never empty, and its report says Drained: %s", pod->name, message);
 	if (says_drained && ending->known_ms > READ_MS && ending->held_work && !held_known_work)
 		sim_count("report: Drained, of a pod that was refilled after its removal");
 	if (says_drained && held_known_work && ending->witness && ending->was_readable)
 		sim_fail("%s stopped with work, and its report says Drained: %s", pod->name, message);
 	/* Only the sidecar that has released a pod watches it until it stops. */
-	if (says_drained && held_known_work && !is_guess(message) && !(has_outlived_release(pod) && !ending->witness))
+	if (says_drained && held_known_work && !(has_outlived_release(pod) && !ending->witness))
 		sim_fail("%s stopped with work that no sidecar saw, and its report says Drained: %s", pod->name, message);
 	if (ending->was_proven && states_work_was_left(message) && !timed_out_on_last_read(pod, report))
 		sim_fail("%s was proven empty, and its report says that work was left: %s", pod->name, message);

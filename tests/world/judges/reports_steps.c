@@ -1,7 +1,6 @@
 /* What must hold at every step. Of the sidecars, the judge sees only what leaves them: writes to
- * the API server, drain calls to TiCDC, and responses to hooks.
+ * the API server and calls to TiCDC. gate.c judges their responses to hooks.
  *
- *  - A gate opens over work only with a stated reason.
  *  - A sidecar drains another pod only if that is wanted, and the pod's own sidecar needs help.
  *  - A terminating pod whose sidecar is dead gets help, and again if its helper dies.
  *  - No resignation refills a drained terminating pod while the deadlines allow a wait.
@@ -14,46 +13,9 @@
 
 #include <string.h>
 
-/* A proof is valid for 2 s, so work that has arrived since then cannot be known. */
-#define PROOF_MS (TD_PROOF_VALID_MS + 500)
 /* The first helper has begun by then, and each further helper a turn later. */
 #define HELP_MS (35 * SECOND)
 #define TURN_MS (10 * SECOND)
-
-/* ---- gates ---- */
-
-static bool states_reason(const char *line)
-{
-	static const char *const reasons[] = {"UNDRAINED", "no other TiCDC capture can take", "looked empty",
-					      "at its last report", NULL};
-
-	for (const char *const *reason = reasons; *reason; reason++)
-		if (strstr(line, *reason))
-			return true;
-	return false;
-}
-
-/* True if the sidecar had reason to take the hook for the restart of a single container. */
-static bool looks_like_restart(const struct pod *pod)
-{
-	return pod->deleted_ms == NEVER || is_recent(pod->deleted_ms, SECOND) || !has_been_sound(pod, SECOND);
-}
-
-void judge_gate_opened(struct pod *pod, const char *line)
-{
-	struct truth *truth = truth_of(pod);
-
-	sim_trace(pod->name, "* its gate opens: %s", line);
-	truth->released_ms = sim_now_ms();
-	truth->gate_said_empty = strstr(line, "is empty") != NULL;
-	if (!holds_work(pod) || is_recent(truth->empty_ms, PROOF_MS))
-		return;
-	judge_giving_up(pod, line);
-	if (states_reason(line) || (strstr(line, "this container restarts") && looks_like_restart(pod)))
-		sim_count("gate: opened over work, with a reason");
-	else
-		sim_fail("the gate of %s opens over work without a reason: %s", pod->name, line);
-}
 
 /* ---- help ---- */
 
@@ -314,9 +276,15 @@ static void judge_reopening(const struct record *record, const struct pod *write
 		sim_fail("%s reopens %s after the pod's removal", writer->name, td_json_get_string(before, "metadata.name"));
 }
 
+/* True if the writer has not read the pod until its end, or has not noticed that end at once. */
+static bool has_lost_sight(const struct pod *writer, const struct pod *pod)
+{
+	return !is_recent(truth_of(pod)->read_ms[writer - world.pods], READ_MS - SECOND);
+}
+
 /* A user's request may still fail, because its pod runs on. Work that was read shortly before
  * another sidecar wrote Drained counts as new: the reader cannot tell which came first. */
-static void judge_stays_drained(struct record *record, const json_t *before)
+static void judge_stays_drained(struct record *record, const struct pod *writer, const json_t *before)
 {
 	const struct pod *pod = record->subject;
 	const json_t *status = td_json_get_path(record->object, "status");
@@ -332,6 +300,8 @@ static void judge_stays_drained(struct record *record, const json_t *before)
 		sim_count("status: no longer Drained, for a new process");
 	else if (truth_of(pod)->work_ms >= record->drained_ms - READ_MS)
 		sim_count("status: no longer Drained, for new work");
+	else if (td_json_get_path(status, "completionTime") && has_lost_sight(writer, pod))
+		sim_count("status: no longer Drained, for the age of its proof");
 	else
 		sim_fail("%s goes back from Drained without new work: %s", td_json_get_string(before, "metadata.name"),
 			 td_json_get_string_or(status, "message", ""));
@@ -368,7 +338,7 @@ static void judge_status(struct record *record, const json_t *before, const stru
 	if (writer != holder_of(record))
 		judge_takeover(record, writer, before, cause);
 	judge_reopening(record, writer, before);
-	judge_stays_drained(record, before);
+	judge_stays_drained(record, writer, before);
 	truth_note_writer(record, writer);
 }
 

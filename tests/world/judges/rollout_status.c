@@ -6,6 +6,8 @@
 
 #define WATCH_RECOVERY_MS SECONDS(120) /* a restart of the API server, and the backoff of a watch and a list */
 #define REPEAT_MS SECONDS(180)	       /* a stall that comes back this soon needs no second Event */
+#define OUTAGE_MS SECONDS(30)	       /* the longest restart of the API server, and the start of a pod */
+#define AFTERMATH_MS SECONDS(180)      /* a mishap explains a Warning for so long after its end */
 #define NOTICE_MS SECONDS(10)	       /* to report what a watch shows */
 #define OWNERS_MS SECONDS(35) /* no watch shows the owners: a rollout lists them every 20 s, and waits 15 s for a list */
 
@@ -50,6 +52,71 @@ static bool has_warning_since(const char *reason, int64_t since_ms)
 	return warning && warning->last_ms >= since_ms;
 }
 
+#define OF(mishap) (1U << MISHAP_##mishap)
+
+/* True if a mishap of this set lasts, or its effects may. */
+static bool has_recent_mishap(unsigned set)
+{
+	for (enum mishap mishap = MISHAP_POD; mishap < MISHAP_COUNT; mishap++) {
+		int64_t until_ms = world.mishap_until_ms[mishap];
+
+		if ((set >> mishap & 1) && until_ms && is_recent(until_ms, AFTERMATH_MS))
+			return true;
+	}
+	return false;
+}
+
+/* True if a budget counts a pod that is not Ready, be it for the restart of its sidecar with a new image. */
+static bool is_budget_used_up(void)
+{
+	FOR_EACH_REPLICA (pod)
+		if (world.traits.has_budget && (!pod->is_shown_ready || is_recent(pod->ready_since_ms, FRESH_MS)))
+			return true;
+	return false;
+}
+
+static bool has_started_without_api_server(const struct pod *controller)
+{
+	int64_t served_ms = later(world.pods_served_ms, world.requests_served_ms);
+
+	return is_recent(served_ms, WATCH_RECOVERY_MS) && controller->created_ms > served_ms - OUTAGE_MS;
+}
+
+/* True if the world has a cause for a Warning with this reason. */
+static bool has_cause(const char *reason)
+{
+	static const struct {
+		const char *reason;
+		unsigned mishaps;
+	} causes[] = {
+		{"WaitingForPod", OF(POD) | OF(MOVES) | OF(REFUSAL) | OF(INJECTION)},
+		{"Draining", OF(POD) | OF(MOVES)},
+		{"NotDrained", OF(POD) | OF(MOVES) | OF(CONTROLLER)},
+		{"NoProgress", OF(POD) | OF(CHANGEFEED)},
+		{"Refused", OF(POD) | OF(REFUSAL) | OF(INJECTION) | OF(CONTROLLER)},
+		{"Paused", OF(REFUSAL)},
+		{"InVain", OF(INJECTION)},
+		{"DrainSlotTaken", OF(POD)},
+		{"NotReady", OF(CONTROLLER)},
+		{"RolloutNotPossible", OF(CONTROLLER)},
+		/* The controller records these as the helper of a pod. */
+		{"Undrained", OF(POD) | OF(MOVES) | OF(CONTROLLER)},
+		{"TiCDCStillRunning", OF(POD)},
+	};
+
+	if (is_equal(reason, "Refused") && (world.traits.refuses_image_updates || is_budget_used_up()))
+		return true;
+	/* A new pod keeps its lack of a sidecar, however long ago the mishap was. */
+	if (is_equal(reason, "InVain") && judge.drifted_new_pods && world.mishap_until_ms[MISHAP_INJECTION])
+		return true;
+	if (is_equal(reason, "NotReady") && has_started_without_api_server(controller_newest()))
+		return true;
+	for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++)
+		if (is_equal(causes[i].reason, reason))
+			return has_recent_mishap(causes[i].mishaps);
+	return false;
+}
+
 void judge_event(const json_t *event)
 {
 	const char *reason = text_at(event, "reason");
@@ -68,8 +135,8 @@ void judge_event(const json_t *event)
 		warning = &judge.warnings[judge.warning_count++];
 	if (warning)
 		*warning = (struct warning){reason, sim_now_ms()};
-	if (!world.has_had_mishap && !needs_no_fault && !follows_missed_spec && !world.traits.refuses_image_updates)
-		sim_fail("rule 3: a Warning %s, but nothing is wrong: %s", reason, text_at(event, "message"));
+	if (!has_cause(reason) && !needs_no_fault && !follows_missed_spec)
+		sim_fail("rule 3: a Warning %s, but nothing of that kind is wrong: %s", reason, text_at(event, "message"));
 }
 
 /* ---- when the status is written ---- */
@@ -87,7 +154,8 @@ static void judge_first_look(const json_t *template)
 			sim_fail("rule 3: Looking, before TiCDC in %s has been examined", pod->name);
 		replaces_pods |= pod->version.text != world.release.version.text;
 	}
-	if (!replaces_pods || world.has_had_mishap || is_injection_hidden())
+	if (!replaces_pods || has_recent_mishap(OF(POD) | OF(REFUSAL) | OF(INJECTION) | OF(CONTROLLER)) ||
+	    is_injection_hidden())
 		return;
 	if (world.traits.cuts_grace_periods && !has_condition(template, "GracePeriodKept", "False"))
 		sim_fail("rule 6: the first look does not show that the grace period is cut");

@@ -29,6 +29,7 @@ struct truth *truth_of(const struct pod *pod)
 						     .held_back_ms = LONG_AGO,
 						     .work_ms = LONG_AGO,
 						     .wanted_ms = NEVER,
+						     .grace_end_ms = NEVER,
 						     .ending.at_ms = NEVER};
 	return &truths[pod - world.pods];
 }
@@ -221,13 +222,8 @@ static void note_displaced(struct truth *truth, const struct pod *helper)
 static void note_second_proof(struct record *record, const struct pod *writer)
 {
 	const char *message = td_json_get_string_or(record->object, "status.message", "");
-	/* request_gc.c adds "and has stopped" when it closes a report that its writer has left open. */
-	bool repeats_first_proof = strstr(message, "at its last report") && !strstr(message, "and has stopped");
 
-	if (strstr(message, "is checked again"))
-		record->second_prover = writer;
-	else if (!repeats_first_proof || writer != record->second_prover)
-		record->second_prover = NULL;
+	record->second_prover = strstr(message, "is checked again") ? writer : NULL;
 }
 
 /* A request for help may be withdrawn before the next tick observes it. Helpers have seen it anyway. */
@@ -313,6 +309,16 @@ static void observe_sidecar(const struct pod *pod, struct truth *truth)
 		truth->blind_ms = now_ms;
 }
 
+static void observe_gain(const struct pod *pod, struct truth *truth, int tables)
+{
+	bool has_two_marks = world.ticdc.arch == CLASSIC && is_draining(pod) && is_another_capture_marked(pod);
+
+	if (has_two_marks && tables >= truth->fewest_tables)
+		return;
+	truth->fewest_tables = tables;
+	truth->gain_ms = sim_now_ms();
+}
+
 static void observe_ticdc(const struct pod *pod, struct truth *truth)
 {
 	struct holding holding = {0};
@@ -321,15 +327,16 @@ static void observe_ticdc(const struct pod *pod, struct truth *truth)
 		holding = ticdc_holding(&world.ticdc, pod->capture);
 		truth->ending = (struct ending){.at_ms = NEVER};
 	}
-	if (holding.maintainers || holding.tables) {
+	if (holding.maintainers || holding.tables || holding.preparing)
 		truth->work_ms = sim_now_ms();
+	if (holding.maintainers || holding.tables)
 		truth->gate_said_empty = false;
-	}
 	if (!holding.maintainers && !holding.tables)
 		truth->empty_ms = truth->unknown_ms = sim_now_ms();
 	else if (has_trouble(pod, TROUBLE_TICDC_HUNG) && is_recent(truth->unknown_ms, READ_MS))
 		truth->unknown_ms = sim_now_ms();
-	truth->tables[sim_now_ms() / TICK_MS % HISTORY_TICKS] = (uint8_t)holding.tables;
+	observe_gain(pod, truth, holding.tables + holding.preparing);
+	truth->tables[sim_now_ms() / TICK_MS % HISTORY_TICKS] = (uint8_t)(holding.tables + holding.preparing);
 }
 
 bool has_responding_peer(const struct pod *pod)
@@ -338,6 +345,50 @@ bool has_responding_peer(const struct pod *pod)
 		if (peer != pod && is_serving(&peer->ticdc) && !is_ticdc_silent(peer) && !is_draining(peer))
 			return true;
 	return false;
+}
+
+static bool takes_work(const struct pod *pod)
+{
+	if (!is_serving(&pod->ticdc) || is_ticdc_silent(pod) || is_draining(pod))
+		return false;
+	return world.ticdc.captures[pod->capture].listed;
+}
+
+static void observe_destinations(const struct pod *pod, struct truth *truth)
+{
+	bool is_coordinated = cluster_has_coordinator() && !is_ticdc_silent(world.capture_pods[world.ticdc.coordinator]);
+	bool has_peer = false, has_staying_peer = false;
+
+	FOR_EACH_POD (peer) {
+		if (peer == pod || !takes_work(peer))
+			continue;
+		has_peer = true;
+		has_staying_peer |= !pod_is_terminating(peer);
+	}
+	if (!is_serving(&pod->ticdc) || !world.ticdc.captures[pod->capture].listed)
+		truth->unlisted_ms = sim_now_ms();
+	if (!is_coordinated || !has_peer)
+		truth->alone_ms = sim_now_ms();
+	if (!is_coordinated || !has_staying_peer)
+		truth->stranded_ms = sim_now_ms();
+}
+
+static void observe_stop(const struct pod *pod, struct truth *truth)
+{
+	if (pod->sidecar.state != CONTAINER_IN_HOOK || !pod->sidecar.hook.exchange)
+		truth->lone_hook_ms = sim_now_ms();
+	if (pod_is_terminating(pod))
+		truth->grace_end_ms = td_min_ms(truth->grace_end_ms, sim_now_ms() + pod->grace_ms);
+	/* The API server counts a shortened grace period from the first deletion. */
+	if (pod->deleted_ms != NEVER)
+		truth->grace_end_ms = td_min_ms(truth->grace_end_ms, pod->deleted_ms + pod->grace_ms);
+	if (pod_is_terminating(pod) || pod->ticdc.state == CONTAINER_IN_HOOK)
+		note_wanted(pod);
+}
+
+void truth_note_read(const struct pod *reader, int capture, int64_t sent_ms)
+{
+	truth_of(world.capture_pods[capture])->read_ms[reader - world.pods] = sent_ms;
 }
 
 void truth_note_drain_served(int capture)
@@ -358,8 +409,9 @@ void truth_tick(void)
 		observe_ticdc(pod, truth);
 		if (sim_now_ms() % SLOW_TICK_MS == 0 && has_responding_peer(pod))
 			truth->peer_ms = sim_now_ms();
-		if (pod->deleted_ms != NEVER || pod->ticdc.state == CONTAINER_IN_HOOK)
-			note_wanted(pod);
+		observe_stop(pod, truth);
+		if (truth->wanted_ms != NEVER)
+			observe_destinations(pod, truth);
 	}
 	FOR_EACH_POD (pod)
 		check_witness(pod, &truth_of(pod)->ending);
@@ -375,8 +427,9 @@ void truth_note_ticdc_ends(struct pod *pod, bool was_killed)
 		  was_killed ? "is killed" : "gets SIGTERM", holding.maintainers, holding.tables);
 	*ending = (struct ending){.at_ms = sim_now_ms(),
 				  .held_work = holds_work(pod),
+				  .was_never_empty = truth->empty_ms < truth->wanted_ms - READ_MS,
 				  .tables_min = holding.tables,
-				  .tables_max = holding.tables,
+				  .tables_max = holding.tables + holding.preparing,
 				  .was_proven = truth->gate_said_empty,
 				  .was_observed = is_stop_observed(pod),
 				  .witness = find_witness(pod)};

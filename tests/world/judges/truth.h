@@ -14,6 +14,7 @@
 struct ending {
 	int64_t at_ms; /* NEVER while it runs */
 	bool held_work;
+	bool was_never_empty;	    /* since its drain was wanted */
 	int64_t known_ms;	    /* for so long it had held work and had responded */
 	int tables_min, tables_max; /* in its last READ_MS */
 	bool was_proven;	    /* its gate had said that it is empty, and it has stayed so */
@@ -37,15 +38,23 @@ struct truth {
 	int64_t asked_ms;     /* it had asked for help and not written since, or its node seemed lost */
 	int64_t held_back_ms; /* its daemon had not yet called for its drain, and TiCDC had marked another capture */
 	int64_t released_ms;  /* its gate opened */
+	int64_t lone_hook_ms; /* its sidecar's hook was not connected */
+	int64_t unlisted_ms;  /* TiCDC did not list its capture */
+	int64_t alone_ms;     /* TiCDC had no coordinator that responds, or no other capture that takes work */
+	int64_t stranded_ms;  /* the same, or each such capture was in a pod that stops */
+	int64_t gain_ms;      /* it held fewer tables than ever since two classic captures were marked, or they were not */
+	int fewest_tables;    /* what it held then */
 	int64_t empty_ms, work_ms;
 	int64_t unknown_ms; /* it was empty, or had hung ever since then */
 	bool watches_pods, watches_requests;
 	uint8_t tables[HISTORY_TICKS];
+	int64_t read_ms[PODS_MAX]; /* when the daemon of each pod sent its last successful request for the metrics */
 
-	int64_t wanted_ms; /* the first moment at which its drain was wanted; NEVER before */
-	bool is_requested; /* a user's DrainRequest has named it */
-	bool was_examined; /* a dry run of its drain has ended */
-	int drained_by;	   /* the coordinator that has served the last call for its drain */
+	int64_t wanted_ms;    /* the first moment at which its drain was wanted; NEVER before */
+	int64_t grace_end_ms; /* the earliest end of a grace period that it has been given; NEVER before */
+	bool is_requested;    /* a user's DrainRequest has named it */
+	bool was_examined;    /* a dry run of its drain has ended */
+	int drained_by;	      /* the coordinator that has served the last call for its drain */
 	bool is_asking;
 	bool has_called_for_drain; /* its current daemon has, for this pod */
 	/* A bit for each helper from which its own sidecar has taken a status back while its kubelet is lost. A
@@ -93,8 +102,8 @@ bool asks_for_help(const json_t *object);
 
 /* ---- waiting.c ---- */
 
-void judge_giving_up(const struct pod *pod, const char *line); /* its gate has opened over work */
-void judge_full_stop(void);				       /* every second */
+int64_t successor_overdue_ms(void); /* the last time at which all pods were stopping for good */
+void judge_full_stop(void);	    /* every second */
 void judge_own_resignation(const struct pod *pod);
 
 #endif

@@ -1,17 +1,13 @@
-/* For what a terminating pod waits, and for what it does not.
+/* For what a terminating pod does not wait. gate.c says for what it must.
  *
- *  - A capture that is not draining gives a peer that is silent in its start a minute.
  *  - A coordinator does not resign for peers that do not respond.
- *  - When all pods are terminating, they give up their drains once a successor is overdue, and no
- *    sooner. */
+ *  - When all pods are terminating, they give up their drains once a successor is overdue. */
 #include "truth.h"
 
 #include <string.h>
 
-#define START_PATIENCE_MS SECONDS(55) /* of the documented 60 s */
-#define NOTICE_MS SECONDS(8)	      /* a probe of the peers has begun and ended */
-#define UNHEARD_MS SECONDS(12)	      /* a list of captures is up to 5 s old, and requests take their time */
-#define OVERDUE_MS SECONDS(29)	      /* of the documented 30 s */
+#define UNHEARD_MS SECONDS(12) /* a list of captures is up to 5 s old, and requests take their time */
+#define OVERDUE_MS SECONDS(29) /* of the documented 30 s */
 #define GIVING_UP_MS SECONDS(55)
 
 /* While all pods are terminating: since when an owner could have created a successor. Else NEVER. */
@@ -92,33 +88,12 @@ void judge_full_stop(void)
 	}
 }
 
-/* ---- peers that start or hang ---- */
-
-/* True if the API server has shown for a while that the peer's TiCDC runs, and it is still silent. */
-static bool is_visibly_starting(const struct pod *peer)
+int64_t successor_overdue_ms(void)
 {
-	bool is_shown =
-		peer->owner && !peer->is_removed && !peer->is_stopping && !peer->trouble_until_ms[TROUBLE_KUBELET_LOST];
-
-	return is_shown && is_in_silent_start(peer) && peer->ticdc.started_wall_ms < sim_wall_ms() - NOTICE_MS;
+	return overdue_ms;
 }
 
-void judge_giving_up(const struct pod *pod, const char *line)
-{
-	bool has_patience = !is_draining(pod) && is_recent(truth_of(pod)->wanted_ms, START_PATIENCE_MS);
-
-	if (strstr(line, "no new pod has come")) {
-		sim_count("gate: opened because all pods stop for good");
-		if (!is_recent(overdue_ms, NOTICE_MS) && has_been_sound(pod, CAUSE_MS))
-			sim_fail("%s gives up its drain, although no successor is overdue", pod->name);
-		return;
-	}
-	if (!strstr(line, "no other TiCDC capture can take") || !has_patience || !has_been_sound(pod, CAUSE_MS))
-		return;
-	FOR_EACH_POD (peer)
-		if (peer != pod && is_visibly_starting(peer))
-			sim_fail("%s stops with work, and has not waited for %s, which is starting", pod->name, peer->name);
-}
+/* ---- peers that hang ---- */
 
 /* True if a drained capture runs on, and so keeps TiCDC's only drain slot from a pod that this pod helps. Only
  * an election frees the slot, also if the same coordinator wins it. */

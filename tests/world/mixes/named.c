@@ -373,8 +373,8 @@ static const struct life lives[] = {
 			      {INCIDENT_TICDC_KILLED, 2, AT(80)}},
 	},
 	{
-		.name = "a sidecar whose read of the metrics is lost repeats its helper's proof",
-		.shows = "report: the pod's own sidecar repeated a proof",
+		.name = "a sidecar whose read of the metrics is lost leaves the report to its helper",
+		.shows = "report: Drained, by a helper",
 		.traits = {.has_merged_sidecars = true, .grace_s = 75},
 		.replicas = 3,
 		.incidents = {{INCIDENT_API_REFUSED, 2, AT(39), .span_ms = SECONDS(18)},
@@ -493,6 +493,17 @@ static const struct life lives[] = {
 		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, 0, AT(40)}, {INCIDENT_KUBELET_LOST, 0, AT(42), .span_ms = SECONDS(40)}},
+	},
+	{
+		.name = "a classic pod between two marks stops after a minute without gain",
+		.shows = "gate: opened after a minute without gain between two marks",
+		.traits = {.arch = CLASSIC, .has_merged_sidecars = true},
+		.replicas = 4,
+		.faults = {{FAULT_MOVES_STUCK, FOR(100), .delay_ms = SECONDS(49)}},
+		.incidents = {{INCIDENT_DRAIN_CALL, 0, AT(35)},
+			      {INCIDENT_DRAIN_CALL, 1, AT(50)},
+			      {INCIDENT_DELETION, 1, AT(52)},
+			      {INCIDENT_DELETION, 0, AT(150)}},
 	},
 };
 

@@ -39,7 +39,8 @@ static void live(void)
 	traits->linger_permille = (int)sim_range(0, 500);
 	traits->latency_ms = sim_chance(200) ? 200 : 20;
 	traits->grace_s = sim_chance(300) ? sim_range(20, 90) : 180;
-	world.has_had_mishap = true; /* slow moves and a short grace period alone can stall a rollout */
+	if (traits->slowest_move_ms > SECONDS(8) || traits->grace_s < 180)
+		world.mishap_until_ms[MISHAP_MOVES] = NEVER; /* a drain may outlast the grace period */
 	incidents_draw((int)sim_range(1, 4));
 	world_live();
 }
@@ -50,8 +51,11 @@ int main(int argc, char **argv)
 		"takeover: a helper, from the pod's own sidecar",
 		"takeover: a helper, from another helper",
 		"takeover: the pod's own sidecar, from a helper",
-		"gate: opened over work, with a reason",
+		"gate: opened at the deadline",
+		"gate: opened for lack of access to TiCDC",
+		"gate: opened because no other capture can take work",
 		"gate: opened because all pods stop for good",
+		"moves: a table was moved in a batch",
 		"report: Drained, by the pod's own sidecar",
 		"report: Drained, by a helper",
 		"report: Undrained, by the pod's own sidecar",

@@ -1,0 +1,126 @@
+/* The rules for several drains in TiCDC's classic architecture. See marks.h. */
+#include "coordinator/marks.h"
+
+#include "coordinator/polling.h"
+#include "coordinator/timing.h"
+
+#include <string.h>
+
+bool td_core_request_waits(const struct td_core *core)
+{
+	/* With TD_FAMILY_MANAGED the Lease decides whose turn it is. */
+	if (core->family == TD_FAMILY_MANAGED || core->desired.pod_terminating)
+		return false;
+	return core->peers.has_marked && core->status.liveness == TD_ALIVE;
+}
+
+bool td_core_moves_by_table(const struct td_core *core)
+{
+	return core->family == TD_FAMILY_CLASSIC && core->peers.has_marked &&
+	       !td_core_request_waits(core);
+}
+
+static bool has_two_marks(const struct td_core *core)
+{
+	return td_core_moves_by_table(core) && core->status.liveness > TD_ALIVE;
+}
+
+/* True if the last response to this kind of request is too recent for a mark or a table to have
+ * arrived unseen. */
+static bool was_just_read(const struct td_core *core, enum td_request_kind kind)
+{
+	return core->polls[kind].fresh_ms &&
+	       core->clock.now_ms - core->polls[kind].received_ms < POLL_MEDIUM_MS;
+}
+
+/* True if the drain request would mark the local capture. TiCDC does not mark an empty capture. */
+static bool would_mark(const struct td_core *core)
+{
+	if (core->family != TD_FAMILY_CLASSIC || core->status.liveness > TD_ALIVE)
+		return false;
+	return !was_just_read(core, TD_REQUEST_COUNTS) || td_work_counts_nonzero(&core->counts);
+}
+
+/* True if each other pod that is to be drained has had time to get its capture marked. Even the
+ * first pod in line waits: another may have requested its drain before it knew of this pod. */
+static bool has_waited_for_others(const struct td_core *core)
+{
+	int64_t wait_ms = MARK_MS + (int64_t)core->peers.ahead * HEAD_START_MS;
+
+	return !core->peers.has_contender ||
+	       td_observed_for(core, TD_REQUEST_CAPTURES, core->any_mark_ms, wait_ms);
+}
+
+static bool may_mark(const struct td_core *core)
+{
+	bool has_marked_pod_gone = core->peers.has_draining && !core->desired.peers_terminating;
+
+	/* Without a list no single table can be moved, so a drain request is the only way left. */
+	if (td_core_failing_for(core, TD_REQUEST_CAPTURES, OPTIONAL_RESPONSE_MS))
+		return !core->peers.has_marked || has_marked_pod_gone;
+	/* Without an owner the list is empty, and so hides all marks. */
+	return was_just_read(core, TD_REQUEST_CAPTURES) && core->peers.coordinator[0] &&
+	       !core->peers.has_marked && has_waited_for_others(core);
+}
+
+void td_marks_guard_drain_request(struct td_core *core)
+{
+	struct td_poll *drain = &core->polls[TD_REQUEST_DRAIN];
+
+	if (!drain->wanted || !would_mark(core) || may_mark(core))
+		return;
+	drain->wanted = false;
+	/* Beside a mark no request will follow to show whether earlier failures last. */
+	if (core->peers.has_marked)
+		drain->failing_ms = INT64_MAX;
+	td_poll_every(core, TD_REQUEST_CAPTURES,
+		      core->peers.has_marked ? RETRY_MS : POLL_MEDIUM_MS);
+}
+
+void td_marks_carry_over(const struct td_core *core, struct td_peers *peers)
+{
+	if (core->family != TD_FAMILY_CLASSIC || peers->coordinator[0] || peers->has_marked)
+		return;
+	peers->has_marked = core->peers.has_marked;
+	peers->has_draining = core->peers.has_draining;
+	peers->has_contender = core->peers.has_contender;
+	peers->ahead = core->peers.ahead;
+	memcpy(peers->slot_pod, core->peers.slot_pod, sizeof(peers->slot_pod));
+}
+
+void td_marks_watch(struct td_core *core)
+{
+	bool expects_mark = core->peers.has_marked || core->peers.has_terminating;
+
+	if (core->family == TD_FAMILY_CLASSIC)
+		td_poll_every(core, TD_REQUEST_CAPTURES, expects_mark ? RETRY_MS : SLOW_MS);
+}
+
+void td_marks_observe_tables(struct td_core *core, uint32_t tables)
+{
+	/* Between two marks the count rises and falls all the time, so only a new low is a gain. */
+	if (has_two_marks(core) && core->gain_ms && tables >= core->fewest_tables)
+		return;
+	core->fewest_tables = tables;
+	core->gain_ms = core->clock.now_ms;
+}
+
+static bool gains_nothing(const struct td_core *core)
+{
+	/* A pod that stops takes its mark with it, so each later pod waits for that. */
+	int64_t patience_ms = STANDSTILL_MS + (int64_t)core->peers.ahead * GIVE_UP_MS;
+
+	return td_observed_for(core, TD_REQUEST_COUNTS, core->gain_ms, patience_ms);
+}
+
+int64_t td_marks_move_interval_ms(const struct td_core *core)
+{
+	/* TiCDC drops the move of a table that is under way. Between two marked captures a table
+	 * rests only for a moment, so the moves are repeated quickly for as long as that helps. */
+	return has_two_marks(core) && !gains_nothing(core) ? POLL_FAST_MS : MOVE_POLL_MS;
+}
+
+bool td_marks_are_deadlocked(const struct td_core *core)
+{
+	return core->desired.pod_terminating && has_two_marks(core) && gains_nothing(core);
+}

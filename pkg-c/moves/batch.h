@@ -1,0 +1,29 @@
+/* Chooses how many tables move at a time in a drain that would miss its deadline. Each moved table
+ * is scanned anew, and TiKV runs only so many scans at once. Beyond that limit, more moves make
+ * each table stand still for longer. So the batch grows while moves stay quick, and shrinks when
+ * they slow down. */
+#ifndef TD_MOVES_BATCH_H
+#define TD_MOVES_BATCH_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* Durations are counted in the steps of 2 s in which TiCDC looks whether a move has ended. */
+struct td_batch {
+	/* How many moves may be in progress, from 1 to size_max. */
+	size_t size;
+	size_t size_max;
+	/* The summed steps of the quick moves that have not yet added to the size. */
+	int64_t quick_steps;
+	/* The duration of the fastest move, or INT64_MAX before the first. */
+	int64_t fastest_steps;
+	/* The mean duration of a move in TiCDC's own drain. */
+	int64_t unaided_steps;
+};
+
+void td_batch_init(struct td_batch *batch, size_t size_max, int64_t unaided_move_ms);
+
+void td_batch_move_finished(struct td_batch *batch, int64_t took_ms);
+void td_batch_move_failed(struct td_batch *batch);
+
+#endif

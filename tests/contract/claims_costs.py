@@ -1,0 +1,95 @@
+"""Claims about what moves and connections cost in the new architecture. The simulator's timing rests on them."""
+
+import contextlib
+import http.client
+import resource
+import time
+
+from capture import request
+from registry import holds_for
+from targets import NATIVE, TABLES
+from ticdc import CHANGEFEED, SCOPE
+from waiting import BadResponse, expect, stays, until
+
+_CONNECTIONS_MAX = 1000
+_DRAIN_SLOTS = 10
+_FILES = 4096  # a simulated capture needs two for each connection
+
+
+def begin_with_the_maintainer_on_the_owner(ticdc):
+    """Returns three captures with 15 tables each. The first is the owner, and has the maintainer."""
+    ticdc.configure()
+    owner = ticdc.start()
+    ticdc.create(CHANGEFEED, TABLES[:45])
+    ticdc.wait_for_tables(45)
+    ticdc.wait_for_checkpoint()
+    ticdc.start(2)
+    for index, table in enumerate(sorted(set().union(*ticdc.placement().values()))):
+        move(owner, table, ticdc.captures[index // 15], "false")  # arrange would wait 2 s for each
+    ticdc.arrange(dict.fromkeys(ticdc.captures, 15))
+    expect("the owner, and its maintainers", (ticdc.owner(), owner.maintainers()), (owner, 1))
+    return ticdc.captures
+
+
+def move(maintainer, table, destination, wait):
+    query = f"{SCOPE}&tableID={table}&targetNodeID={destination.id}&wait={wait}"
+    maintainer.call("POST", f"/api/v2/changefeeds/{CHANGEFEED}/move_table?{query}")
+
+
+@holds_for(NATIVE)
+def claim_a_native_move_stops_the_table_before_it_arrives(ticdc):
+    """A table stands still for all of its move, and the list of tables does not tell when the move has ended."""
+    owner, origin, destination = begin_with_the_maintainer_on_the_owner(ticdc)
+    table = ticdc.placement()[origin][0]
+    with destination.frozen():
+        move(owner, table, destination, "false")
+        until("the origin has closed the table", lambda: origin.tables() == 14)
+        until("the table is listed at its destination", lambda: table in ticdc.placement()[destination])
+
+
+@holds_for(NATIVE)
+def claim_a_waiting_move_responds_in_steps_of_two_seconds(ticdc):
+    """No response tells of a move that is quicker than 2 s."""
+    owner, origin, destination = begin_with_the_maintainer_on_the_owner(ticdc)
+    table = ticdc.placement()[origin][0]
+    began = time.monotonic()
+    move(owner, table, destination, "true")
+    expect("it took at least 2 s", time.monotonic() - began >= 2, True)
+
+
+@holds_for(NATIVE)
+def claim_requested_moves_use_the_slots_of_a_native_drain(ticdc):
+    """Up to ten requested moves do not make a drain quicker."""
+    owner, origin, destination = begin_with_the_maintainer_on_the_owner(ticdc)
+    tables = ticdc.placement()[origin]
+    with destination.frozen():
+        for table in tables[:_DRAIN_SLOTS]:
+            move(owner, table, destination, "false")
+        until("the drain has begun", lambda: ticdc.drain(origin) and origin.liveness())
+        until("the origin has closed these tables", lambda: origin.tables() <= 15 - _DRAIN_SLOTS)
+        stays("the origin's tables", origin.tables, 15 - _DRAIN_SLOTS, 3)
+    ticdc.drain_fully(origin)
+
+
+@holds_for(NATIVE)
+def claim_a_capture_is_silent_at_a_thousand_connections(ticdc):
+    """With TLS the sidecars keep to a budget of connections."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    assert hard >= _FILES, f"ulimit -Hn is {hard}, but this claim needs {_FILES} open files"
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, _FILES), hard))
+    ticdc.configure()
+    capture = ticdc.start()
+
+    def responds():
+        with contextlib.suppress(BadResponse):
+            return request(capture.address, "GET", "/status", seconds=3).status == 200
+        return False
+
+    with contextlib.ExitStack() as stack:
+        for _ in range(_CONNECTIONS_MAX):
+            connection = http.client.HTTPConnection(capture.address, timeout=20)
+            stack.callback(connection.close)
+            connection.request("GET", "/status")
+            connection.getresponse().read()
+        expect("it responds", responds(), False)
+    until("it responds again", responds)

@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""Runs the contract suite: against the simulator, or against a cdc program. See docs/ticdc.md.
+
+Each test has a TiCDC cluster of its own. The exit status is 0 if all tests hold, 1 if one fails, 2 if the suite
+cannot run, and 130 after an interrupt.
+"""
+
+import argparse
+import importlib
+import pathlib
+import shutil
+import signal
+import sys
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "e2e"))
+
+from registry import TESTS  # noqa: E402
+from targets import FAMILIES, SQL_FILE, TABLES, Program, Simulator, Unusable  # noqa: E402
+from ticdc import CHANGEFEED, Ticdc, family_of  # noqa: E402
+from waiting import BadResponse, Interrupted, interrupted, until  # noqa: E402
+
+_JOBS_MAX = 32
+_SIMULATOR_JOBS = 16  # the tests mostly wait
+_PROGRAM_JOBS = 2
+
+
+def run_test(target, test):
+    """Runs a test and its cleanup, and prints the result. True if it holds."""
+    if interrupted.is_set():
+        return False
+    began = time.monotonic()
+    ticdc = Ticdc(target)
+    problems = []
+    for step in (test, Ticdc.close):
+        try:
+            step(ticdc)
+        except Interrupted:
+            pass
+        except (AssertionError, BadResponse, Unusable) as error:
+            problems.append(str(error))
+        except Exception:  # an unexpected shape of a response must fail only its own test
+            problems.append(traceback.format_exc())
+    title = f"{target.family or 'cdc'}: {test.__name__} ({time.monotonic() - began:.0f} s)"
+    if problems:
+        print("\n     ".join([f"FAIL {title}", *problems, f"logs: {ticdc.folder}"]) + "\n", end="", flush=True)
+        return False
+    shutil.rmtree(ticdc.folder)
+    if interrupted.is_set():
+        return False
+    print(f"ok   {title}\n", end="", flush=True)
+    return True
+
+
+def check_the_setup(ticdc):
+    """Finds out a program's family, and whether it sees the test tables."""
+    ticdc.configure()
+    capture = ticdc.start()
+    ticdc.target.family = until("TiCDC tells its family", lambda: family_of(capture))
+    print(f"TiCDC {capture.get('/status')['version']}, family {ticdc.target.family}", flush=True)
+    ticdc.create(CHANGEFEED, TABLES)
+    try:
+        ticdc.wait_for_tables(len(TABLES))
+    except AssertionError:
+        if not ticdc.running():
+            raise
+        raise Unusable(f"TiCDC replicates {capture.tables()} of the {len(TABLES)} test tables. "
+                       f"If they do not exist, create them with {SQL_FILE}.") from None
+
+
+def parse_arguments():
+    """The messages use the names of make's variables."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    for name in ("cdc", "pd", "newarch", "claim", "jobs"):
+        parser.add_argument(f"--{name}", default="", help=f"as {name.upper()} of make contract")
+    arguments = parser.parse_args()
+    if bool(arguments.cdc) != bool(arguments.pd) or (arguments.newarch and not arguments.cdc):
+        raise Unusable("A real TiCDC needs both CDC=PATH and PD=HOST:PORT. For the simulator, give no such variable.")
+    if arguments.newarch not in ("", "0", "1"):
+        raise Unusable(f"NEWARCH={arguments.newarch} is not 0 or 1. Give 1 for the new architecture.")
+    if arguments.jobs and arguments.jobs not in map(str, range(1, _JOBS_MAX + 1)):
+        raise Unusable(f"JOBS={arguments.jobs} is not a number from 1 to {_JOBS_MAX}. Give the tests to run at a time.")
+    return arguments
+
+
+def select(targets, word):
+    """Returns (target, test) for the tests whose family and name contain the word. The slowest kind comes first."""
+    for path in [HERE / "drains.py", *sorted(HERE.glob("claims_*.py"))]:
+        importlib.import_module(path.stem)
+    selected = [(target, test) for test, families in TESTS for target in targets
+                if target.family in families and word in f"{target.family}: {test.__name__}"]
+    if not selected:
+        raise Unusable(f"CLAIM={word} is in no test's name for this TiCDC. "
+                       f"To list the claims: grep -h '^def claim_' {HERE}/*.py")
+    return selected
+
+
+def run_suite(arguments):
+    """Returns the exit status."""
+    if arguments.cdc:
+        targets = [Program(arguments.cdc, arguments.pd, arguments.newarch == "1")]
+        if not run_test(targets[0], check_the_setup):
+            return 2
+    else:
+        targets = [Simulator(family) for family in FAMILIES]
+    selected = select(targets, arguments.claim)
+    jobs = int(arguments.jobs or (_PROGRAM_JOBS if arguments.cdc else _SIMULATOR_JOBS))
+    with ThreadPoolExecutor(jobs) as pool:
+        results = list(pool.map(lambda pair: run_test(*pair), selected))
+    print(f"{sum(results)} of {len(results)} tests hold")
+    return 0 if all(results) else 1
+
+
+def main():
+    """An interrupt only sets a flag, so that each running test still cleans up."""
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: interrupted.set())
+    try:
+        status = run_suite(parse_arguments())
+    except Unusable as error:
+        print(error, file=sys.stderr)
+        return 2
+    if interrupted.is_set():
+        print("Interrupted.", file=sys.stderr)
+        return 130
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())

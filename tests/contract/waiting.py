@@ -1,0 +1,58 @@
+"""Waiting for a condition, and watching that one lasts. Both end early when the run is interrupted."""
+
+import contextlib
+import threading
+import time
+
+POLL_S = 0.05
+interrupted = threading.Event()
+
+
+class Interrupted(Exception):
+    """The user has ended the run."""
+
+
+class BadResponse(Exception):
+    """TiCDC did not respond, or not with what was asked for."""
+
+
+def check_interrupt():
+    """Raises Interrupted if the user has ended the run."""
+    if interrupted.is_set():
+        raise Interrupted()
+
+
+def until(what, probe, seconds=60):
+    """Returns the first true result of probe(). A bad response is tried again, as elections cause them."""
+    deadline = time.monotonic() + seconds
+    while True:
+        check_interrupt()
+        detail = ""
+        try:
+            if result := probe():
+                return result
+        except BadResponse as error:
+            detail = f" ({error})"
+        assert time.monotonic() < deadline, f"not within {seconds} s: {what}{detail}"
+        time.sleep(POLL_S)
+
+
+def stays(what, probe, expected, seconds=1.5):
+    """Fails unless probe() returns the expected value throughout. The default is 30 ticks of a classic owner."""
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        check_interrupt()
+        expect(what, probe(), expected)
+        time.sleep(POLL_S)
+
+
+def settles_at(what, probe, expected):
+    """Fails unless probe() reaches the expected value, and keeps it."""
+    with contextlib.suppress(AssertionError):  # stays() then reports the value that it has instead
+        until(what, lambda: probe() == expected, 20)
+    stays(what, probe, expected)
+
+
+def expect(what, actual, expected):
+    """Fails with both values unless they are equal."""
+    assert actual == expected, f"{what}: {actual!r}, expected {expected!r}"

@@ -1,0 +1,50 @@
+"""The endpoints that create, pause and remove a changefeed, for all families.
+
+A changefeed gets the tables of Cluster.schema that its filter names. Wildcards and sinks are not simulated.
+"""
+
+import json
+
+from . import endpoints
+from .errors import ApiError
+
+
+def create(cluster, capture, request):
+    """The schedulers place the new tables."""
+    try:
+        body = json.loads(request.body)
+        name, rules = body["changefeed_id"], body["replica_config"]["filter"]["rules"]
+    except (ValueError, KeyError, TypeError):
+        raise ApiError("CDC:ErrAPIInvalidParam", "invalid api parameter: cannot bind the body") from None
+    endpoints.check_name(name)
+    with cluster.lock:
+        if name in cluster.changefeeds:
+            raise ApiError("CDC:ErrChangeFeedAlreadyExists", f"changefeed already exists, {name}")
+        cluster.add_changefeed(name, len(cluster.schema.intersection(rules)))
+    return endpoints.answer({"id": name})
+
+
+def pause(cluster, capture, request, changefeed_id):
+    """See claim_a_paused_changefeed_holds_no_table."""
+    with cluster.lock:
+        cluster.pause(endpoints.find_changefeed(cluster, request, changefeed_id))
+    return endpoints.answer({})
+
+
+def remove(cluster, capture, request, changefeed_id):
+    """The removal of an unknown changefeed succeeds."""
+    with cluster.lock:
+        if changefeed_id in cluster.changefeeds:
+            cluster.pause(cluster.changefeeds.pop(changefeed_id))
+            session = endpoints.coordinator_of(capture).native.session
+            if session:
+                session.tracked -= {changefeed_id}
+                session.pending.discard(changefeed_id)
+    return endpoints.answer({})
+
+
+ROUTES = [
+    ("POST", "/api/v2/changefeeds", "owner", create),
+    ("POST", "/api/v2/changefeeds/:id/pause", "owner", pause),
+    ("DELETE", "/api/v2/changefeeds/:id", "owner", remove),
+]

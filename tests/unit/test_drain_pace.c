@@ -1,0 +1,204 @@
+/* Which drains get help, and what their reports say about the pace. */
+#include "coordinator_script.h"
+
+#include "api/drain_status.h"
+
+/* A limit of 0 means no deadline. */
+static void begin(struct script *s, enum td_family family, uint32_t tables, int64_t limit_s)
+{
+	script_begin(s, family);
+	s->counts = (struct td_work_counts){.dispatchers = tables};
+	s->left = tables;
+	s->goal.allows_batches = true;
+	s->goal.deadline_ms = limit_s ? s->now_ms + limit_s * 1000 : 0;
+	script_drain(s);
+}
+
+/* Tables leave in steps of 6 s. */
+static void move(struct script *s, int steps, uint32_t tables_per_step)
+{
+	for (int i = 0; i < steps; i++) {
+		s->counts.dispatchers -= tables_per_step;
+		s->left -= tables_per_step;
+		script_pass(s, 6000);
+	}
+}
+
+static bool says(const struct script *s, const char *words)
+{
+	struct td_drain_status status;
+
+	td_drain_status_compute(&s->core, "ticdc-1", (const char *const[]){NULL}, s->now_ms, &status);
+	return strstr(status.message, words) != NULL;
+}
+
+static void a_drain_that_misses_its_deadline_gets_help_until_it_is_empty(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 1000, 570);
+	move(&s, 2, 10);
+	assert_false(td_core_wants_batches(&s.core));
+	assert_false(says(&s, "pace"));
+	move(&s, 4, 10);
+	assert_true(td_core_wants_batches(&s.core));
+	assert_true(says(&s, "needs about 572 s more, which does NOT fit into the 53"));
+	assert_true(says(&s, "The sidecar helps"));
+	assert_in_range(s.core.pace.unaided.move_ms, 5800, 6200);
+	move(&s, 9, 100);
+	assert_true(td_core_wants_batches(&s.core));
+	assert_true(says(&s, "which fits"));
+	move(&s, 1, 40);
+	assert_false(td_core_wants_batches(&s.core));
+}
+
+static void a_drain_that_fits_or_has_no_deadline_gets_no_help(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int64_t limit_s = 0; limit_s <= 570; limit_s += 570) {
+		begin(&s, TD_FAMILY_NATIVE, 920, limit_s);
+		for (int step = 0; step < 91; step++) {
+			move(&s, 1, 10);
+			assert_false(td_core_wants_batches(&s.core));
+		}
+		assert_in_range(td_core_expected_end_ms(&s.core) - s.goal.since_ms, 552000, 558000);
+		assert_true(says(&s, "At its present pace the drain needs about 14 s more"));
+		assert_int_equal(says(&s, "deadline"), limit_s != 0);
+	}
+}
+
+/* The last table leaves after 594 s. Its move and the proof take 8 s more. */
+static void a_drain_that_leaves_no_time_for_its_proof_gets_help(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 1000, 597);
+	move(&s, 90, 10);
+	assert_true(td_core_wants_batches(&s.core));
+}
+
+static void a_read_in_the_middle_of_a_step_brings_no_help(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 800, 570);
+	move(&s, 3, 10);
+	s.counts.dispatchers--;
+	script_pass(&s, 1000);
+	assert_true(says(&s, "does NOT fit"));
+	move(&s, 1, 9);
+	assert_false(td_core_wants_batches(&s.core));
+}
+
+/* An election or a large table delays a step. The drain still ends after about 450 s. */
+static void a_single_pause_brings_no_help(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int before = 1; before < 5; before++) {
+		begin(&s, TD_FAMILY_NATIVE, 700, 570);
+		move(&s, before, 10);
+		script_pass(&s, 25000);
+		for (int step = 0; step < 60; step++) {
+			move(&s, 1, 10);
+			assert_false(td_core_wants_batches(&s.core));
+		}
+	}
+}
+
+static void a_later_deadline_ends_the_help(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 1000, 100);
+	move(&s, 6, 10);
+	assert_true(td_core_wants_batches(&s.core));
+	s.goal.deadline_ms += 900000;
+	script_want(&s);
+	move(&s, 1, 10);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+	assert_false(td_core_wants_batches(&s.core));
+}
+
+static void a_quick_start_does_not_hide_a_slow_rest(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 10000, 570);
+	move(&s, 3, 3000);
+	move(&s, 12, 10);
+	assert_true(td_core_wants_batches(&s.core));
+}
+
+static void a_standstill_gets_no_help(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 2000, 570);
+	script_pass(&s, 30000);
+	assert_false(td_core_wants_batches(&s.core));
+	move(&s, 6, 10);
+	assert_true(td_core_wants_batches(&s.core));
+	script_pass(&s, 60000);
+	assert_false(td_core_wants_batches(&s.core));
+	assert_false(says(&s, "pace"));
+}
+
+static void help_can_be_switched_off(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 2000, 570);
+	s.goal.allows_batches = false;
+	script_want(&s);
+	move(&s, 4, 10);
+	assert_false(td_core_wants_batches(&s.core));
+	assert_true(says(&s, "does NOT fit"));
+	assert_false(says(&s, "batches"));
+}
+
+static void a_classic_drain_that_does_not_fit_names_the_setting(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_CLASSIC, 100, 570);
+	move(&s, 4, 10);
+	assert_true(says(&s, "which fits"));
+	assert_false(says(&s, "max-task-concurrency"));
+	begin(&s, TD_FAMILY_CLASSIC, 1000, 45);
+	move(&s, 4, 10);
+	assert_false(td_core_wants_batches(&s.core));
+	assert_true(says(&s, "max-task-concurrency"));
+	move(&s, 4, 10);
+	assert_int_equal(s.core.state, TD_STATE_TIMED_OUT);
+	assert_true(says(&s, "max-task-concurrency"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_drain_that_misses_its_deadline_gets_help_until_it_is_empty),
+		cmocka_unit_test(a_drain_that_fits_or_has_no_deadline_gets_no_help),
+		cmocka_unit_test(a_drain_that_leaves_no_time_for_its_proof_gets_help),
+		cmocka_unit_test(a_read_in_the_middle_of_a_step_brings_no_help),
+		cmocka_unit_test(a_single_pause_brings_no_help),
+		cmocka_unit_test(a_later_deadline_ends_the_help),
+		cmocka_unit_test(a_quick_start_does_not_hide_a_slow_rest),
+		cmocka_unit_test(a_standstill_gets_no_help),
+		cmocka_unit_test(help_can_be_switched_off),
+		cmocka_unit_test(a_classic_drain_that_does_not_fit_names_the_setting),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,100 @@
+/* The first promise: no pod stops while its capture owns work, if its grace period allows that at all.
+ *
+ * A gate may open over work only for a cause that the world has. What the sidecar says is never that
+ * cause. Each cause is a row of docs/reference/exceptions.md, or a limit that the promise names. */
+#include "truth.h"
+
+#include <string.h>
+
+/* A proof is valid for 2 s, so work that has arrived since then cannot be known. */
+#define PROOF_MS (TD_PROOF_VALID_MS + 500)
+#define RESERVE_MS SECONDS(30)	/* of the grace period, for TiCDC's own shutdown. At most a quarter */
+#define NOTICE_MS SECONDS(8)	/* a probe of the peers has begun and ended */
+#define PATIENCE_MS SECONDS(55) /* of the documented 60 s for which a pod waits for a destination or a gain */
+
+/* True if only TiCDC's container stops, or if the sidecar can have seen neither the pod's deletion nor its own hook. */
+static bool is_restart(const struct pod *pod)
+{
+	bool knows_of_deletion = !is_recent(pod->deleted_ms, SECOND) && has_been_sound(pod, SECOND);
+	bool has_both_hooks = !is_recent(truth_of(pod)->lone_hook_ms, SECOND);
+
+	return !knows_of_deletion && !has_both_hooks;
+}
+
+/* True if only the reserve is left of the grace period. It runs from the deletion, or from an earlier hook. */
+static bool is_out_of_time(const struct pod *pod)
+{
+	int64_t end_ms = td_min_ms(pod->ticdc.deadline_ms, truth_of(pod)->grace_end_ms);
+
+	return sim_now_ms() >= end_ms - td_min_ms(RESERVE_MS, pod->grace_ms / 4) - SECOND;
+}
+
+static bool lacks_access(const struct pod *pod)
+{
+	return pod->flaw == FLAW_PASSWORD || is_recent(truth_of(pod)->blind_ms, READ_MS);
+}
+
+/* True if the API server has shown for a while that the peer's TiCDC runs, and it is still silent. */
+static bool is_visibly_starting(const struct pod *peer)
+{
+	bool is_shown =
+		peer->owner && !peer->is_removed && !peer->is_stopping && !peer->trouble_until_ms[TROUBLE_KUBELET_LOST];
+
+	return is_shown && is_in_silent_start(peer) && peer->ticdc.started_wall_ms < sim_wall_ms() - NOTICE_MS;
+}
+
+/* True if the pod has to wait for a starting peer. A draining capture need not: it cannot coordinate meanwhile. */
+static bool must_await_peer(const struct pod *pod)
+{
+	if (is_draining(pod) || !is_recent(truth_of(pod)->wanted_ms, PATIENCE_MS) || !has_been_sound(pod, CAUSE_MS))
+		return false;
+	FOR_EACH_POD (peer)
+		if (peer != pod && is_visibly_starting(peer))
+			return true;
+	return false;
+}
+
+/* Why the pod may stop with its work, as a name for sim_count. NULL if it may not. */
+static const char *find_cause(const struct pod *pod)
+{
+	const struct truth *truth = truth_of(pod);
+
+	if (is_restart(pod))
+		return "gate: opened for a restart of TiCDC's container";
+	if (is_out_of_time(pod))
+		return "gate: opened at the deadline";
+	if (world.ticdc.arch == UNDRAINABLE)
+		return "gate: opened because this TiCDC cannot be drained";
+	if (lacks_access(pod))
+		return "gate: opened for lack of access to TiCDC";
+	if (is_recent(truth->unlisted_ms, READ_MS))
+		return "gate: opened because TiCDC does not list the capture";
+	if (is_recent(successor_overdue_ms(), NOTICE_MS))
+		return "gate: opened because all pods stop for good";
+	if (is_recent(truth->alone_ms, READ_MS) && !must_await_peer(pod))
+		return "gate: opened because no other capture can take work";
+	if (is_recent(truth->stranded_ms, READ_MS) && !is_recent(truth->wanted_ms, PATIENCE_MS))
+		return "gate: opened after a minute's wait for a pod that stays";
+	if (!is_recent(truth->gain_ms, PATIENCE_MS) && !is_recent(truth->wanted_ms, PATIENCE_MS))
+		return "gate: opened after a minute without gain between two marks";
+	return NULL;
+}
+
+void judge_gate_opened(struct pod *pod, const char *line)
+{
+	struct truth *truth = truth_of(pod);
+	const char *cause;
+
+	sim_trace(pod->name, "* its gate opens: %s", line);
+	truth->released_ms = sim_now_ms();
+	truth->gate_said_empty = strstr(line, "is empty") != NULL;
+	if (!holds_work(pod) || is_recent(truth->empty_ms, PROOF_MS))
+		return;
+	cause = find_cause(pod);
+	if (!cause)
+		sim_fail("%s stops with work, although it has time, access and a destination: %s", pod->name, line);
+	else if (truth->gate_said_empty)
+		sim_fail("%s stops with work, and its gate says that it is empty: %s", pod->name, line);
+	else
+		sim_count(cause);
+}
