@@ -19,23 +19,25 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 
 from harness import PODS, Cluster, wait_for  # noqa: E402
-from lag_picture import Curve, draw, sampled_lag, stall_of  # noqa: E402
-from troubles import GRACE_S, TROUBLES  # noqa: E402
+from lag_picture import Curve, draw, sampled_lag  # noqa: E402
+from troubles import LARGE_TROUBLES, TROUBLES  # noqa: E402
 
-RESERVE_S = 5  # of the grace period, for TiCDC's own shutdown; the harness gives the sidecars the same
 CURL_LOOP = pathlib.Path(__file__).resolve().with_name("curl_loop.sh")
-HOOKS = {"no hook": ["true"], "curl loop": ["sh", str(CURL_LOOP), str(GRACE_S - RESERVE_S)]}
 COLORS = {"no hook": "#cf222e", "curl loop": "#57606a", "ticdc-drain": "#0969da"}
 WAYS = tuple(COLORS)
+ALL_TROUBLES = TROUBLES | LARGE_TROUBLES
 PICTURED = TROUBLES["restart"]
 TIMERS_S = 5  # the period of TiCDC's balance and of its metrics
-PARALLEL_ROUNDS = 2
+CAUGHT_UP_MS = 500  # the simulator's lag at rest is 400
+PARALLEL_ROUNDS = 3
 
 
 @dataclasses.dataclass(frozen=True)
 class Result:
     tables: int  # on the deleted pods at their SIGTERM
-    stall_s: float
+    lag_s: float  # the worst checkpoint lag
+    high_lag_s: float  # for so long the lag was above 5 s
+    summed_stall_s: float  # of all tables
     took_s: float  # from the first deletion to the last SIGTERM
     samples: list[tuple[float, float]]
 
@@ -59,28 +61,34 @@ class Hooked(Cluster):
 
 
 def start_cluster(way, trouble, seed):
-    options = {"pods": trouble.pods, "grace": GRACE_S, "sim_args": ("--seed", str(seed), *trouble.sim_args)}
-    if way in HOOKS:
-        return Hooked(HOOKS[way], trouble.family, **options)
-    return Cluster(trouble.family, mode="release", **options)
+    options = {"pods": trouble.pods, "changefeeds": trouble.changefeeds, "tables": trouble.tables, "tls": trouble.tls,
+               "grace": trouble.grace_s, "sim_args": ("--seed", str(seed), *trouble.sim_args)}
+    hooks = {"no hook": ["true"], "curl loop": ["sh", str(CURL_LOOP), str(trouble.grace_s - trouble.reserve_s)]}
+    if way in hooks:
+        return Hooked(hooks[way], trouble.family, **options)
+    reserve = ("--shutdown-reserve-seconds", str(trouble.reserve_s))
+    return Cluster(trouble.family, mode="release", sidecar_args=reserve, **options)
 
 
 def has_recovered(cluster):
     state = cluster.sim("GET", "/sim/state")
     lists_only_living = all(capture["up"] for capture in state["captures"])
-    return state["ready"] and lists_only_living and stall_of(cluster.judge()["lag_ms"]) < 0.1
+    is_placed = not any(state["absent"].values())
+    return lists_only_living and is_placed and cluster.sim("GET", "/sim/costs")["lag_ms"] < CAUGHT_UP_MS
 
 
 def play(trouble, cluster):
     trouble.play(cluster)
-    wait_for("replication has caught up", lambda: has_recovered(cluster), GRACE_S, 1)
+    wait_for("replication has caught up", lambda: has_recovered(cluster), trouble.grace_s, 1)
 
 
 def result_of(cluster, began, samples):
     judge = cluster.judge()
     sigterms = [stop for stop in judge["stops"] if stop["how"] == "sigterm"]
     return Result(tables=sum(stop["truth"]["dispatchers"] for stop in sigterms),
-                  stall_s=stall_of(judge["worst_lag_ms"]),
+                  lag_s=judge["worst_lag_ms"] / 1000,
+                  high_lag_s=judge["high_lag_ms"] / 1000,
+                  summed_stall_s=judge["absent_table_ms"] / 1000,
                   took_s=max(stop["t"] for stop in sigterms) / 1000 - began,
                   samples=samples)
 
@@ -92,49 +100,57 @@ def play_round(trouble, number, rounds):
         time.sleep(TIMERS_S * number / rounds)  # the rounds begin at evenly spaced moments of TiCDC's timers
         began = time.time()
         samples = [stack.enter_context(sampled_lag(cluster)) if trouble is PICTURED else [] for cluster in clusters]
-        list(pool.map(lambda cluster: play(trouble, cluster), clusters))
-        return {way: result_of(cluster, began, lags) for way, cluster, lags in zip(WAYS, clusters, samples)}
+
+        def measure(cluster, lags):
+            """The result is read at once, so that a quick way is not charged for what follows it."""
+            play(trouble, cluster)
+            return result_of(cluster, began, lags)
+
+        return dict(zip(WAYS, pool.map(measure, clusters, samples)))
 
 
 def spread(values, digits):
     """The median, and the range unless it is a single figure."""
-    median, low, high = (f"{figure:.{digits}f}" for figure in (statistics.median(values), min(values), max(values)))
+    median, low, high = (f"{figure:,.{digits}f}" for figure in (statistics.median(values), min(values), max(values)))
     return median if low == high else f"{median} ({low}–{high})"
 
 
-def loss_cell(results):
-    return f"{spread([each.tables for each in results], 0)} / {spread([each.stall_s for each in results], 1)} s"
+def cells_of(results):
+    return [spread([each.tables for each in results], 0),
+            spread([each.lag_s for each in results], 1),
+            spread([each.high_lag_s for each in results], 0),
+            spread([each.summed_stall_s for each in results], 0),
+            spread([each.took_s for each in results], 0)]
 
 
-def time_cell(results):
-    return f"{spread([each.took_s for each in results], 0)} s"
-
-
-def print_table(heading, cell, played):
-    print(f"\n| {heading} | {' | '.join(WAYS)} |\n{'|---' * (len(WAYS) + 1)}|")
+def print_table(played):
+    print("| | hook | tables left | worst lag, s | lag above 5 s, s | summed stall, s | last SIGTERM, s |")
+    print("|---" * 7 + "|")
     for trouble, rounds in played.items():
-        cells = [cell([results[way] for results in rounds]) for way in WAYS]
-        print(f"| {trouble.title} | {' | '.join(cells)} |")
+        for way in WAYS:
+            title = trouble.title if way == WAYS[0] else ""
+            print(f"| {title} | {way} | {' | '.join(cells_of([results[way] for results in rounds]))} |")
 
 
 def write_picture(path, rounds):
-    """Draws the round whose stall without a hook is the median."""
-    results = sorted(rounds, key=lambda results: results["no hook"].stall_s)[len(rounds) // 2]
-    curves = [Curve(way, COLORS[way], each.samples, each.stall_s, each.took_s) for way, each in results.items()]
-    title = f"Stalled replication in {PICTURED.title} (simulated TiCDC, 600 tables)"
+    """Draws the round whose lag without a hook is the median."""
+    results = sorted(rounds, key=lambda results: results["no hook"].lag_s)[len(rounds) // 2]
+    curves = [Curve(way, COLORS[way], each.samples, each.lag_s, each.took_s) for way, each in results.items()]
+    title = f"Checkpoint lag in {PICTURED.title} (simulated TiCDC, 600 tables)"
     path.write_text(draw(title, curves), encoding="utf-8")
 
 
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("troubles", nargs="*", metavar="TROUBLE", help=f"{', '.join(TROUBLES)}; default: all")
-    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("troubles", nargs="*", metavar="TROUBLE",
+                        help=f"{', '.join(ALL_TROUBLES)}; default: all but {' and '.join(LARGE_TROUBLES)}")
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--picture", type=pathlib.Path, metavar="FILE", help="draw the restart into this SVG file")
     args = parser.parse_args()
     args.troubles = args.troubles or list(TROUBLES)
     for name in args.troubles:
-        if name not in TROUBLES:
-            parser.error(f"no trouble is called {name}; there are {', '.join(TROUBLES)}")
+        if name not in ALL_TROUBLES:
+            parser.error(f"no trouble is called {name}; there are {', '.join(ALL_TROUBLES)}")
     if args.rounds < 1:
         parser.error(f"--rounds is {args.rounds}; it must be at least 1")
     if args.picture and "restart" not in args.troubles:
@@ -144,15 +160,14 @@ def parse_arguments():
 
 def main():
     args = parse_arguments()
-    troubles = [TROUBLES[name] for name in args.troubles]
+    troubles = [ALL_TROUBLES[name] for name in args.troubles]
     with concurrent.futures.ThreadPoolExecutor(PARALLEL_ROUNDS) as pool:
         # The troubles take turns, so that a busy minute of the machine does not fall on all rounds of the same row.
         rounds = [{trouble: pool.submit(play_round, trouble, number, args.rounds) for trouble in troubles}
                   for number in range(args.rounds)]
     played = {trouble: [futures[trouble].result() for futures in rounds] for trouble in troubles}
-    print_table("tables at SIGTERM / longest stall", loss_cell, played)
-    print_table("time until the last SIGTERM", time_cell, played)
-    print(f"\nMedian (range) of {args.rounds} rounds; {os.cpu_count()} cores, load average {os.getloadavg()[1]:.1f}.")
+    print_table(played)
+    print(f"\nMedian (range). Rounds: {args.rounds}; cores: {os.cpu_count()}; load average: {os.getloadavg()[1]:.1f}.")
     if args.picture:
         write_picture(args.picture, played[PICTURED])
 

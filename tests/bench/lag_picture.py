@@ -1,4 +1,4 @@
-"""Samples how far a simulated cluster's replication has stalled, and draws such samples as an SVG chart."""
+"""Samples the checkpoint lag of a simulated cluster, and draws such samples as an SVG chart."""
 
 import concurrent.futures
 import contextlib
@@ -9,7 +9,6 @@ import threading
 import time
 
 SAMPLE_INTERVAL_S = 0.2  # the simulator updates its checkpoints at this rate
-RESTING_LAG_MS = 400  # of a simulated changefeed that runs undisturbed
 WIDTH, HEIGHT = 760, 300
 LEFT, RIGHT, TOP, BOTTOM = 50, 735, 42, 185  # the edges of the plot
 BAR_SPACING = 21
@@ -21,25 +20,20 @@ class Curve:
     name: str
     color: str
     samples: list[tuple[float, float]]
-    stall_s: float  # the longest
+    lag_s: float  # the worst
     took_s: float  # until the last pod stopped
-
-
-def stall_of(lag_ms):
-    """The seconds that a changefeed with this lag has lost."""
-    return max(lag_ms - RESTING_LAG_MS, 0) / 1000
 
 
 @contextlib.contextmanager
 def sampled_lag(cluster):
-    """Yields a list that fills with (seconds since the start, stall in seconds) until the block ends."""
+    """Yields a list that fills with (seconds since the start, lag in seconds) until the block ends."""
     samples = []
     ended = threading.Event()
     began = time.monotonic()
 
     def sample():
         while True:
-            samples.append((time.monotonic() - began, stall_of(cluster.judge()["lag_ms"])))
+            samples.append((time.monotonic() - began, cluster.sim("GET", "/sim/costs")["lag_ms"] / 1000))
             if ended.wait(SAMPLE_INTERVAL_S):
                 return
 
@@ -65,28 +59,28 @@ def label(x, y, words, anchor="start", color=TEXT):
 def draw(title, curves):
     """The SVG text. Later curves cover earlier ones. Below the time axis each has a bar, as long as it took."""
     end_s = min(curve.samples[-1][0] for curve in curves)
-    stall_ticks = ticks(max(curve.stall_s for curve in curves))
+    lag_ticks = ticks(max(curve.lag_s for curve in curves))
 
     def x_of(seconds):
         return LEFT + (RIGHT - LEFT) * seconds / end_s
 
-    def y_of(stall):
-        return BOTTOM - (BOTTOM - TOP) * stall / stall_ticks[-1]
+    def y_of(lag):
+        return BOTTOM - (BOTTOM - TOP) * lag / lag_ticks[-1]
 
     shapes = [f'<rect width="{WIDTH}" height="{HEIGHT}" rx="6" fill="#fff"/>',
               f'<g font-weight="bold">{label(LEFT, 22, title)}</g>']
-    for stall in stall_ticks:
-        shapes.append(f'<path d="M{LEFT} {y_of(stall):.0f}H{RIGHT}" stroke="{GRID}"/>')
-        shapes.append(label(LEFT - 6, y_of(stall) + 4, f"{stall} s", "end"))
+    for lag in lag_ticks:
+        shapes.append(f'<path d="M{LEFT} {y_of(lag):.0f}H{RIGHT}" stroke="{GRID}"/>')
+        shapes.append(label(LEFT - 6, y_of(lag) + 4, f"{lag} s", "end"))
     for seconds in ticks(end_s):
         if seconds <= end_s:
             shapes.append(label(x_of(seconds), BOTTOM + 17, f"{seconds} s", "middle"))
     for index, curve in enumerate(curves):
-        samples = [(seconds, stall) for seconds, stall in curve.samples if seconds <= end_s]
-        points = " ".join(f"{x_of(seconds):.1f},{y_of(stall):.1f}" for seconds, stall in samples)
+        samples = [(seconds, lag) for seconds, lag in curve.samples if seconds <= end_s]
+        points = " ".join(f"{x_of(seconds):.1f},{y_of(lag):.1f}" for seconds, lag in samples)
         shapes.append(f'<polyline points="{points}" fill="none" stroke="{curve.color}" stroke-width="2"/>')
         bar_y = BOTTOM + 28 + BAR_SPACING * index
-        words = f"{curve.name}: stalls for up to {curve.stall_s:.1f} s; the last pod stops after {curve.took_s:.0f} s"
+        words = f"{curve.name}: lags by up to {curve.lag_s:.1f} s; the last pod stops after {curve.took_s:.0f} s"
         shapes.append(f'<rect x="{LEFT}" y="{bar_y}" width="{x_of(curve.took_s) - LEFT:.0f}" height="18"'
                       f' fill="{curve.color}" fill-opacity="0.15"/>')
         shapes.append(label(LEFT + 4, bar_y + 14, words, color=curve.color))

@@ -4,10 +4,9 @@ import dataclasses
 import time
 from collections.abc import Callable
 
-from claims import Stop, followers
+from claims import Stop, followers, holds, is_moving
 from harness import NAMESPACE, Cluster, wait_for
 
-GRACE_S = 120
 ERRORS_S = 10
 DEATH_AFTER_S = 0.5  # a drain has begun by then, and has not ended
 
@@ -18,11 +17,16 @@ class Trouble:
     play: Callable[[Cluster], None]
     family: str = "N1"
     pods: int = 3
+    changefeeds: int = 30
+    tables: int = 600  # in all
     sim_args: tuple[str, ...] = ()
+    tls: bool = False
+    grace_s: int = 120
+    reserve_s: int = 5  # of the grace period, for TiCDC's own shutdown
 
 
 def wait_replaced(stop):
-    stop.cluster.wait_replaced(stop.pod, stop.uid, GRACE_S + 30)
+    stop.cluster.wait_replaced(stop.pod, stop.uid, stop.cluster.grace + 30)
 
 
 def delete_follower(cluster):
@@ -33,16 +37,35 @@ def restart_in_turn(cluster):
     """As a StatefulSet does: from the highest ordinal, and each when the last one is Ready."""
     for pod in reversed(cluster.pods):
         wait_replaced(Stop(cluster, pod).delete())
-        wait_for(f"{pod} is Ready", lambda: cluster.is_ready(pod), GRACE_S)
+        wait_for(f"{pod} is Ready", lambda: cluster.is_ready(pod), cluster.grace)
 
 
-def delete_three(cluster):
-    pods = [cluster.ticdc_owner_pod(), *followers(cluster)[:2]]
+def delete_together(cluster, pods):
     stops = [Stop(cluster, pod) for pod in pods]
     for stop in stops:
         stop.delete()
     for stop in stops:
         wait_replaced(stop)
+
+
+def delete_three(cluster):
+    delete_together(cluster, [cluster.ticdc_owner_pod(), *followers(cluster)[:2]])
+
+
+def delete_two_followers(cluster):
+    delete_together(cluster, followers(cluster)[:2])
+
+
+def delete_all(cluster):
+    delete_together(cluster, cluster.pods)
+
+
+def delete_and_lose_peer(cluster):
+    peer = cluster.ticdc_owner_pod()
+    stop = Stop(cluster).delete()
+    wait_for("its drain has begun, or it has stopped", lambda: is_moving(stop) or not holds(stop.truth()))
+    cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{peer}/node-lost")
+    wait_replaced(stop)
 
 
 def delete_during_errors(cluster):
@@ -69,11 +92,24 @@ def delete_undrainable(cluster):
     delete_follower(cluster)
 
 
+def large(title, tables_in_pod, *sim_args):
+    """Three pods with one changefeed, and the chart's default grace period."""
+    return Trouble(title, delete_follower, changefeeds=1, tables=3 * tables_in_pod, sim_args=sim_args,
+                   grace_s=600, reserve_s=30)
+
+
 TROUBLES = {
     "restart": Trouble("a rolling restart of 3 pods", restart_in_turn),
     "several": Trouble("3 of 5 pods at once, with the coordinator", delete_three, pods=5),
-    "slow": Trouble("each move takes 5 s", delete_follower, sim_args=("--move-ms", "5000")),
+    "all": Trouble("all 3 pods at once", delete_all),
+    "peer": Trouble("the only other pod is lost in the drain", delete_and_lose_peer, pods=2),
+    "classic": Trouble("2 of 4 classic pods at once", delete_two_followers, family="C", pods=4),
+    "slow": Trouble("each move takes 5 s", delete_follower, sim_args=("--scan-ms", "4400")),
     "errors": Trouble(f"TiCDC's API fails for {ERRORS_S} s", delete_during_errors),
     "death": Trouble("the coordinator dies in the drain", delete_and_kill_coordinator),
     "undrainable": Trouble("a TiCDC that cannot be drained", delete_undrainable, family="N0"),
+}
+LARGE_TROUBLES = {  # they take up to 10 minutes, so they play only on request
+    "large": large("1,000 tables of one changefeed, moves of 6 s", 1000, "--scan-ms", "5400"),
+    "scarce": large("500 tables of one changefeed, 6 scans at a time", 500, "--scan-ms", "1000", "--scan-slots", "6"),
 }
