@@ -1,0 +1,101 @@
+/* The phrases use the terms of TiCDC's users: changefeed, table, capture. */
+#include "api/drain_phrases.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const char *td_drain_advise_on_last_error(const struct td_core *core)
+{
+	const char *error = core->last_error;
+
+	if (strstr(error, TD_ERROR_CREDENTIALS))
+		return ". TiCDC needs a valid user and password: check the Secret named in the "
+		       "Helm value ticdc.basicAuth.secretName";
+	if (strstr(error, TD_ERROR_NOT_LISTED))
+		return ". The pods may belong to different TiCDC clusters: check that the Helm "
+		       "value podSelector selects only one";
+	if (strstr(error, TD_ERROR_NOT_RUNNING))
+		return ". A changefeed is not running (the error names it). Check it with cdc cli "
+		       "changefeed query";
+	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
+		return ". TiCDC may still be starting: if this lasts, see its log";
+	if (strstr(error, TD_ERROR_ID_CHANGED))
+		return ". TiCDC has probably restarted: the log of its previous container shows "
+		       "why";
+	if (strstr(error, TD_ERROR_NOT_SENT))
+		return ". Check that the key ticdc-address in the Helm release's ConfigMap is "
+		       "TiCDC's host:port. If it is correct, report a bug with the sidecar's log";
+	/* A TiCDC that has never told its capture ID may not be at the configured address. */
+	if (!core->status.id[0])
+		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
+	if (strstr(error, TD_ERROR_UNEXPECTED))
+		return ". Check that TiCDC's version is supported (docs/install.md). If it is, see "
+		       "TiCDC's log";
+	return ". See TiCDC's log for the cause";
+}
+
+void td_drain_append_last_error(const struct td_core *core, struct td_drain_status *ret)
+{
+	set_message(ret, "%s%s. The last error: %s", ret->message,
+		    td_drain_advise_on_last_error(core), core->last_error);
+}
+
+const char *td_drain_format_work(enum td_family family, const struct td_work_counts *counts,
+				 char into[64])
+{
+	int len = 0;
+
+	if (!counts->maintainers && !counts->dispatchers && counts->triggers) {
+		(void)snprintf(into, 64, "the schema change (DDL) tasks of %u changefeed%s",
+			       counts->triggers, counts->triggers == 1 ? "" : "s");
+		return into;
+	}
+	if (family != TD_FAMILY_CLASSIC && (counts->maintainers || counts->dispatchers < 2))
+		len = snprintf(into, 64, "%u changefeed%s and ", counts->maintainers,
+			       counts->maintainers == 1 ? "" : "s");
+	(void)snprintf(into + len, 64 - (size_t)len, "%u table%s", counts->dispatchers,
+		       counts->dispatchers == 1 ? "" : "s");
+	return into;
+}
+
+bool td_drain_holds_work(const struct td_core *core)
+{
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms && td_work_counts_nonzero(&core->counts);
+}
+
+bool td_drain_is_refused(const struct td_core *core)
+{
+	bool has_coordinator = core->peers.coordinator[0] &&
+			       core->polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX;
+	/* How long requests may fail before another pod is asked to take over. No pod can drain
+	 * without a TiCDC coordinator, so allow time for an election. */
+	int64_t span_ms = TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
+
+	/* A failing /status matters only while the capture ID is unknown. With the ID, the drain
+	 * can be requested through other captures. */
+	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) ||
+	       td_core_failing_for(core, TD_REQUEST_DRAIN, span_ms) ||
+	       (!core->status.id[0] && td_core_failing_for(core, TD_REQUEST_STATUS, TRANSIENT_MS));
+}
+
+const char *td_drain_format_last_read(const struct td_core *core, char into[96])
+{
+	char work[64];
+
+	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
+		return "How much work it held is not known";
+	if (td_core_looks_empty(core))
+		return "All its work seemed to have moved, but that was not confirmed";
+	(void)snprintf(into, 96, "When it was last asked, it held %s",
+		       td_drain_format_work(core->family, &core->counts, work));
+	return into;
+}
+
+void td_drain_append_faster_setting(const struct td_core *core, struct td_drain_status *ret)
+{
+	if (core->family == TD_FAMILY_CLASSIC && !td_core_moves_by_table(core))
+		set_message(ret,
+			    "%s. TiCDC moves more tables at a time with a higher "
+			    "debug.scheduler.max-task-concurrency in its server configuration",
+			    ret->message);
+}

@@ -1,0 +1,42 @@
+/* The phrases and facts that several messages of a drain share. */
+#ifndef TD_API_DRAIN_PHRASES_H
+#define TD_API_DRAIN_PHRASES_H
+
+#include "api/drain_status.h"
+#include "base/text.h"
+
+#define set_message(status, ...)                                                                   \
+	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)
+
+/* If no work has left for this long, a message says nothing about the drain's pace. */
+#define PACE_PAUSE_MS 30000
+
+/* How long a request to TiCDC must keep failing before the status reports it. Shorter failures are
+ * normal during an election or TiCDC's start. */
+#define TRANSIENT_MS 5000
+
+/* Returns the sentence that says what to do about the last error, with a leading ". ". */
+const char *td_drain_advise_on_last_error(const struct td_core *core);
+
+/* Ends a message about failed requests with what to do, and with the raw error. */
+void td_drain_append_last_error(const struct td_core *core, struct td_drain_status *ret);
+
+/* Formats an amount of work, as in "2 changefeeds and 40 tables". For TiCDC's classic architecture
+ * only tables are named, and so they are if there is no changefeed and the plural verbs of the
+ * messages fit. The tasks that replicate schema changes (counts->triggers) are named only if no
+ * other work is left. */
+const char *td_drain_format_work(enum td_family family, const struct td_work_counts *counts,
+				 char into[64]);
+
+bool td_drain_holds_work(const struct td_core *core);
+
+/* True if this sidecar's requests to TiCDC keep failing, so that another pod should try the
+ * drain. */
+bool td_drain_is_refused(const struct td_core *core);
+
+const char *td_drain_format_last_read(const struct td_core *core, char into[96]);
+
+/* Appends the setting that makes a slow drain faster, if TiCDC has such a setting. */
+void td_drain_append_faster_setting(const struct td_core *core, struct td_drain_status *ret);
+
+#endif

@@ -1,0 +1,178 @@
+/* Normal progress never sounds like a fault, and a wait names what it waits for. */
+#include "api/drain_progress.h"
+
+#include "api/drain_phrases.h"
+
+/* True if this drain waits for the restart of the pod in peers.slot_pod, which is marked, and is
+ * not being deleted. A classic capture reports Draining even when it is empty, so slot_pod_stays
+ * misses it. */
+static bool has_mark_that_stays(const struct td_core *core)
+{
+	const struct td_peers *peers = &core->peers;
+	/* A terminating pod of the new architecture frees the slot itself. */
+	bool can_go_ahead = core->family != TD_FAMILY_CLASSIC && core->desired.pod_terminating &&
+			    core->no_destination_ms == INT64_MAX;
+
+	if (can_go_ahead || core->family == TD_FAMILY_MANAGED)
+		return false;
+	/* A silent capture may be the predecessor of the process that runs in its pod now. */
+	if (peers->has_unresponsive || !peers->slot_pod[0])
+		return false;
+	return peers->has_marked && !peers->has_draining && !peers->has_drained;
+}
+
+/* Writes the message for a drain that waits for a marked pod that is not being deleted. */
+static void describe_mark_that_stays(const struct td_core *core, const char *pod,
+				     struct td_drain_status *ret)
+{
+	ret->obstacle = TD_OBSTACLE_SLOT_POD;
+	set_message(ret,
+		    "the drain of %s waits for %s to restart. Until then TiCDC counts that pod as "
+		    "draining, even if it is empty",
+		    pod, core->peers.slot_pod);
+}
+
+/* Writes the message for a drain that waits until another capture can take the work. */
+static void describe_no_destination(const struct td_core *core, const char *pod,
+				    struct td_drain_status *ret)
+{
+	const char *drained = core->peers.slot_pod;
+
+	if (core->peers.slot_pod_stays && !core->peers.has_draining) {
+		ret->obstacle = TD_OBSTACLE_SLOT_POD;
+		set_message(ret,
+			    "the drain of %s waits for %s, which was drained and can take work "
+			    "only after it restarts",
+			    pod, drained);
+	} else if (has_mark_that_stays(core)) {
+		describe_mark_that_stays(core, pod, ret);
+	} else {
+		set_message(ret,
+			    "the drain of %s waits for another TiCDC capture that can take its "
+			    "work. If this lasts, check that the other TiCDC pods are Ready",
+			    pod);
+	}
+}
+
+/* Writes the message for a drain that waits for a drained pod, which TiCDC counts as draining. */
+static void describe_drained_slot_pod(const struct td_core *core, const char *pod,
+				      struct td_drain_status *ret)
+{
+	if (core->desired.pod_terminating)
+		set_message(ret,
+			    "the drain of %s waits for its turn: %s is already drained, but TiCDC "
+			    "still counts it as draining. The sidecar resets that, so no action is "
+			    "needed",
+			    pod, core->peers.slot_pod);
+	else
+		set_message(ret,
+			    "the drain of %s waits for %s, which was drained but has not "
+			    "restarted. TiCDC drains one capture at a time, and counts that pod as "
+			    "draining until it restarts",
+			    pod, core->peers.slot_pod);
+}
+
+void td_drain_describe_waiting(const struct td_core *core, const char *pod,
+			       struct td_drain_status *ret)
+{
+	const struct td_peers *peers = &core->peers;
+
+	if (ret->wants_help || td_core_failing_for(core, TD_REQUEST_DRAIN, TRANSIENT_MS)) {
+		set_message(ret,
+			    "TiCDC has not begun the drain of %s, because the sidecar's calls to "
+			    "TiCDC fail. The sidecar keeps trying",
+			    pod);
+		td_drain_append_last_error(core, ret);
+	} else if (peers->slot_pod[0] && peers->slot_pod_stays) {
+		ret->reason = "WaitingForSlot";
+		ret->obstacle = TD_OBSTACLE_SLOT_POD;
+		describe_drained_slot_pod(core, pod, ret);
+	} else if (has_mark_that_stays(core)) {
+		ret->reason = "WaitingForSlot";
+		describe_mark_that_stays(core, pod, ret);
+	} else if (peers->slot_pod[0]) {
+		ret->reason = "WaitingForSlot";
+		set_message(ret,
+			    "the drain of %s waits for %s to finish its own drain: TiCDC drains "
+			    "one capture at a time",
+			    pod, peers->slot_pod);
+	} else if (td_core_waits_for_slot(core)) {
+		ret->reason = "WaitingForSlot";
+		set_message(ret, "%s waits for its turn: TiCDC drains one capture at a time", pod);
+	} else {
+		set_message(ret, "waiting for TiCDC to begin the drain of %s", pod);
+	}
+}
+
+void td_drain_describe_moving_ownership(const struct td_core *core, const char *pod,
+					struct td_drain_status *ret)
+{
+	if (td_core_request_waits(core))
+		td_drain_describe_waiting(core, pod, ret);
+	else
+		set_message(ret,
+			    "%s is TiCDC's coordinator, so the sidecar first hands that role to "
+			    "another capture. Then the drain begins. No action is needed",
+			    pod);
+}
+
+void td_drain_describe_identifying(const struct td_core *core, const char *pod,
+				   struct td_drain_status *ret)
+{
+	bool is_wanted = core->desired.requested || core->desired.pod_terminating;
+
+	if (core->no_destination_ms != INT64_MAX) {
+		describe_no_destination(core, pod, ret);
+	} else if (ret->wants_help) {
+		set_message(ret,
+			    "the drain of %s cannot begin, because its TiCDC gives no usable "
+			    "response. The sidecar keeps trying",
+			    pod);
+		td_drain_append_last_error(core, ret);
+	} else if (core->state == TD_STATE_IDLE && !is_wanted) {
+		set_message(ret, "no drain of %s is requested or in progress", pod);
+	} else {
+		set_message(ret, "preparing the %s %s: reading the state of its TiCDC",
+			    core->desired.dry_run ? "dry run for" : "drain of", pod);
+	}
+}
+
+/* Appends how long a slow drain will take, and whether that meets its deadline. The times count
+ * from when tables last left, so that the message does not change in between. */
+static void append_pace(const struct td_core *core, struct td_drain_status *ret)
+{
+	int64_t from_ms = core->pace.last.at_ms;
+	int64_t end_ms = td_core_expected_end_ms(core);
+	int64_t deadline_ms = core->desired.deadline_ms;
+	bool fits = !deadline_ms || end_ms <= deadline_ms;
+
+	if (!end_ms || td_core_standstill_ms(core) >= PACE_PAUSE_MS)
+		return;
+	set_message(ret, "%s. At its present pace the drain needs about %lld s more", ret->message,
+		    (long long)(end_ms - from_ms) / 1000);
+	if (deadline_ms)
+		set_message(ret, "%s, which %s into the %lld s until its deadline", ret->message,
+			    fits ? "fits" : "does NOT fit",
+			    (long long)(deadline_ms - from_ms) / 1000);
+	if (td_core_wants_batches(core))
+		set_message(ret, "%s. The sidecar helps by moving tables in batches", ret->message);
+	else if (!fits)
+		td_drain_append_faster_setting(core, ret);
+}
+
+void td_drain_describe_moving(const struct td_core *core, const char *pod,
+			      struct td_drain_status *ret)
+{
+	char remaining[64], initial[64];
+
+	if (!core->initial_known)
+		set_message(ret,
+			    "draining %s: its work is moving to other captures, and the amount is "
+			    "not known yet",
+			    pod);
+	else
+		set_message(ret, "draining %s: %s left to move (it began with %s)", pod,
+			    td_drain_format_work(core->family, &core->counts, remaining),
+			    td_drain_format_work(core->family, &core->initial, initial));
+	append_pace(core, ret);
+}

@@ -1,0 +1,19 @@
+/* Writes the message of a drain that has no result yet, one function for each kind of state. */
+#ifndef TD_API_DRAIN_PROGRESS_H
+#define TD_API_DRAIN_PROGRESS_H
+
+#include "api/drain_status.h"
+
+void td_drain_describe_waiting(const struct td_core *core, const char *pod,
+			       struct td_drain_status *ret);
+
+void td_drain_describe_moving_ownership(const struct td_core *core, const char *pod,
+					struct td_drain_status *ret);
+
+void td_drain_describe_identifying(const struct td_core *core, const char *pod,
+				   struct td_drain_status *ret);
+
+void td_drain_describe_moving(const struct td_core *core, const char *pod,
+			      struct td_drain_status *ret);
+
+#endif

@@ -1,0 +1,333 @@
+/* Lost work never sounds like progress: a message gives the verdict first, then its cause. */
+#include "api/drain_result.h"
+
+#include "api/drain_phrases.h"
+#include "api/message.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
+
+/* Formats the work that was left when the drain ended. */
+static const char *format_unmoved(const struct td_core *core, char into[96])
+{
+	char work[64];
+
+	if (!core->polls[TD_REQUEST_COUNTS].fresh_ms)
+		return "How much work it holds is not known";
+	(void)snprintf(into, 96, "%s were not moved",
+		       td_drain_format_work(core->family, &core->counts, work));
+	into[0] = (char)toupper((unsigned char)into[0]);
+	return into;
+}
+
+static const char *undrained_verdict(const struct td_core *core)
+{
+	return core->desired.pod_terminating ? "stops UNDRAINED" : "was NOT drained";
+}
+
+/* The verdict for a pod that looked empty, but was not proven empty. */
+static const char *unproven_verdict(const struct td_core *core)
+{
+	return core->desired.pod_terminating ? "stops, possibly undrained" : "may still hold work";
+}
+
+static const char *undrained_effect(const struct td_core *core)
+{
+	return core->desired.pod_terminating
+		       ? TD_UNDRAINED_EFFECT
+		       : "The pod keeps running. To try again, create a new DrainRequest";
+}
+
+static void describe_unresponsive(const struct td_core *core, const char *pod,
+				  struct td_drain_status *ret)
+{
+	const char *verdict = undrained_verdict(core);
+	char work[96];
+
+	if (td_core_looks_empty(core))
+		set_message(ret,
+			    "%s %s: it looked empty, but its TiCDC stopped responding before the "
+			    "sidecar could confirm that",
+			    pod, unproven_verdict(core));
+	else if (td_drain_holds_work(core))
+		set_message(ret, "%s %s: its TiCDC does not respond any more. %s", pod, verdict,
+			    td_drain_format_last_read(core, work));
+	else
+		set_message(ret, "%s %s: its TiCDC does not respond", pod, verdict);
+	td_drain_append_last_error(core, ret);
+}
+
+static void describe_out_of_time(const struct td_core *core, const char *pod, const char *verdict,
+				 long long seconds, struct td_drain_status *ret)
+{
+	bool has_moved_steadily = td_core_is_too_slow(core) || td_core_expected_end_ms(core);
+	char work[96];
+
+	ret->obstacle = TD_OBSTACLE_TIME;
+	set_message(ret, "%s %s: the drain timed out after %lld s. %s", pod, verdict, seconds,
+		    format_unmoved(core, work));
+	if (has_moved_steadily && td_core_standstill_ms(core) < PACE_PAUSE_MS)
+		td_drain_append_faster_setting(core, ret);
+}
+
+/* Appends the names of the changefeeds that cannot be moved, as many as fit into the first half of
+ * the message buffer. The second half is reserved for advice. */
+static void append_changefeeds(const char *const *changefeeds, struct td_drain_status *ret)
+{
+	static const char heading[] = ". These changefeeds are not running, so their tables cannot "
+				      "move (check them with cdc cli changefeed query): ";
+	size_t used = strlen(ret->message);
+
+	for (size_t i = 0; changefeeds[i] && used < TD_MESSAGE_MAX / 2; i++) {
+		size_t room = TD_MESSAGE_MAX / 2 - used;
+		size_t len = (size_t)snprintf(ret->message + used, room, "%s%s", i ? ", " : heading,
+					      changefeeds[i]);
+
+		if (len >= room) {
+			ret->message[used] = '\0';
+			return;
+		}
+		used += len;
+	}
+}
+
+static void append_returned_tables(const struct td_core *core, struct td_drain_status *ret)
+{
+	uint32_t returned = core->hand_off.returned;
+
+	if (returned)
+		set_message(ret,
+			    "%s. The sidecar had moved tables away, but TiCDC has returned at "
+			    "least %u table%s to the pod",
+			    ret->message, returned, returned == 1 ? "" : "s");
+}
+
+/* Appends what is known about why tables have stayed in the pod. */
+static void append_causes(const struct td_core *core, const char *const *changefeeds,
+			  struct td_drain_status *ret)
+{
+	if (core->unmovable_ms != INT64_MAX)
+		append_changefeeds(changefeeds, ret);
+	append_returned_tables(core, ret);
+	if (core->hand_off.is_skipped)
+		set_message(ret,
+			    "%s. The sidecar did not move the tables itself: with TLS, that many "
+			    "requests could lock TiCDC's API",
+			    ret->message);
+	if (td_core_moves_by_table(core) && core->peers.slot_pod[0])
+		set_message(ret, "%s. TiCDC also counts %s as draining, which hinders this drain",
+			    ret->message, core->peers.slot_pod);
+}
+
+/* Writes the message for a classic pod that gives up, so that another marked pod can be drained. */
+static void describe_two_marks(const struct td_core *core, const char *pod,
+			       struct td_drain_status *ret)
+{
+	char work[96];
+
+	set_message(ret,
+		    "%s %s: TiCDC was draining it and %s at the same time, and a minute brought "
+		    "no gain. %s. Two such pods pass tables back and forth, so stop one pod at a "
+		    "time, and let only the sidecars request drains",
+		    pod, undrained_verdict(core),
+		    core->peers.slot_pod[0] ? core->peers.slot_pod : "another pod",
+		    format_unmoved(core, work));
+}
+
+static void describe_unmovable(const struct td_core *core, const char *pod,
+			       const char *const *changefeeds, struct td_drain_status *ret)
+{
+	char work[96];
+
+	set_message(ret, "%s %s: TiCDC cannot move the remaining work. %s", pod,
+		    undrained_verdict(core), format_unmoved(core, work));
+	append_causes(core, changefeeds, ret);
+	if (core->unmovable_ms == INT64_MAX || !changefeeds[0])
+		set_message(ret, "%s. See TiCDC's log for the cause", ret->message);
+}
+
+static void describe_failed_until_timeout(const struct td_core *core, const char *pod,
+					  long long seconds, struct td_drain_status *ret)
+{
+	char work[96];
+
+	set_message(ret,
+		    "%s %s: requests to TiCDC failed, and the drain timed out after %lld s. "
+		    "%s%s%s. The last error: %s",
+		    pod, undrained_verdict(core), seconds, format_unmoved(core, work),
+		    td_drain_advise_on_last_error(core),
+		    core->desired.pod_terminating ? ""
+						  : ". To try again, create a new DrainRequest",
+		    core->last_error);
+}
+
+void td_drain_describe_undrained(const struct td_core *core, const char *pod,
+				 const char *const *changefeeds, int64_t now_ms,
+				 struct td_drain_status *ret)
+{
+	const char *verdict = undrained_verdict(core);
+	long long seconds = (long long)(now_ms - core->desired.since_ms) / 1000;
+	bool is_refusal = td_drain_is_refused(core) ||
+			  td_core_failing_for(core, TD_REQUEST_MOVE, TRANSIENT_MS);
+	char work[96];
+
+	if (core->state == TD_STATE_UNRESPONSIVE) {
+		describe_unresponsive(core, pod, ret);
+	} else if (core->state == TD_STATE_DIED) {
+		set_message(ret,
+			    "%s %s: its TiCDC has ended in the middle of the drain. %s. See "
+			    "TiCDC's log for the cause",
+			    pod, verdict, td_drain_format_last_read(core, work));
+	} else if (core->state == TD_STATE_TIMED_OUT && td_core_looks_empty(core)) {
+		set_message(ret,
+			    "%s %s: it looked empty, but the drain timed out after %lld s, before "
+			    "the sidecar could confirm that. %s",
+			    pod, unproven_verdict(core), seconds, undrained_effect(core));
+	} else if (core->state == TD_STATE_TIMED_OUT && is_refusal) {
+		describe_failed_until_timeout(core, pod, seconds, ret);
+	} else if (core->state == TD_STATE_TIMED_OUT) {
+		describe_out_of_time(core, pod, verdict, seconds, ret);
+	} else if (td_core_looks_empty(core) && core->family == TD_FAMILY_UNDRAINABLE) {
+		set_message(ret,
+			    "%s %s: it looked empty, but this version of TiCDC cannot confirm "
+			    "that. %s" UPGRADE_TICDC,
+			    pod, unproven_verdict(core),
+			    core->desired.pod_terminating ? "" : "The pod keeps running. ");
+	} else if (td_core_looks_empty(core)) {
+		set_message(ret, "%s %s: it looked empty, but TiCDC could not confirm that. %s",
+			    pod, unproven_verdict(core), undrained_effect(core));
+	} else if (is_refusal) {
+		set_message(ret, "%s %s: the sidecar could not make TiCDC move the work. %s", pod,
+			    verdict, format_unmoved(core, work));
+		td_drain_append_last_error(core, ret);
+	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
+		set_message(ret,
+			    "%s %s: this version of TiCDC cannot be drained. %s. " UPGRADE_TICDC,
+			    pod, verdict, format_unmoved(core, work));
+	} else if (td_core_moves_by_table(core)) {
+		describe_two_marks(core, pod, ret);
+		return;
+	} else {
+		describe_unmovable(core, pod, changefeeds, ret);
+		return;
+	}
+	append_causes(core, changefeeds, ret);
+}
+
+void td_drain_describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
+				      struct td_drain_status *ret)
+{
+	ret->phase = TD_PHASE_FAILED;
+	ret->is_fault = true;
+	if (core->state == TD_STATE_GONE)
+		set_message(ret,
+			    "the dry run for %s failed: TiCDC has no capture in this pod. Check "
+			    "that its TiCDC runs and has joined its cluster",
+			    pod);
+	else if (core->state == TD_STATE_TIMED_OUT)
+		set_message(ret,
+			    "the dry run for %s timed out after %lld s without a usable response "
+			    "from TiCDC",
+			    pod, (long long)(now_ms - core->desired.since_ms) / 1000);
+	else
+		set_message(ret, "the dry run for %s failed: its TiCDC does not respond", pod);
+	if (core->state != TD_STATE_GONE && core->last_error[0])
+		td_drain_append_last_error(core, ret);
+}
+
+void td_drain_describe_no_other_capture(const struct td_core *core, const char *pod,
+					struct td_drain_status *ret)
+{
+	const char *cause = "", *advice = "";
+
+	if (td_core_successor_is_overdue(core)) {
+		cause = " (all TiCDC pods are terminating, and no new pod has come)";
+	} else if (core->peer_loss.since_ms != INT64_MAX) {
+		cause = " (the other captures do not respond)";
+		advice = ". Check the other TiCDC pods now";
+	}
+	set_message(ret, "no other TiCDC capture can take the work of %s%s, so the pod %s%s. %s",
+		    pod, cause,
+		    core->desired.pod_terminating ? "stops undrained" : "was not drained", advice,
+		    core->desired.pod_terminating
+			    ? "Replication continues from its checkpoint when a TiCDC pod is back"
+			    : "A drain needs a second TiCDC pod that is Ready");
+}
+
+/* Says what becomes of a drained pod that is not terminating. */
+static const char *outlook_of_drained_pod(const struct td_core *core)
+{
+	/* Once the DrainRequest is deleted, the sidecar stops verifying that the pod is empty. */
+	if (!core->desired.requested)
+		return "was being drained when its DrainRequest was deleted. It may still hold "
+		       "some work, and may get no new work until it restarts";
+	/* A classic TiCDC does not mark a capture that was empty already. */
+	if (core->family == TD_FAMILY_CLASSIC && core->status.liveness == TD_ALIVE)
+		return "is empty. TiCDC may still give it work, which the sidecar then moves off";
+	return "is empty, and gets no work until it restarts";
+}
+
+void td_drain_describe_drained(const struct td_core *core, const char *pod,
+			       struct td_drain_status *ret)
+{
+	char initial[64];
+
+	if (core->family == TD_FAMILY_UNDRAINABLE)
+		set_message(ret,
+			    "%s is empty and may stop. It holds no work because all changefeeds "
+			    "are paused (not by ticdc-drain)",
+			    pod);
+	else if (!core->desired.pod_terminating)
+		set_message(ret, "%s %s. To restart it: kubectl delete pod %s", pod,
+			    outlook_of_drained_pod(core), td_message_argument(pod, "POD"));
+	else if (core->initial.maintainers || core->initial.dispatchers)
+		set_message(ret, "%s is empty: %s were moved to other captures", pod,
+			    td_drain_format_work(core->family, &core->initial, initial));
+	else
+		set_message(ret, "%s is empty: it holds no changefeeds or tables, and may stop",
+			    pod);
+}
+
+void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
+			       struct td_drain_status *ret)
+{
+	char work[64];
+
+	(void)td_drain_format_work(core->family, &core->counts, work);
+	if (!td_work_counts_nonzero(&core->counts))
+		set_message(ret, "%s holds no work: a drain would move nothing", pod);
+	else if (core->family == TD_FAMILY_UNDRAINABLE)
+		set_message(ret,
+			    "this version of TiCDC cannot be drained: %s would be left in "
+			    "%s. " UPGRADE_TICDC,
+			    work, pod);
+	else if (!core->peers.available)
+		set_message(ret,
+			    "a drain of %s would fail: no other TiCDC capture could take its work "
+			    "(%s). A drain needs a second TiCDC pod that is Ready",
+			    pod, work);
+	else
+		set_message(ret, "a drain would move %s off %s. This dry run moved nothing", work,
+			    pod);
+}
+
+void td_drain_describe_unregistered(const struct td_core *core, const char *pod,
+				    struct td_drain_status *ret)
+{
+	char unmoved[96];
+
+	if (td_drain_holds_work(core))
+		set_message(ret,
+			    "%s %s: the TiCDC cluster treats its capture as lost. %s. See TiCDC's "
+			    "log for the cause",
+			    pod, undrained_verdict(core), format_unmoved(core, unmoved));
+	else
+		set_message(ret,
+			    "TiCDC has no capture in %s, so there is nothing to move. Its TiCDC is "
+			    "not running, or is not a member of the cluster. If that is "
+			    "unexpected, see TiCDC's log",
+			    pod);
+}
