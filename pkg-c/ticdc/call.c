@@ -25,34 +25,6 @@
 #define BODY_MAX ((size_t)12 * 1024 * 1024)
 #define PATH_LEN_MAX ((size_t)8 * 1024)
 
-struct td_ticdc_client {
-	struct td_http_client *http;
-	struct td_ticdc_options options;
-	/* Which of the candidate server names (route.h) last passed the check of TiCDC's
-	 * certificate. The next call tries that name first. */
-	unsigned name_index;
-	LIST_HEAD(ticdc_calls, td_ticdc_call) calls;
-};
-
-struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http,
-					    const struct td_ticdc_options *options)
-{
-	struct td_ticdc_client *client = td_alloc(sizeof(*client));
-
-	*client = (struct td_ticdc_client){.http = http, .options = *options};
-	return client;
-}
-
-struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client)
-{
-	if (!client)
-		return NULL;
-	while (!LIST_EMPTY(&client->calls))
-		td_ticdc_cancel(LIST_FIRST(&client->calls));
-	free(client);
-	return NULL;
-}
-
 void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 			size_t size, td_ticdc_deliver_fn deliver,
 			void (*release)(struct td_ticdc_call *call), void *userdata)
@@ -78,14 +50,11 @@ static void free_call(struct td_ticdc_call *call)
 	free(call);
 }
 
-struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
+void td_ticdc_call_abort(struct td_ticdc_call *call)
 {
-	if (!call)
-		return NULL;
 	td_http_cancel(call->http);
 	LIST_REMOVE(call, link);
 	free_call(call);
-	return NULL;
 }
 
 static void start_request(struct td_ticdc_call *call);

@@ -12,10 +12,19 @@
 #ifndef TD_TICDC_CALL_H
 #define TD_TICDC_CALL_H
 
-#include "ticdc/client.h"
 #include "ticdc/route.h"
+#include "ticdc/types.h"
 
 #include <sys/queue.h>
+
+struct td_ticdc_client {
+	struct td_http_client *http;
+	struct td_ticdc_options options;
+	/* Which of the candidate server names (route.h) last passed the check of TiCDC's
+	 * certificate. The next call tries that name first. */
+	unsigned name_index;
+	LIST_HEAD(ticdc_calls, td_ticdc_call) calls;
+};
 
 typedef void (*td_ticdc_step_fn)(struct td_ticdc_call *call,
 				 const struct td_http_response *response, struct td_error *err);
@@ -74,6 +83,9 @@ struct td_ticdc_request {
 void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 			size_t size, td_ticdc_deliver_fn deliver,
 			void (*release)(struct td_ticdc_call *call), void *userdata);
+
+/* Cancels the request in flight, and frees the call without its callback. */
+void td_ticdc_call_abort(struct td_ticdc_call *call);
 
 /* Sends a call's first request, or its next request when called from a `step` callback. `step`
  * handles the response. Returns the call. */

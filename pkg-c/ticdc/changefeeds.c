@@ -3,8 +3,9 @@
 #include "base/buf.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "ticdc/response.h"
 #include "ticdc/call.h"
+#include "ticdc/client.h"
+#include "ticdc/response.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,14 +1,42 @@
-/* The calls of client.h that consist of a single request. */
+/* The client's lifetime, and the calls that consist of a single request. */
+#include "ticdc/client.h"
+
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "ticdc/response.h"
 #include "ticdc/call.h"
+#include "ticdc/response.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http,
+					    const struct td_ticdc_options *options)
+{
+	struct td_ticdc_client *client = td_alloc(sizeof(*client));
+
+	*client = (struct td_ticdc_client){.http = http, .options = *options};
+	return client;
+}
+
+struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client)
+{
+	if (!client)
+		return NULL;
+	while (!LIST_EMPTY(&client->calls))
+		td_ticdc_cancel(LIST_FIRST(&client->calls));
+	free(client);
+	return NULL;
+}
+
+struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
+{
+	if (call)
+		td_ticdc_call_abort(call);
+	return NULL;
+}
 
 /* ---- status, data sharing and drain ---- */
 

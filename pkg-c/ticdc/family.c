@@ -16,8 +16,9 @@
  * Any other response is an error. The requests change nothing, except that an undrainable TiCDC
  * increments a counter. TiCDC's coordinator serves the last two, so in a cluster of mixed
  * versions the result describes the coordinator. */
-#include "ticdc/response.h"
 #include "ticdc/call.h"
+#include "ticdc/client.h"
+#include "ticdc/response.h"
 
 /* The capture ID and changefeed name in the probes. No real capture has this ID, because capture
  * IDs are UUIDs. */

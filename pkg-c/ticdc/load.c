@@ -8,8 +8,9 @@
  * A classic /status lacks the liveness, so a third request reads that. */
 #include "base/memory.h"
 #include "base/text.h"
-#include "ticdc/response.h"
 #include "ticdc/call.h"
+#include "ticdc/client.h"
+#include "ticdc/response.h"
 #include "ticdc/metrics.h"
 
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #ifndef TD_TICDC_RESPONSE_H
 #define TD_TICDC_RESPONSE_H
 
-#include "ticdc/client.h"
+#include "ticdc/types.h"
 
 #include <jansson.h>
 

@@ -5,7 +5,6 @@
 #include "base/text.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* The suffixes to append to the pod's DNS name HOSTNAME.SUBDOMAIN.NAMESPACE, in search of a name
@@ -16,21 +15,6 @@
  *   ".svc.cluster.local"   the name that TiDB Operator uses if a cluster domain is set */
 static const char *const host_suffixes[] = {".svc", "", ".svc.cluster.local"};
 #define NAME_COUNT (1 + sizeof(host_suffixes) / sizeof(host_suffixes[0]))
-
-void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port)
-{
-	char *colon = strrchr(address, ':');
-
-	if (colon)
-		td_snprintf_utf8(colon, TD_ADDRESS_MAX - (size_t)(colon - address), ":%u", port);
-}
-
-uint16_t td_ticdc_address_port(const char *address)
-{
-	const char *colon = strrchr(address, ':');
-
-	return colon ? (uint16_t)strtol(colon + 1, NULL, 10) : 0;
-}
 
 static void use_name(struct td_ticdc_route *route, unsigned index)
 {

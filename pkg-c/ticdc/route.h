@@ -3,7 +3,8 @@
 #ifndef TD_TICDC_ROUTE_H
 #define TD_TICDC_ROUTE_H
 
-#include "ticdc/client.h"
+#include "base/error.h"
+#include "ticdc/endpoint.h"
 
 /* The address and the TLS name that a call uses now, and the fallbacks that it has left. */
 struct td_ticdc_route {

@@ -12,8 +12,9 @@
  * reported. */
 #include "base/buf.h"
 #include "base/text.h"
-#include "ticdc/response.h"
 #include "ticdc/call.h"
+#include "ticdc/client.h"
+#include "ticdc/response.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,0 +1,21 @@
+/* Reads and replaces the port of "host:port". */
+#include "ticdc/endpoint.h"
+
+#include "base/text.h"
+
+#include <stdlib.h>
+
+void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port)
+{
+	char *colon = strrchr(address, ':');
+
+	if (colon)
+		td_snprintf_utf8(colon, TD_ADDRESS_MAX - (size_t)(colon - address), ":%u", port);
+}
+
+uint16_t td_ticdc_address_port(const char *address)
+{
+	const char *colon = strrchr(address, ':');
+
+	return colon ? (uint16_t)strtol(colon + 1, NULL, 10) : 0;
+}
