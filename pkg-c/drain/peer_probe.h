@@ -13,7 +13,7 @@
 #include "api/context.h"
 #include "base/text.h"
 #include "coordinator/core.h"
-#include "moves/planner.h"
+#include "moves/node_manager.h"
 
 struct td_prober;
 

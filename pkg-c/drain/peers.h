@@ -5,7 +5,7 @@
 #define TD_DRAIN_PEERS_H
 
 #include "coordinator/core.h"
-#include "moves/planner.h"
+#include "moves/node_manager.h"
 #include "api/context.h"
 #include "ticdc/captures.h"
 

@@ -3,7 +3,7 @@
 #ifndef TD_MANAGED_BALANCE_H
 #define TD_MANAGED_BALANCE_H
 
-#include "moves/planner.h"
+#include "moves/node_manager.h"
 
 /* Returns the busiest capture, which should give work to `capture`. ret_keep receives the amount of
  * work that the busiest capture keeps.

@@ -7,7 +7,7 @@
 #ifndef TD_MANAGED_DRAIN_STATE_H
 #define TD_MANAGED_DRAIN_STATE_H
 
-#include "moves/planner.h"
+#include "moves/node_manager.h"
 
 #define TD_STOPPING_MAX 32
 

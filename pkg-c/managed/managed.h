@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "coordinator/core.h"
 #include "moves/budget.h"
-#include "moves/planner.h"
+#include "moves/node_manager.h"
 #include "api/context.h"
 
 /* The timeout for fetching each capture's table and maintainer counts during a drain. */

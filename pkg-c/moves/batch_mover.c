@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "moves/batch.h"
 #include "moves/move_set.h"
+#include "moves/planner.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -107,13 +108,9 @@ static void set_destinations(struct td_batch_mover *mover, const struct td_table
 	struct td_planner *planner = &mover->planner;
 
 	td_planner_set_destinations(planner, nodes->at, nodes->count, mover->options.capture);
-	for (size_t i = 0; i < planner->destination_count; i++) {
-		struct td_node *node = &planner->destinations[i];
-
-		for (size_t k = 0; k < list->share_count; k++)
-			if (strcmp(list->shares[k].capture, node->id) == 0)
-				node->load[TD_WORK_DISPATCHERS] += list->shares[k].count;
-	}
+	for (size_t i = 0; i < list->share_count; i++)
+		td_schedulable_add_load(&planner->destinations, list->shares[i].capture,
+					TD_WORK_DISPATCHERS, list->shares[i].count);
 }
 
 /* Gives the planner the tables that may move, each once. TiCDC lists a table that is split into key
@@ -217,7 +214,7 @@ struct td_batch_mover *td_batch_mover_free(struct td_batch_mover *mover)
 
 void td_batch_mover_observe(struct td_batch_mover *mover, const struct td_capture_load *load)
 {
-	if (!mover->planner.destination_count)
+	if (!mover->planner.destinations.count)
 		set_destinations(mover, &(struct td_table_list){0});
 	td_planner_observe(&mover->planner, load, now(mover));
 	run_planner(mover);

@@ -5,7 +5,7 @@
 #define TD_MOVES_BATCH_MOVER_H
 
 #include "moves/budget.h"
-#include "moves/planner.h"
+#include "moves/node_manager.h"
 
 struct td_batch_mover;
 

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "moves/planner.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "coordinator/core.h"
 #include "moves/budget.h"
 #include "moves/move_set.h"
-#include "moves/planner.h"
+#include "moves/node_manager.h"
 #include "api/context.h"
 
 struct td_executor;

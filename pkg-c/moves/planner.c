@@ -20,58 +20,19 @@
 
 /* ---- destinations ---- */
 
-const struct td_node *td_node_find(const struct td_node *nodes, size_t count, const char *id)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(nodes[i].id, id) == 0)
-			return &nodes[i];
-	return NULL;
-}
-
-/* True if capture `a` has less work of this kind than capture `b`. The ID breaks a tie. */
-static bool is_less_loaded(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
-{
-	return a->load[work] != b->load[work] ? a->load[work] < b->load[work]
-					      : strcmp(a->id, b->id) < 0;
-}
-
-static struct td_node *least_loaded(struct td_planner *planner)
-{
-	struct td_node *least = planner->destinations;
-
-	for (size_t i = 1; i < planner->destination_count; i++)
-		if (is_less_loaded(&planner->destinations[i], least, planner->phase))
-			least = &planner->destinations[i];
-	return least;
-}
-
 /* Adds `by` (1 or -1) to the load of the capture that the move goes to. */
 static void add_load(struct td_planner *planner, const struct td_move *move, int by)
 {
-	for (size_t i = 0; i < planner->destination_count; i++)
-		if (strcmp(planner->destinations[i].id, move->to) == 0)
-			planner->destinations[i].load[move->work] += (uint32_t)by;
-}
-
-static void add_destinations(struct td_planner *planner, const struct td_node *nodes, size_t count,
-			     const char *source, bool terminating)
-{
-	for (size_t i = 0; i < count && planner->destination_count < TD_DESTINATIONS_MAX; i++)
-		if (nodes[i].liveness == TD_ALIVE && nodes[i].terminating == terminating &&
-		    strcmp(nodes[i].id, source) != 0)
-			planner->destinations[planner->destination_count++] = nodes[i];
+	td_schedulable_add_load(&planner->destinations, move->to, move->work, by);
 }
 
 size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes,
 				   size_t count, const char *source)
 {
-	planner->destination_count = 0;
-	add_destinations(planner, nodes, count, source, false);
-	if (!planner->destination_count)
-		add_destinations(planner, nodes, count, source, true);
+	td_schedulable_init(&planner->destinations, nodes, count, source);
 	for (size_t i = 0; i < planner->move_count; i++)
 		add_load(planner, &planner->moves[i], 1);
-	return planner->destination_count;
+	return planner->destinations.count;
 }
 
 /* ---- going through the changefeeds ---- */
@@ -221,7 +182,8 @@ static bool plan_move(struct td_planner *planner, int64_t now_ms, const char *ch
 		      struct td_table table, struct td_planner_action *ret)
 {
 	struct td_move *move = &planner->moves[planner->move_count++];
-	struct td_node *destination = least_loaded(planner);
+	struct td_node *destination =
+		td_schedulable_least_loaded(&planner->destinations, planner->phase);
 
 	*move = (struct td_move){.work = planner->phase,
 				 .table = table,
@@ -289,7 +251,7 @@ static bool plan_table(struct td_planner *planner, int64_t now_ms, struct td_pla
 /* Plans the next action beside TiCDC's own drain. */
 static bool plan_batch(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret)
 {
-	if (planner->move_count >= planner->batch_size || !planner->destination_count)
+	if (planner->move_count >= planner->batch_size || !planner->destinations.count)
 		return false;
 	return !planner->pass_is_over && plan_table(planner, now_ms, ret);
 }
@@ -301,7 +263,7 @@ bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_plann
 	expire_moves(planner, now_ms);
 	if (planner->batch_size)
 		return plan_batch(planner, now_ms, ret);
-	if (planner->pass_is_over || !planner->destination_count ||
+	if (planner->pass_is_over || !planner->destinations.count ||
 	    planner->move_count == TD_BATCH_MAX)
 		return false;
 	if (planner->phase == TD_WORK_MAINTAINERS) {

@@ -17,7 +17,7 @@
 #define TD_MOVES_PLANNER_H
 
 #include "base/buf.h"
-#include "coordinator/types.h"
+#include "moves/node_manager.h"
 
 /* At most this many moves are in progress at a time. */
 #define TD_BATCH_MAX 100
@@ -25,28 +25,6 @@
  * changefeed. */
 #define TD_BATCH_PART 10
 #define TD_LISTS_MAX (TD_BATCH_MAX / TD_BATCH_PART)
-#define TD_DESTINATIONS_MAX 100
-
-/* A capture that work might be moved to. */
-struct td_node {
-	char id[TD_ID_MAX], address[TD_ADDRESS_MAX];
-	enum td_liveness liveness;
-	/* The liveness that the capture itself reported. The sidecar adjusts `liveness` above, for
-	 * example to Stopping to keep work off a pod that will stop before the local pod. */
-	enum td_liveness reported;
-	/* The capture's pod is terminating. */
-	bool terminating;
-	uint32_t load[TD_WORK_COUNT];
-};
-
-/* The captures that TiCDC lists, except those whose process is down. */
-struct td_nodes {
-	struct td_node *at;
-	size_t count;
-};
-
-/* Returns the capture with this ID, or NULL. */
-const struct td_node *td_node_find(const struct td_node *nodes, size_t count, const char *id);
 
 struct td_move {
 	enum td_work_kind work;
@@ -79,8 +57,7 @@ struct td_planner {
 	 * unless the caller sets it. The caller may change it to another positive number. */
 	size_t batch_size;
 
-	struct td_node destinations[TD_DESTINATIONS_MAX];
-	size_t destination_count;
+	struct td_schedulable destinations;
 
 	/* The moves in progress, oldest first. */
 	struct td_move moves[TD_BATCH_MAX];
@@ -118,8 +95,7 @@ struct td_planner {
 void td_planner_init(struct td_planner *planner, const uint32_t keep[TD_WORK_COUNT]);
 void td_planner_done(struct td_planner *planner);
 
-/* Chooses the captures that get work, and returns their number. They are the Alive captures other
- * than `source`. Captures of terminating pods are used only if there are no others. */
+/* Takes the schedulable nodes as the destinations, and returns their number. */
 size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes,
 				   size_t count, const char *source);
 
