@@ -2,7 +2,7 @@
  * batch, and each slow or failed move takes one from it. */
 #include "moves/batch.h"
 
-#include "moves/planner.h"
+#include "moves/drain_scheduler.h"
 
 /* claim_a_waiting_move_responds_in_steps_of_two_seconds */
 #define STEP_MS 2000

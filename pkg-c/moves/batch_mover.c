@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "moves/batch.h"
 #include "moves/move_set.h"
-#include "moves/planner.h"
+#include "moves/drain_scheduler.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,15 +19,16 @@
 
 struct td_batch_mover {
 	struct td_batch_mover_options options;
-	struct td_planner planner;
+	struct td_drain_scheduler scheduler;
 	struct td_batch batch;
-	/* The request in flight that lists tables, or NULL, and the index of the planner's list. */
+	/* The request in flight that lists tables, or NULL, and the index of the scheduler's list.
+	 */
 	struct td_ticdc_call *listing;
 	size_t list;
 	/* When the tables are to be listed again. */
 	int64_t list_again_ms;
-	/* The address of the maintainer of the changefeed that was listed last, or "". The planner
-	 * uses a list up before it asks for the next. */
+	/* The address of the maintainer of the changefeed that was listed last, or "". The
+	 * scheduler uses a list up before it asks for the next. */
 	char maintainer[TD_ADDRESS_MAX];
 	/* True if the sidecar cannot connect to that address. */
 	bool must_forward;
@@ -42,7 +43,7 @@ struct td_batch_mover {
 	} posts[TD_BATCH_MAX];
 };
 
-static void run_planner(struct td_batch_mover *mover);
+static void run_scheduler(struct td_batch_mover *mover);
 
 static int64_t now(const struct td_batch_mover *mover)
 {
@@ -61,7 +62,7 @@ static void handle_failure(struct td_batch_mover *mover, const struct td_move *m
 	else
 		td_move_set_add(&mover->refused, move->changefeed, move->table);
 	td_batch_move_failed(&mover->batch);
-	td_planner_move_failed(&mover->planner, move, now(mover));
+	td_drain_scheduler_move_failed(&mover->scheduler, move, now(mover));
 }
 
 static void on_moved(const struct td_response *response, const struct td_error *err, void *userdata)
@@ -73,11 +74,11 @@ static void on_moved(const struct td_response *response, const struct td_error *
 	post->call = NULL;
 	if (err->code == TD_OK) {
 		td_batch_move_finished(&mover->batch, now(mover) - post->sent_ms);
-		td_planner_forget(&mover->planner, &post->move);
+		td_drain_scheduler_forget(&mover->scheduler, &post->move);
 	} else {
 		handle_failure(mover, &post->move, err);
 	}
-	run_planner(mover);
+	run_scheduler(mover);
 }
 
 /* Sends the request to the maintainer if it can, because that costs half as much. */
@@ -88,7 +89,7 @@ static void post_move(struct td_batch_mover *mover, const struct td_move *move)
 	bool is_direct = mover->maintainer[0] && !mover->must_forward;
 	struct post *post = mover->posts;
 
-	/* An entry is free, because the planner counts each request in flight as a move. */
+	/* An entry is free, because the scheduler counts each request in flight as a move. */
 	while (post->call)
 		post++;
 	*post = (struct post){.mover = mover, .move = *move, .sent_ms = now(mover)};
@@ -101,23 +102,24 @@ static void post_move(struct td_batch_mover *mover, const struct td_move *move)
 
 /* ---- lists of tables ---- */
 
-/* Gives the planner the captures, each with its share of the listed changefeed as its load. */
+/* Gives the scheduler the captures, each with its share of the listed changefeed as its load. */
 static void set_destinations(struct td_batch_mover *mover, const struct td_table_list *list)
 {
 	const struct td_nodes *nodes = mover->options.nodes;
-	struct td_planner *planner = &mover->planner;
+	struct td_drain_scheduler *scheduler = &mover->scheduler;
 
-	td_planner_set_destinations(planner, nodes->at, nodes->count, mover->options.capture);
+	td_drain_scheduler_set_destinations(scheduler, nodes->at, nodes->count,
+					    mover->options.capture);
 	for (size_t i = 0; i < list->share_count; i++)
-		td_schedulable_add_load(&planner->destinations, list->shares[i].capture,
+		td_schedulable_add_load(&scheduler->destinations, list->shares[i].capture,
 					TD_WORK_DISPATCHERS, list->shares[i].count);
 }
 
-/* Gives the planner the tables that may move, each once. TiCDC lists a table that is split into key
- * ranges once for each range. */
+/* Gives the scheduler the tables that may move, each once. TiCDC lists a table that is split into
+ * key ranges once for each range. */
 static void plan_tables(struct td_batch_mover *mover, const struct td_table_list *list)
 {
-	const char *changefeed = mover->planner.lists[mover->list].changefeed;
+	const char *changefeed = mover->scheduler.lists[mover->list].changefeed;
 	struct td_table kept[TABLES_PER_LIST];
 	struct td_move_set seen = {0};
 	size_t count = 0;
@@ -125,14 +127,14 @@ static void plan_tables(struct td_batch_mover *mover, const struct td_table_list
 	for (size_t i = 0; i < list->count && count < TABLES_PER_LIST; i++) {
 		struct td_table table = list->tables[i];
 
-		if (td_planner_is_moving(&mover->planner, changefeed, table) ||
+		if (td_drain_scheduler_is_moving(&mover->scheduler, changefeed, table) ||
 		    td_move_set_has(&mover->refused, changefeed, table) ||
 		    td_move_set_has(&seen, changefeed, table))
 			continue;
 		td_move_set_add(&seen, changefeed, table);
 		kept[count++] = table;
 	}
-	td_planner_listed(&mover->planner, mover->list, kept, count);
+	td_drain_scheduler_listed(&mover->scheduler, mover->list, kept, count);
 	td_move_set_done(&seen);
 }
 
@@ -149,10 +151,10 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 	memcpy(mover->maintainer, list->maintainer, sizeof(mover->maintainer));
 	set_destinations(mover, list);
 	plan_tables(mover, list);
-	run_planner(mover);
+	run_scheduler(mover);
 }
 
-static void list_tables(struct td_batch_mover *mover, const struct td_planner_action *action)
+static void list_tables(struct td_batch_mover *mover, const struct td_drain_action *action)
 {
 	const struct td_context *context = mover->options.context;
 
@@ -170,14 +172,14 @@ static bool can_pay(const struct td_batch_mover *mover)
 				now(mover));
 }
 
-static void run_planner(struct td_batch_mover *mover)
+static void run_scheduler(struct td_batch_mover *mover)
 {
-	struct td_planner_action action;
+	struct td_drain_action action;
 
-	mover->planner.batch_size = mover->batch.size;
+	mover->scheduler.batch_size = mover->batch.size;
 	if (!mover->listing && now(mover) >= mover->list_again_ms)
-		td_planner_list_again(&mover->planner);
-	while (can_pay(mover) && td_planner_next(&mover->planner, now(mover), &action)) {
+		td_drain_scheduler_list_again(&mover->scheduler);
+	while (can_pay(mover) && td_drain_scheduler_next(&mover->scheduler, now(mover), &action)) {
 		if (action.lists_tables)
 			list_tables(mover, &action);
 		else
@@ -194,8 +196,8 @@ struct td_batch_mover *td_batch_mover_new(const struct td_batch_mover_options *o
 	mover->options = *options;
 	td_batch_init(&mover->batch, (size_t)options->context->config->max_batch_size,
 		      options->unaided_move_ms);
-	td_planner_init(&mover->planner, NULL);
-	mover->planner.batch_size = mover->batch.size;
+	td_drain_scheduler_init(&mover->scheduler, NULL);
+	mover->scheduler.batch_size = mover->batch.size;
 	return mover;
 }
 
@@ -207,15 +209,15 @@ struct td_batch_mover *td_batch_mover_free(struct td_batch_mover *mover)
 	for (size_t i = 0; i < TD_BATCH_MAX; i++)
 		td_ticdc_cancel(mover->posts[i].call);
 	td_move_set_done(&mover->refused);
-	td_planner_done(&mover->planner);
+	td_drain_scheduler_done(&mover->scheduler);
 	free(mover);
 	return NULL;
 }
 
 void td_batch_mover_observe(struct td_batch_mover *mover, const struct td_capture_load *load)
 {
-	if (!mover->planner.destinations.count)
+	if (!mover->scheduler.destinations.count)
 		set_destinations(mover, &(struct td_table_list){0});
-	td_planner_observe(&mover->planner, load, now(mover));
-	run_planner(mover);
+	td_drain_scheduler_observe(&mover->scheduler, load, now(mover));
+	run_scheduler(mover);
 }

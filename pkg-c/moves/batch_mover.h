@@ -1,6 +1,6 @@
 /* Moves tables beside TiCDC's own drain, which moves only ten tables of a changefeed at a time.
- * planner.h chooses the moves, batch.h their number, and budget.h limits them with TLS. A table
- * that TiCDC refuses to move is left to TiCDC's drain. */
+ * drain_scheduler.h chooses the moves, batch.h their number, and budget.h limits them with TLS. A
+ * table that TiCDC refuses to move is left to TiCDC's drain. */
 #ifndef TD_MOVES_BATCH_MOVER_H
 #define TD_MOVES_BATCH_MOVER_H
 

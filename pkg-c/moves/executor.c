@@ -1,11 +1,11 @@
-/* Asks TiCDC for the moves that the planner has chosen. It does not poll each move: one read of the
- * source capture's metrics shows which moves have finished. */
+/* Asks TiCDC for the moves that the scheduler has chosen. It does not poll each move: one read of
+ * the source capture's metrics shows which moves have finished. */
 #include "moves/executor.h"
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "moves/planner.h"
+#include "moves/drain_scheduler.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,12 +19,12 @@
 struct td_executor {
 	struct td_executor_options options;
 	char capture[TD_ID_MAX];
-	struct td_planner planner;
+	struct td_drain_scheduler scheduler;
 	struct td_timer *timer;
 	/* The request in flight that reads the source capture's metrics, and when it was sent. */
 	struct td_ticdc_call *reading;
 	int64_t read_ms;
-	/* The requests in flight that list a changefeed's tables, one for each of the planner's
+	/* The requests in flight that list a changefeed's tables, one for each of the scheduler's
 	 * lists. */
 	struct listing {
 		struct td_executor *executor;
@@ -56,14 +56,14 @@ static int64_t now(const struct td_executor *executor)
  * they end. */
 static bool can_pay(const struct td_executor *executor)
 {
-	size_t needed = (executor->planner.listings + 1) * (size_t)TD_COST_LISTING;
+	size_t needed = (executor->scheduler.listings + 1) * (size_t)TD_COST_LISTING;
 
 	return td_budget_covers(executor->options.budget, needed, now(executor));
 }
 
 /* ---- moves ---- */
 
-static void run_planner(struct td_executor *executor);
+static void run_scheduler(struct td_executor *executor);
 
 static void on_move_response(const struct td_response *response, const struct td_error *err,
 			     void *userdata)
@@ -85,10 +85,10 @@ static void on_move_response(const struct td_response *response, const struct td
 		td_move_set_add(executor->options.moved, post->move.changefeed, post->move.table);
 	if (executor->options.pass_finished) {
 		executor->accepted_count += accepted;
-		td_planner_forget(&executor->planner, &post->move);
-		run_planner(executor);
+		td_drain_scheduler_forget(&executor->scheduler, &post->move);
+		run_scheduler(executor);
 	} else if (!accepted) {
-		td_planner_move_failed(&executor->planner, &post->move, now(executor));
+		td_drain_scheduler_move_failed(&executor->scheduler, &post->move, now(executor));
 	}
 }
 
@@ -102,7 +102,7 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 	/* Too many earlier move requests are still in flight. Treat this move as failed, so that it
 	 * is retried later. */
 	if (post == executor->posts + TD_BATCH_MAX) {
-		td_planner_move_failed(&executor->planner, move, now(executor));
+		td_drain_scheduler_move_failed(&executor->scheduler, move, now(executor));
 		return;
 	}
 	*post = (struct post){.executor = executor, .move = *move};
@@ -117,19 +117,19 @@ static void post_move(struct td_executor *executor, const struct td_move *move)
 			move->changefeed, move->table, move->to, on_move_response, post);
 }
 
-/* Passes a changefeed's tables to the planner, except those that were moved already. */
+/* Passes a changefeed's tables to the scheduler, except those that were moved already. */
 static void plan_tables(struct td_executor *executor, size_t list, const struct td_table *tables,
 			size_t count)
 {
 	const struct td_move_set *moved = executor->options.moved;
-	const char *changefeed = executor->planner.lists[list].changefeed;
+	const char *changefeed = executor->scheduler.lists[list].changefeed;
 	struct td_table *kept = td_alloc(count * sizeof(*kept));
 	size_t kept_count = 0;
 
 	for (size_t i = 0; i < count; i++)
 		if (!moved || !td_move_set_has(moved, changefeed, tables[i]))
 			kept[kept_count++] = tables[i];
-	td_planner_listed(&executor->planner, list, kept, kept_count);
+	td_drain_scheduler_listed(&executor->scheduler, list, kept, kept_count);
 	free(kept);
 }
 
@@ -146,10 +146,10 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 	if (err->code != TD_OK && !list->no_maintainer && executor->first_error.code == TD_OK)
 		executor->first_error = *err;
 	plan_tables(executor, (size_t)(listing - executor->listings), list->tables, list->count);
-	run_planner(executor);
+	run_scheduler(executor);
 }
 
-static void list_tables(struct td_executor *executor, const struct td_planner_action *action)
+static void list_tables(struct td_executor *executor, const struct td_drain_action *action)
 {
 	const struct td_executor_options *options = &executor->options;
 	struct listing *listing = &executor->listings[action->list];
@@ -165,12 +165,12 @@ static bool may_request_more(const struct td_executor *executor)
 	return executor->accepted_count < ACCEPTED_MAX && can_pay(executor);
 }
 
-static void run_planner(struct td_executor *executor)
+static void run_scheduler(struct td_executor *executor)
 {
-	struct td_planner_action action;
+	struct td_drain_action action;
 
 	while (may_request_more(executor) &&
-	       td_planner_next(&executor->planner, now(executor), &action)) {
+	       td_drain_scheduler_next(&executor->scheduler, now(executor), &action)) {
 		if (action.lists_tables)
 			list_tables(executor, &action);
 		else
@@ -182,8 +182,8 @@ static void run_planner(struct td_executor *executor)
 
 void td_executor_observe(struct td_executor *executor, const struct td_capture_load *load)
 {
-	td_planner_observe(&executor->planner, load, now(executor));
-	run_planner(executor);
+	td_drain_scheduler_observe(&executor->scheduler, load, now(executor));
+	run_scheduler(executor);
 }
 
 /* Handles a read of the source capture's metrics, and schedules the next read. */
@@ -206,7 +206,7 @@ static void finish_pass(struct td_executor *executor)
 {
 	struct td_response response = {.kind = TD_REQUEST_MOVE,
 				       .moved = executor->accepted_count > 0,
-				       .covers_all = executor->planner.pass_is_over,
+				       .covers_all = executor->scheduler.pass_is_over,
 				       .unmovable =
 					       executor->listed_count &&
 					       executor->unmaintained == executor->listed_count};
@@ -219,11 +219,11 @@ static void finish_pass(struct td_executor *executor)
 /* True if the pass has gone through all tables, or has reached a limit. */
 static bool has_finished_pass(const struct td_executor *executor)
 {
-	if (executor->planner.move_count)
+	if (executor->scheduler.move_count)
 		return false;
-	if (executor->planner.pass_is_over || executor->accepted_count >= ACCEPTED_MAX)
+	if (executor->scheduler.pass_is_over || executor->accepted_count >= ACCEPTED_MAX)
 		return true;
-	return !executor->planner.listings && !can_pay(executor);
+	return !executor->scheduler.listings && !can_pay(executor);
 }
 
 static void tick(void *userdata)
@@ -238,7 +238,7 @@ static void tick(void *userdata)
 	}
 	if (!executor->reading)
 		td_timer_arm(executor->timer, READ_MS);
-	run_planner(executor);
+	run_scheduler(executor);
 	if (executor->options.pass_finished && has_finished_pass(executor))
 		finish_pass(executor);
 }
@@ -251,11 +251,11 @@ struct td_executor *td_executor_new(const struct td_executor_options *options)
 
 	executor->options = *options;
 	(void)td_strlcpy_utf8(executor->capture, sizeof(executor->capture), options->capture);
-	td_planner_init(&executor->planner, options->keep);
+	td_drain_scheduler_init(&executor->scheduler, options->keep);
 	/* TiCDC may refill the source as soon as one changefeed's moves are done. So in a single
 	 * pass, the tables of all changefeeds should leave at the same time. */
 	if (options->pass_finished)
-		executor->planner.listings_max = TD_LISTS_MAX;
+		executor->scheduler.listings_max = TD_LISTS_MAX;
 	executor->timer = td_timer_new(options->context->loop, tick, executor);
 	td_timer_arm(executor->timer, 0);
 	return executor;
@@ -270,7 +270,7 @@ struct td_executor *td_executor_free(struct td_executor *executor)
 		td_ticdc_cancel(executor->listings[i].call);
 	for (size_t i = 0; i < TD_BATCH_MAX; i++)
 		td_ticdc_cancel(executor->posts[i].call);
-	td_planner_done(&executor->planner);
+	td_drain_scheduler_done(&executor->scheduler);
 	td_timer_free(executor->timer);
 	free(executor);
 	return NULL;
@@ -279,10 +279,10 @@ struct td_executor *td_executor_free(struct td_executor *executor)
 void td_executor_set_destinations(struct td_executor *executor, const struct td_node *nodes,
 				  size_t count)
 {
-	td_planner_set_destinations(&executor->planner, nodes, count, executor->capture);
+	td_drain_scheduler_set_destinations(&executor->scheduler, nodes, count, executor->capture);
 }
 
 bool td_executor_is_done(const struct td_executor *executor)
 {
-	return td_planner_is_done(&executor->planner);
+	return td_drain_scheduler_is_done(&executor->scheduler);
 }

@@ -1,5 +1,5 @@
 /* Moves work off one capture (the "source"). It reads the source's metrics, lists its tables, and
- * asks TiCDC for the moves that moves/planner.h chooses. */
+ * asks TiCDC for the moves that moves/drain_scheduler.h chooses. */
 #ifndef TD_MOVES_EXECUTOR_H
 #define TD_MOVES_EXECUTOR_H
 

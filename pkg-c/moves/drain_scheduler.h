@@ -1,20 +1,19 @@
-/* Plans the moves that take work off one capture (the "source") to the least loaded other captures.
- * It does no I/O: the caller reports the source's work with td_planner_observe(), and carries out
- * each action from td_planner_next().
+/* The drain scheduler plans the moves that take work off one capture (the "source") to the least
+ * loaded other captures. It does no I/O: the caller reports the source's work with
+ * td_drain_scheduler_observe(), and carries out each action from td_drain_scheduler_next().
  *
- * In one "pass", the planner goes through the changefeeds by name. It moves their maintainers
+ * In one "pass", the scheduler goes through the changefeeds by name. It moves their maintainers
  * first, and then their tables, in batches like those of TiCDC's own drain. A move that hangs times
  * out, and the next pass retries it.
  *
- * With a batch_size, the planner helps a drain that TiCDC is running. It then moves only tables,
+ * With a batch_size, the scheduler helps a drain that TiCDC is running. It then moves only tables,
  * any number of them of one changefeed. The caller begins each pass, and ends each move.
  *
- * A drain moves all work off the source. Rebalancing leaves the source its fair share.
- *
- * The planner can also start a maintainer that is not running on any capture, because a move
- * request makes TiCDC start it. The caller reports such maintainers as the source's work. */
-#ifndef TD_MOVES_PLANNER_H
-#define TD_MOVES_PLANNER_H
+ * The other schedulers (managed/) use it for their moves. The balance scheduler leaves the source
+ * its fair share. The basic scheduler reports absent maintainers as the source's work, because a
+ * move request makes TiCDC start them. */
+#ifndef TD_MOVES_DRAIN_SCHEDULER_H
+#define TD_MOVES_DRAIN_SCHEDULER_H
 
 #include "base/buf.h"
 #include "moves/node_manager.h"
@@ -37,21 +36,21 @@ struct td_move {
 	int64_t until_ms;
 };
 
-struct td_planner_action {
+struct td_drain_action {
 	/* True if this action is not a move, but a request to list the tables of move.changefeed.
-	 * The caller passes `list` and the result to td_planner_listed(). */
+	 * The caller passes `list` and the result to td_drain_scheduler_listed(). */
 	bool lists_tables;
-	/* An index into the planner's `lists`. */
+	/* An index into the scheduler's `lists`. */
 	size_t list;
 	struct td_move move;
 };
 
-struct td_planner {
+struct td_drain_scheduler {
 	/* How many maintainers and tables to leave on the source capture: 0 for a drain, more for
 	 * rebalancing. */
 	uint32_t keep[TD_WORK_COUNT];
 	/* How many listings may be pending at a time: 1, unless the caller sets it after
-	 * td_planner_init(). At most TD_LISTS_MAX. */
+	 * td_drain_scheduler_init(). At most TD_LISTS_MAX. */
 	size_t listings_max;
 	/* How many tables move at a time beside TiCDC's own drain, at most TD_BATCH_MAX. It is 0,
 	 * unless the caller sets it. The caller may change it to another positive number. */
@@ -73,10 +72,10 @@ struct td_planner {
 	/* The kind of work that is being moved now: first the changefeeds' maintainers, then their
 	 * tables. */
 	enum td_work_kind phase;
-	/* The changefeed that was handled last. The planner goes through them by name. */
+	/* The changefeed that was handled last. The scheduler goes through them by name. */
 	char changefeed[TD_NAME_MAX];
 	bool pass_is_over;
-	/* When the planner last began a pass through all changefeeds, or INT64_MIN for never. */
+	/* When the scheduler last began a pass through all changefeeds, or INT64_MIN for never. */
 	int64_t pass_ms;
 	/* The tables that are waiting to be moved, for each changefeed that is being handled. */
 	struct td_list {
@@ -90,39 +89,43 @@ struct td_planner {
 	size_t listings;
 };
 
-/* Initializes the planner. `keep` says how many maintainers and tables stay on the source capture.
- * If it is NULL, all work is moved. */
-void td_planner_init(struct td_planner *planner, const uint32_t keep[TD_WORK_COUNT]);
-void td_planner_done(struct td_planner *planner);
+/* Initializes the scheduler. `keep` says how many maintainers and tables stay on the source
+ * capture. If it is NULL, all work is moved. */
+void td_drain_scheduler_init(struct td_drain_scheduler *scheduler,
+			     const uint32_t keep[TD_WORK_COUNT]);
+void td_drain_scheduler_done(struct td_drain_scheduler *scheduler);
 
 /* Takes the schedulable nodes as the destinations, and returns their number. */
-size_t td_planner_set_destinations(struct td_planner *planner, const struct td_node *nodes,
-				   size_t count, const char *source);
+size_t td_drain_scheduler_set_destinations(struct td_drain_scheduler *scheduler,
+					   const struct td_node *nodes, size_t count,
+					   const char *source);
 
-/* Tells the planner which work the source capture holds now. The planner drops the moves that have
- * finished. If it has been through all changefeeds, it starts again with the first. */
-void td_planner_observe(struct td_planner *planner, const struct td_capture_load *load,
-			int64_t now_ms);
+/* Tells the scheduler which work the source capture holds now. The scheduler drops the moves that
+ * have finished. If it has been through all changefeeds, it starts again with the first. */
+void td_drain_scheduler_observe(struct td_drain_scheduler *scheduler,
+				const struct td_capture_load *load, int64_t now_ms);
 
 /* Returns true with the next action, or false if none is due. */
-bool td_planner_next(struct td_planner *planner, int64_t now_ms, struct td_planner_action *ret);
+bool td_drain_scheduler_next(struct td_drain_scheduler *scheduler, int64_t now_ms,
+			     struct td_drain_action *ret);
 
-/* Gives the planner the tables that it has asked the caller to list. Pass a count of 0 if listing
+/* Gives the scheduler the tables that it has asked the caller to list. Pass a count of 0 if listing
  * them failed. */
-void td_planner_listed(struct td_planner *planner, size_t index, const struct td_table *tables,
-		       size_t count);
+void td_drain_scheduler_listed(struct td_drain_scheduler *scheduler, size_t index,
+			       const struct td_table *tables, size_t count);
 /* Drops the tables that wait to be moved, and begins with the first changefeed again. The moves in
  * progress go on. Requires a batch_size, and that no listing is pending. */
-void td_planner_list_again(struct td_planner *planner);
-void td_planner_move_failed(struct td_planner *planner, const struct td_move *move, int64_t now_ms);
+void td_drain_scheduler_list_again(struct td_drain_scheduler *scheduler);
+void td_drain_scheduler_move_failed(struct td_drain_scheduler *scheduler,
+				    const struct td_move *move, int64_t now_ms);
 /* True if a move of this table is in progress. */
-bool td_planner_is_moving(const struct td_planner *planner, const char *changefeed,
-			  struct td_table table);
+bool td_drain_scheduler_is_moving(const struct td_drain_scheduler *scheduler,
+				  const char *changefeed, struct td_table table);
 /* Stops tracking a move, without waiting for it to finish. */
-void td_planner_forget(struct td_planner *planner, const struct td_move *move);
+void td_drain_scheduler_forget(struct td_drain_scheduler *scheduler, const struct td_move *move);
 
 /* True if all moves have finished, and the capture that gives up work has reached its goal: no work
  * after a drain, or its fair share after rebalancing. */
-bool td_planner_is_done(const struct td_planner *planner);
+bool td_drain_scheduler_is_done(const struct td_drain_scheduler *scheduler);
 
 #endif

@@ -1,7 +1,7 @@
-/* The planner against a small TiCDC that moves what it is told to, or refuses, or forgets it. */
+/* The scheduler against a small TiCDC that moves what it is told to, or refuses, or forgets it. */
 #include "base_test.h"
 
-#include "moves/planner.h"
+#include "moves/drain_scheduler.h"
 
 #include "../simulation/random.h"
 
@@ -23,7 +23,7 @@ struct world {
 	uint32_t loads[TD_WORK_COUNT][NODES]; /* as the dumb twin of the choice counts them */
 	unsigned moves;
 	size_t most[TD_WORK_COUNT]; /* at the same time */
-	struct td_planner planner;
+	struct td_drain_scheduler scheduler;
 };
 
 static void name_of(int changefeed, char into[16])
@@ -42,7 +42,7 @@ static void begin(struct world *world, uint64_t seed, const uint32_t *keep)
 		for (int t = 1; t <= TABLES; t++)
 			world->tables[c][t].at = (int)rng_below(&world->random, NODES);
 	}
-	td_planner_init(&world->planner, keep);
+	td_drain_scheduler_init(&world->scheduler, keep);
 }
 
 static uint32_t count(const struct world *world, enum td_work_kind work, int node)
@@ -62,7 +62,8 @@ static size_t place(struct world *world, int source)
 	for (int i = 0; i < NODES; i++)
 		for (int work = 0; work < TD_WORK_COUNT; work++)
 			world->nodes[i].load[work] = world->loads[work][i] = count(world, (enum td_work_kind)work, i);
-	return td_planner_set_destinations(&world->planner, world->nodes, NODES, source < 0 ? "" : world->nodes[source].id);
+	return td_drain_scheduler_set_destinations(&world->scheduler, world->nodes, NODES,
+						   source < 0 ? "" : world->nodes[source].id);
 }
 
 static void see(struct world *world, int source)
@@ -85,7 +86,7 @@ static void see(struct world *world, int source)
 	}
 	load.counts.maintainers = count(world, TD_WORK_MAINTAINERS, source);
 	load.counts.dispatchers = count(world, TD_WORK_DISPATCHERS, source);
-	td_planner_observe(&world->planner, &load, world->now_ms);
+	td_drain_scheduler_observe(&world->scheduler, &load, world->now_ms);
 }
 
 static struct item *item_of(struct world *world, const struct td_move *move)
@@ -98,7 +99,7 @@ static struct item *item_of(struct world *world, const struct td_move *move)
 	return &world->tables[changefeed][move->table.id];
 }
 
-static void list(struct world *world, int source, const struct td_planner_action *order)
+static void list(struct world *world, int source, const struct td_drain_action *order)
 {
 	const char *changefeed = order->move.changefeed;
 	struct td_table tables[TABLES];
@@ -107,7 +108,7 @@ static void list(struct world *world, int source, const struct td_planner_action
 	for (int t = 1; t <= TABLES; t++)
 		if (world->tables[atoi(strchr(changefeed, '/') + 1)][t].at == source)
 			tables[found++] = (struct td_table){.id = t};
-	td_planner_listed(&world->planner, order->list, tables, found);
+	td_drain_scheduler_listed(&world->scheduler, order->list, tables, found);
 }
 
 /* The dumb twin: nobody that may get work has less. */
@@ -131,7 +132,7 @@ static void obey(struct world *world, int source, const struct td_move *move)
 	if (!world->refuse && !world->hang)
 		check_least_loaded(world, move->work, source, to);
 	if (rng_below(&world->random, 100) < world->refuse) {
-		td_planner_move_failed(&world->planner, move, world->now_ms);
+		td_drain_scheduler_move_failed(&world->scheduler, move, world->now_ms);
 		return;
 	}
 	if (rng_below(&world->random, 100) < world->hang)
@@ -152,23 +153,23 @@ static void arrive(struct world *world, struct item *item)
 /* At the same time: 10 maintainers, or 10 tables of each changefeed; 100 in all. */
 static void check_batch(struct world *world)
 {
-	const struct td_planner *planner = &world->planner;
+	const struct td_drain_scheduler *scheduler = &world->scheduler;
 	unsigned tables[CHANGEFEEDS] = {0};
 
-	for (size_t i = 0; i < planner->move_count; i++) {
-		assert_int_equal(planner->moves[i].work, planner->phase);
-		if (planner->phase == TD_WORK_DISPATCHERS)
-			assert_true(++tables[atoi(strchr(planner->moves[i].changefeed, '/') + 1)] <= 10);
+	for (size_t i = 0; i < scheduler->move_count; i++) {
+		assert_int_equal(scheduler->moves[i].work, scheduler->phase);
+		if (scheduler->phase == TD_WORK_DISPATCHERS)
+			assert_true(++tables[atoi(strchr(scheduler->moves[i].changefeed, '/') + 1)] <= 10);
 	}
-	if (planner->move_count > world->most[planner->phase])
-		world->most[planner->phase] = planner->move_count;
+	if (scheduler->move_count > world->most[scheduler->phase])
+		world->most[scheduler->phase] = scheduler->move_count;
 }
 
 /* Until it is done; how long that took. */
 static int64_t run(struct world *world, int source, int64_t at_most_ms)
 {
 	int64_t start_ms = world->now_ms;
-	struct td_planner_action order;
+	struct td_drain_action order;
 
 	for (; world->now_ms < start_ms + at_most_ms; world->now_ms += TICK_MS) {
 		for (int c = 0; c < CHANGEFEEDS; c++) {
@@ -179,10 +180,10 @@ static int64_t run(struct world *world, int source, int64_t at_most_ms)
 		}
 		if ((world->now_ms - start_ms) % READ_MS == 0) {
 			see(world, source);
-			if (td_planner_is_done(&world->planner))
+			if (td_drain_scheduler_is_done(&world->scheduler))
 				return world->now_ms - start_ms;
 		}
-		while (td_planner_next(&world->planner, world->now_ms, &order)) {
+		while (td_drain_scheduler_next(&world->scheduler, world->now_ms, &order)) {
 			if (order.lists_tables)
 				list(world, source, &order);
 			else
@@ -213,7 +214,7 @@ static void random_drains_end_and_keep_every_rule(void **state)
 		assert_true(place(&world, source) >= 1);
 		(void)run(&world, source, 600000);
 		assert_int_equal(count(&world, TD_WORK_MAINTAINERS, source) + count(&world, TD_WORK_DISPATCHERS, source), 0);
-		td_planner_done(&world.planner);
+		td_drain_scheduler_done(&world.scheduler);
 	}
 }
 
@@ -230,14 +231,14 @@ static void as_much_moves_as_in_ticdcs_own_drain(void **state)
 	assert_true(run(&world, 0, 10000) < 7000);
 	assert_int_equal(world.most[TD_WORK_MAINTAINERS], 10);
 	assert_int_equal(world.most[TD_WORK_DISPATCHERS], 100);
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 /* Moves that hang for ever are given up, and the others do not wait for them. */
 static void what_hangs_does_not_keep_the_others(void **state)
 {
 	struct world world;
-	struct td_planner_action order;
+	struct td_drain_action order;
 
 	(void)state;
 	begin(&world, 7, NULL);
@@ -246,38 +247,38 @@ static void what_hangs_does_not_keep_the_others(void **state)
 	assert_int_equal(place(&world, 0), NODES - 1);
 	see(&world, 0);
 	for (int i = 0; i < 10; i++)
-		assert_true(td_planner_next(&world.planner, world.now_ms, &order)); /* nobody carries these out */
-	assert_false(td_planner_next(&world.planner, world.now_ms + 4999, &order));
+		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order)); /* nobody carries these out */
+	assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms + 4999, &order));
 	world.now_ms += 5000;
-	assert_true(td_planner_next(&world.planner, world.now_ms, &order));
+	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
 	assert_string_equal(order.move.changefeed, "default/10");
 	obey(&world, 0, &order.move);
 	(void)run(&world, 0, 200000); /* and the first ones in the next pass */
 	assert_int_equal(count(&world, TD_WORK_MAINTAINERS, 0), 0);
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 static void maintainers_go_first(void **state)
 {
 	struct world world;
-	struct td_planner_action order;
+	struct td_drain_action order;
 
 	(void)state;
 	begin(&world, 3, NULL);
 	(void)place(&world, 1);
 	see(&world, 1);
-	while (td_planner_next(&world.planner, world.now_ms, &order)) {
+	while (td_drain_scheduler_next(&world.scheduler, world.now_ms, &order)) {
 		assert_false(order.lists_tables);
 		assert_int_equal(order.move.work, TD_WORK_MAINTAINERS);
 	}
-	assert_int_equal(world.planner.move_count, count(&world, TD_WORK_MAINTAINERS, 1));
-	td_planner_done(&world.planner);
+	assert_int_equal(world.scheduler.move_count, count(&world, TD_WORK_MAINTAINERS, 1));
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 static void nothing_moves_without_a_place(void **state)
 {
 	struct world world;
-	struct td_planner_action order;
+	struct td_drain_action order;
 
 	(void)state;
 	begin(&world, 4, NULL);
@@ -286,12 +287,12 @@ static void nothing_moves_without_a_place(void **state)
 		world.nodes[i].liveness = i ? TD_STOPPING : TD_DRAINING;
 	assert_int_equal(place(&world, 0), 0);
 	see(&world, 0);
-	assert_false(td_planner_next(&world.planner, world.now_ms, &order));
+	assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
 	world.nodes[3] = (struct td_node){.id = "node-3", .terminating = true}; /* better than nobody */
 	assert_int_equal(place(&world, 0), 1);
-	assert_true(td_planner_next(&world.planner, world.now_ms, &order));
+	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
 	assert_string_equal(order.move.to, "node-3");
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 /* The destination fails: the work is where it was, and is tried again with another one; or it has left, and is absent: then the basic
@@ -299,7 +300,7 @@ static void nothing_moves_without_a_place(void **state)
 static void work_survives_a_destination_that_fails(void **state)
 {
 	struct world world;
-	struct td_planner_action order;
+	struct td_drain_action order;
 
 	(void)state;
 	begin(&world, 5, NULL);
@@ -307,12 +308,12 @@ static void work_survives_a_destination_that_fails(void **state)
 		world.maintainers[c].at = c ? 1 : 0;
 	(void)place(&world, 0);
 	see(&world, 0);
-	assert_true(td_planner_next(&world.planner, world.now_ms, &order));
+	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
 	world.nodes[atoi(order.move.to + 5)].liveness = TD_STOPPING;
-	td_planner_move_failed(&world.planner, &order.move, world.now_ms);
+	td_drain_scheduler_move_failed(&world.scheduler, &order.move, world.now_ms);
 	(void)place(&world, 0);
 	(void)run(&world, 0, 200000);
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 
 	begin(&world, 6, NULL);
 	world.maintainers[2].at = world.maintainers[9].at = -1;
@@ -320,14 +321,14 @@ static void work_survives_a_destination_that_fails(void **state)
 	(void)run(&world, -1, 10000);
 	assert_int_equal(world.moves, 2);
 	assert_int_equal(count(&world, TD_WORK_MAINTAINERS, -1), 0);
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 /* All go at the same moment: TiCDC may give them back. */
 static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 {
 	struct world world;
-	struct td_planner_action order;
+	struct td_drain_action order;
 	uint32_t moved = 0;
 
 	(void)state;
@@ -336,17 +337,17 @@ static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 		world.maintainers[c].at = 1;
 	(void)place(&world, 0);
 	see(&world, 0);
-	while (td_planner_next(&world.planner, world.now_ms, &order)) {
+	while (td_drain_scheduler_next(&world.scheduler, world.now_ms, &order)) {
 		if (order.lists_tables) {
 			list(&world, 0, &order);
 			continue;
 		}
 		check_least_loaded(&world, order.move.work, 0, atoi(order.move.to + 5));
-		td_planner_forget(&world.planner, &order.move);
+		td_drain_scheduler_forget(&world.scheduler, &order.move);
 		moved++;
 	}
 	assert_int_equal(moved, count(&world, TD_WORK_DISPATCHERS, 0));
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 /* The balance scheduler's source keeps its share. */
@@ -364,12 +365,12 @@ static void what_shall_stay_stays(void **state)
 	(void)run(&world, 0, 100000);
 	assert_int_equal(count(&world, TD_WORK_MAINTAINERS, 0), 3);
 	assert_int_equal(count(&world, TD_WORK_DISPATCHERS, 0), 100);
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 static void changefeeds_are_listed_side_by_side_on_request(void **state)
 {
-	struct td_planner_action listings[TD_LISTS_MAX], order;
+	struct td_drain_action listings[TD_LISTS_MAX], order;
 	struct world world;
 
 	(void)state;
@@ -378,15 +379,16 @@ static void changefeeds_are_listed_side_by_side_on_request(void **state)
 		world.maintainers[c].at = 1;
 		world.tables[c][1].at = 0;
 	}
-	world.planner.listings_max = TD_LISTS_MAX;
+	world.scheduler.listings_max = TD_LISTS_MAX;
 	(void)place(&world, 0);
 	see(&world, 0);
 	for (int i = 0; i < TD_LISTS_MAX; i++)
-		assert_true(td_planner_next(&world.planner, world.now_ms, &listings[i]) && listings[i].lists_tables);
-	assert_false(td_planner_next(&world.planner, world.now_ms, &order));
-	assert_false(world.planner.pass_is_over);
+		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &listings[i]) &&
+			    listings[i].lists_tables);
+	assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
+	assert_false(world.scheduler.pass_is_over);
 	list(&world, 0, &listings[3]);
-	assert_true(td_planner_next(&world.planner, world.now_ms, &order));
+	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
 	assert_false(order.lists_tables);
 	assert_string_equal(order.move.changefeed, listings[3].move.changefeed);
 	obey(&world, 0, &order.move);
@@ -395,7 +397,7 @@ static void changefeeds_are_listed_side_by_side_on_request(void **state)
 			list(&world, 0, &listings[i]);
 	(void)run(&world, 0, 100000);
 	assert_int_equal(count(&world, TD_WORK_DISPATCHERS, 0), 0);
-	td_planner_done(&world.planner);
+	td_drain_scheduler_done(&world.scheduler);
 }
 
 int main(void)
