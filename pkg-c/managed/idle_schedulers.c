@@ -1,15 +1,15 @@
-/* Schedules work while no pod is terminating. It starts a maintainer for each changefeed that has
- * none, and moves work to the local capture if that capture is empty.
+/* Decides when the basic and the balance scheduler run, and carries out what they choose.
  *
- * One run of these tasks (called a job here) starts some time after a rollout, and ends when
+ * One run of both (called a job here) starts some time after a rollout, and ends when
  * nothing is left to do. A Kubernetes Lease ensures that only one sidecar moves work at a time. */
 #include "managed/idle_schedulers.h"
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "managed/balance_scheduler.h"
+#include "managed/basic_scheduler.h"
 #include "moves/executor.h"
-#include "managed/balance.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,8 +44,7 @@ struct td_idle_schedulers {
 	struct td_ticdc_call *listing;
 	/* The names of the running changefeeds, sorted. Each needs a maintainer. */
 	struct td_strv running;
-	/* The sorted names of the changefeeds that had no maintainer in the previous check. */
-	struct td_strv missing;
+	struct td_basic_scheduler basic;
 	/* True while a list of the captures has been requested and has not arrived. */
 	bool awaits_probe;
 	struct td_executor *executor;
@@ -66,7 +65,7 @@ void td_idle_schedulers_stop(struct td_idle_schedulers *idle)
 	idle->listing = td_ticdc_cancel(idle->listing);
 	idle->executor = td_executor_free(idle->executor);
 	td_strv_done(&idle->running);
-	td_strv_done(&idle->missing);
+	td_basic_scheduler_done(&idle->basic);
 }
 
 /* ---- moves ---- */
@@ -103,47 +102,32 @@ static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *f
 	idle->executor = td_executor_new(&options);
 }
 
-static bool contains(const struct td_strv *sorted, const char *name)
-{
-	return td_strv_contains((const char *const *)sorted->at, sorted->count, name);
-}
-
 /* Asks TiCDC to start a maintainer for each running changefeed that has none. Returns true if there
  * is such a changefeed. */
-static bool place_absent(struct td_idle_schedulers *idle, const struct td_strv *maintained)
+static bool run_basic_scheduler(struct td_idle_schedulers *idle, const struct td_strv *maintained)
 {
-	const char **absent = td_alloc(idle->running.count * sizeof(*absent));
-	struct td_capture_load load = {.changefeeds = {absent}};
-	struct td_strv missing = {0};
+	const struct td_nodes *nodes = idle->options->nodes;
+	const struct td_strv *absent = &idle->basic.absent;
+	struct td_capture_load load = {0};
 
-	for (size_t i = 0; i < idle->running.count; i++) {
-		const char *name = idle->running.at[i];
-
-		if (contains(maintained, name))
-			continue;
-		td_strv_add(&missing, &name, 1);
-		/* Start a maintainer only if the changefeed had none in two checks in a row,
-		 * because a maintainer vanishes briefly while it moves. */
-		if (contains(&idle->missing, name))
-			absent[load.counts.maintainers++] = name;
-	}
-	td_strv_done(&idle->missing);
-	idle->missing = missing;
-	if (missing.count && !idle->executor && td_lease_view(idle->lease)->is_held_locally)
+	td_basic_scheduler_check(&idle->basic, &idle->running, maintained);
+	if (!idle->basic.missing.count)
+		return false;
+	if (!idle->executor && td_lease_view(idle->lease)->is_held_locally)
 		begin_moves(idle, NULL, NULL);
-	if (missing.count && idle->executor) {
-		load.changefeed_counts[TD_WORK_MAINTAINERS] = load.counts.maintainers;
-		td_executor_set_destinations(idle->executor, idle->options->nodes->at,
-					     idle->options->nodes->count);
-		td_executor_observe(idle->executor, &load);
-	}
-	free(absent);
-	return missing.count > 0;
+	if (!idle->executor)
+		return true;
+	load.counts.maintainers = (uint32_t)absent->count;
+	load.changefeeds[TD_WORK_MAINTAINERS] = (const char *const *)absent->at;
+	load.changefeed_counts[TD_WORK_MAINTAINERS] = absent->count;
+	td_executor_set_destinations(idle->executor, nodes->at, nodes->count);
+	td_executor_observe(idle->executor, &load);
+	return true;
 }
 
 /* Moves work from the busiest capture to a local capture that was found empty, for example after a
  * restart. Returns true while the local capture has less than its fair share. */
-static bool take_share(struct td_idle_schedulers *idle)
+static bool run_balance_scheduler(struct td_idle_schedulers *idle)
 {
 	const struct td_nodes *nodes = idle->options->nodes;
 	const struct td_node *local = td_node_find(nodes->at, nodes->count, idle->capture);
@@ -154,9 +138,9 @@ static bool take_share(struct td_idle_schedulers *idle)
 		return false;
 	if (!local->load[TD_WORK_MAINTAINERS] && !local->load[TD_WORK_DISPATCHERS])
 		idle->is_share_due = true;
-	source = idle->is_share_due
-			 ? td_balance_pick_source(nodes->at, nodes->count, idle->capture, keep)
-			 : NULL;
+	source = idle->is_share_due ? td_balance_scheduler_pick_source(nodes->at, nodes->count,
+								       idle->capture, keep)
+				    : NULL;
 	if (!source || !td_lease_view(idle->lease)->is_held_locally)
 		return source != NULL;
 	begin_moves(idle, source, keep);
@@ -186,9 +170,9 @@ void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td
 	if (!idle->awaits_probe || !maintained)
 		return;
 	idle->awaits_probe = false;
-	if (!place_absent(idle, maintained)) {
+	if (!run_basic_scheduler(idle, maintained)) {
 		idle->executor = td_executor_free(idle->executor);
-		if (!take_share(idle)) {
+		if (!run_balance_scheduler(idle)) {
 			finish_job(idle);
 			return;
 		}

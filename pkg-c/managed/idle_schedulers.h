@@ -1,6 +1,4 @@
-/* Repairs and rebalances the TiCDC cluster while no pod is terminating. An interrupted drain can
- * leave a changefeed without a maintainer, and this module starts a new one. It also gives an empty
- * capture its share of the work.
+/* Runs the basic scheduler and the balance scheduler while no pod is terminating.
  *
  * This is needed only if TiCDC has no working drain API (TD_FAMILY_MANAGED). The sidecars then
  * record their drains in a Lease. This module acts only if that Lease exists, and also removes
@@ -8,8 +6,9 @@
 #ifndef TD_MANAGED_IDLE_SCHEDULERS_H
 #define TD_MANAGED_IDLE_SCHEDULERS_H
 
+#include "base/text.h"
 #include "managed/lease.h"
-#include "managed/managed.h"
+#include "managed/options.h"
 
 struct td_idle_schedulers;
 

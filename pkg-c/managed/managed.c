@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "managed/lease.h"
 #include "moves/executor.h"
-#include "managed/balance.h"
 #include "managed/idle_schedulers.h"
 #include "api/pod.h"
 

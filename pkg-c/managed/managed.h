@@ -3,35 +3,18 @@
  * reports the remaining work and each capture's liveness. The drain's state machine can therefore
  * treat such a TiCDC like any other.
  *
- * The sidecars take turns through a Lease (managed/lease.h). Between drains they also repair and
- * rebalance the cluster (managed/idle_schedulers.h). */
+ * The sidecars take turns through a Lease (managed/lease.h). Between drains they run the basic and
+ * the balance scheduler (managed/idle_schedulers.h). */
 #ifndef TD_MANAGED_MANAGED_H
 #define TD_MANAGED_MANAGED_H
 
 #include "base/text.h"
-#include "coordinator/core.h"
-#include "moves/budget.h"
-#include "moves/node_manager.h"
-#include "api/context.h"
+#include "managed/options.h"
 
 /* The timeout for fetching each capture's table and maintainer counts during a drain. */
 #define TD_LOADS_MS 2000
 
 struct td_managed;
-
-struct td_managed_options {
-	const struct td_context *context;
-	/* The desired and the observed state of the local capture. */
-	const struct td_core *core;
-	/* The captures that TiCDC listed last. */
-	struct td_nodes *nodes;
-	/* NULL if requests about tables cost nothing. */
-	struct td_budget *budget;
-	/* Requests a list of all captures with their work. Each capture must respond within
-	 * timeout_ms. */
-	void (*request_probe)(int64_t timeout_ms, void *userdata);
-	void *userdata;
-};
 
 /* The pointers in options are borrowed, and must outlive the result. */
 struct td_managed *td_managed_new(const struct td_managed_options *options);

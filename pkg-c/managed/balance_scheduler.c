@@ -1,11 +1,12 @@
 /* Chooses the capture to take work from when rebalancing. Maintainers are balanced first, and then
  * tables. Captures that are draining or drained are left out. */
-#include "managed/balance.h"
+#include "managed/balance_scheduler.h"
 
 #include <string.h>
 
-const struct td_node *td_balance_pick_source(const struct td_node *nodes, size_t count,
-					     const char *capture, uint32_t ret_keep[TD_WORK_COUNT])
+const struct td_node *td_balance_scheduler_pick_source(const struct td_node *nodes, size_t count,
+						       const char *capture,
+						       uint32_t ret_keep[TD_WORK_COUNT])
 {
 	const struct td_node *local = td_node_find(nodes, count, capture);
 

@@ -1,7 +1,7 @@
 /* What follows from how work is spread over a managed cluster. */
 #include "base_test.h"
 
-#include "managed/balance.h"
+#include "managed/balance_scheduler.h"
 
 #include "../simulation/random.h"
 
@@ -22,7 +22,7 @@ static void an_empty_capture_gets_its_share(void **state)
 							     i ? (uint32_t)rng_below(&random, 1000) : 0}};
 			(void)snprintf(nodes[i].id, sizeof(nodes[i].id), "node-%d", i);
 		}
-		while ((rich = td_balance_pick_source(nodes, NODES, "node-0", keep))) {
+		while ((rich = td_balance_scheduler_pick_source(nodes, NODES, "node-0", keep))) {
 			struct td_node *source = &nodes[rich - nodes];
 
 			assert_true(++rounds < 20);
