@@ -1,11 +1,11 @@
 /* Drains the sidecar's own pod. It connects three parts: the detection that the pod is terminating
  * (drain/termination.h), the drain (drain/target.h), and the server at which the preStop hooks wait
- * (prestop_server.h). */
+ * (gate.h). */
 #ifndef TD_SIDECAR_LOCAL_DRAIN_H
 #define TD_SIDECAR_LOCAL_DRAIN_H
 
 #include "drain/target.h"
-#include "sidecar/prestop_server.h"
+#include "sidecar/gate.h"
 
 struct td_local_drain;
 

@@ -10,7 +10,7 @@
 #define TD_SIDECAR_PRESTOP_POLICY_H
 
 #include "drain/termination.h"
-#include "sidecar/prestop_server.h"
+#include "sidecar/gate.h"
 
 /* The state that the td_prestop functions keep between calls: whether the drain has ended, and how.
  * It starts zeroed. */

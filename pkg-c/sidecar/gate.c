@@ -1,6 +1,6 @@
 /* Keeps the connections of the waiting preStop hooks open, and streams the drain's progress to
  * them. A hook returns only when the caller calls td_gate_release(). */
-#include "sidecar/prestop_server.h"
+#include "sidecar/gate.h"
 
 #include "base/memory.h"
 #include "base/text.h"

@@ -1,7 +1,7 @@
 /* The gate, with hooks that are HTTP clients as strict as curl: only a whole answer is a permission. */
 #include "net_client.h"
 
-#include "sidecar/prestop_server.h"
+#include "sidecar/gate.h"
 
 #define FIRST_LINE "the sidecar is checking whether this pod needs a drain\n"
 

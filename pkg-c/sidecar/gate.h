@@ -13,8 +13,8 @@
  * gate, so the gate rejects a wrong name. On the pod network this cannot happen, and the name is
  * not checked. The check would reject a copied or restored pod, whose hook command still has the
  * old name. */
-#ifndef TD_SIDECAR_PRESTOP_SERVER_H
-#define TD_SIDECAR_PRESTOP_SERVER_H
+#ifndef TD_SIDECAR_GATE_H
+#define TD_SIDECAR_GATE_H
 
 #include "api/pod.h"
 #include "base/error.h"
