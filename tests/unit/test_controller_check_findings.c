@@ -2,7 +2,9 @@
 #include "base_test.h"
 #include "json_text.h"
 
-#include "controller/checks/prechecks_internal.h"
+#include "controller/checks/check_findings.h"
+#include "controller/checks/check_run.h"
+#include "controller/checks/check_table.h"
 
 #define POD                                                                                                                 \
 	"{'metadata': {'name': 'p'}, 'spec': {'containers': [{'name': 'ticdc', 'resources': {'requests': {'cpu': '1'}}}]}}"

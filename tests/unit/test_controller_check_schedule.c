@@ -1,7 +1,8 @@
 /* When checks are repeated, and for how long their results count. */
 #include "base_test.h"
 
-#include "controller/checks/prechecks_internal.h"
+#include "controller/checks/check_run.h"
+#include "controller/checks/check_table.h"
 
 #define KEY 7
 

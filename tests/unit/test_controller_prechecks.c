@@ -3,7 +3,10 @@
 #include "controller_caches.h"
 #include "text_file.h"
 
-#include "controller/checks/prechecks_internal.h"
+#include "controller/checks/check_findings.h"
+#include "controller/checks/check_run.h"
+#include "controller/checks/check_table.h"
+#include "controller/checks/prechecks.h"
 
 #include <unistd.h>
 

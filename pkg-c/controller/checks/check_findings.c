@@ -1,8 +1,9 @@
 /* Turns the stored answers of the checks into conditions, with conditions.h and pod_trial.h. */
-#include "controller/checks/prechecks_internal.h"
+#include "controller/checks/check_findings.h"
 
 #include "base/hash.h"
 #include "base/json.h"
+#include "controller/checks/check_run.h"
 #include "controller/checks/pod_trial.h"
 #include "controller/checks/quota.h"
 

@@ -3,7 +3,7 @@
  * A transient error, such as a 500, fails a check only if it persists while other requests succeed.
  * This tells a real obstacle, such as a broken admission webhook, from an API server that is down
  * or starting. */
-#include "controller/checks/prechecks_internal.h"
+#include "controller/checks/check_run.h"
 
 #include "base/hash.h"
 #include "controller/queue/api_error.h"

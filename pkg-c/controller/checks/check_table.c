@@ -3,10 +3,12 @@
  *
  * The periods determine the controller's load on the API server: after the rollout is Complete, the
  * checks send at most 30 requests in 10 minutes. */
-#include "controller/checks/prechecks_internal.h"
+#include "controller/checks/check_table.h"
 
 #include "base/file.h"
 #include "base/json.h"
+#include "controller/checks/check_findings.h"
+#include "controller/checks/check_run.h"
 #include "controller/checks/quota.h"
 #include "controller/objects/templates.h"
 

@@ -1,10 +1,13 @@
 /* Schedules the API request of each precheck, and copies the unexpired results into the snapshot
  * that plan.c reads. */
-#include "controller/checks/prechecks_internal.h"
+#include "controller/checks/prechecks.h"
 
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "controller/checks/check_findings.h"
+#include "controller/checks/check_run.h"
+#include "controller/checks/check_table.h"
 #include "controller/plan/rules.h"
 
 #include <stdlib.h>

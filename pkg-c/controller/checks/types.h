@@ -1,12 +1,13 @@
-/* Declarations that the implementation of prechecks.h shares. check_table.c says what each check
- * is, check_run.c runs any one of them, check_findings.c turns the responses into conditions, and
- * prechecks.c starts the checks that are due. */
-#ifndef TD_CONTROLLER_PRECHECKS_INTERNAL_H
-#define TD_CONTROLLER_PRECHECKS_INTERNAL_H
+/* The types that the implementation of prechecks.h shares. Each of its files calls only those after
+ * it in this list: prechecks.c starts the checks that are due, check_table.c says what each check
+ * is, check_findings.c turns the responses into conditions, and check_run.c runs any one check. */
+#ifndef TD_CONTROLLER_CHECKS_TYPES_H
+#define TD_CONTROLLER_CHECKS_TYPES_H
 
 #include "base/hash.h"
 #include "controller/checks/check_schedule.h"
-#include "controller/checks/prechecks.h"
+#include "controller/checks/pod_requests.h"
+#include "controller/queue/queue.h"
 
 /* The checks that run before a pod is changed. Each sends one request to the API server. */
 enum td_check {
@@ -77,15 +78,6 @@ struct td_check_type {
 	/* True if a 404 only means that the pod is gone, which the watch will report. */
 	bool retries_not_found;
 };
-
-extern const struct td_check_type td_check_types[TD_CHECK_COUNT];
-
-/* Returns the periods for the LIST of a kind of workload that may own the pods, if there are
- * `kinds` such kinds. While the rollout is idle, they share one LIST in 80 s. */
-struct td_check_timing td_owner_list_timing(int kinds);
-
-/* True if the sidecars' token differs from the token that was tried last. It reads the file. */
-bool td_checks_token_has_changed(const struct td_prechecks *prechecks);
 
 /* The parts of an API server's response that a check stores. */
 struct payload {
@@ -197,44 +189,5 @@ static inline uint64_t version_key(const char *uid, const char *version)
 /* The timeout of dry runs and lists. It is longer than any webhook's timeout, so that the API
  * server fails first, with an error that names the slow webhook. */
 #define DRY_RUN_TIMEOUT_MS 35000
-
-/* ---- check_run.c ---- */
-
-/* Returns a hash of all inputs of the check. A stored result is valid only while this hash is
- * unchanged. */
-uint64_t td_check_key(const struct check *check);
-
-/* True if every check in the set has a result that has not expired and whose inputs have not
- * changed. */
-bool td_checks_are_valid(const struct td_prechecks *prechecks, unsigned set, int64_t now_ms);
-
-/* True if the API server has answered this check, and the check's inputs have not changed since.
- * The answer may have expired. */
-bool td_check_is_answered(const struct td_prechecks *prechecks, enum td_check id);
-
-/* Makes check->incoming and err the check's answer. */
-void td_check_store(struct check *check, const struct td_error *err, int64_t now_ms);
-
-/* The callback for a check's request. userdata is the check. */
-void td_check_on_response(json_t *object, const struct td_error *err, void *userdata);
-
-/* Sends the check's request. If the check needs no request, stores its result immediately and
- * schedules another reconcile. */
-void td_check_start(struct check *check, struct td_clock *clock);
-
-/* True if the rollout can go on although the check has failed with this error. */
-bool td_check_is_dispensable(const struct check *check, const struct td_error *err);
-
-/* ---- check_findings.c ---- */
-
-/* Rebuilds prechecks->cache and prechecks->workloads. Both point into the API server's last
- * responses about the pods' owners, so call this function whenever such a response is replaced. */
-void td_checks_evaluate_owners(struct td_prechecks *prechecks);
-
-/* Recomputes the SidecarTemplate's conditions from the checks' responses. A condition keeps its
- * last value while a check that it needs has no valid result. */
-void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms);
-void td_checks_evaluate_pods_found(struct td_prechecks *prechecks,
-				   const struct td_pods_found_input *given);
 
 #endif
