@@ -1,42 +1,19 @@
 /* The phrases use the terms of TiCDC's users: changefeed, table, capture. */
 #include "api/drain_phrases.h"
 
+#include "api/advice.h"
+
 #include <stdio.h>
 #include <string.h>
 
 const char *td_drain_advise_on_last_error(const struct td_core *core)
 {
-	const char *error = core->last_error;
-
-	if (strstr(error, TD_ERROR_CREDENTIALS))
-		return ". TiCDC needs a valid user and password: check the Secret named in the "
-		       "Helm value ticdc.basicAuth.secretName";
-	if (strstr(error, TD_ERROR_NOT_LISTED))
-		return ". The pods may belong to different TiCDC clusters: check that the Helm "
-		       "value podSelector selects only one";
-	if (strstr(error, TD_ERROR_NOT_RUNNING))
-		return ". A changefeed is not running (the error names it). Check it with cdc cli "
-		       "changefeed query";
-	if (strstr(error, TD_ERROR_NO_CAPTURE_ID))
-		return ". TiCDC may still be starting: if this lasts, see its log";
-	if (strstr(error, TD_ERROR_ID_CHANGED))
-		return ". TiCDC has probably restarted: the log of its previous container shows "
-		       "why";
-	if (strstr(error, TD_ERROR_NOT_SENT))
-		return ". Check that the key ticdc-address in the Helm release's ConfigMap is "
-		       "TiCDC's host:port. If it is correct, report a bug with the sidecar's log";
-	/* A TiCDC that has never told its capture ID may not be at the configured address. */
-	if (!core->status.id[0])
-		return ". See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls";
-	if (strstr(error, TD_ERROR_UNEXPECTED))
-		return ". Check that TiCDC's version is supported (docs/install.md). If it is, see "
-		       "TiCDC's log";
-	return ". See TiCDC's log for the cause";
+	return td_advice_for(core->last_cause, core->status.id[0] != '\0')->cure;
 }
 
 void td_drain_append_last_error(const struct td_core *core, struct td_drain_status *ret)
 {
-	set_message(ret, "%s%s. The last error: %s", ret->message,
+	set_message(ret, "%s. %s. The last error: %s", ret->message,
 		    td_drain_advise_on_last_error(core), core->last_error);
 }
 

@@ -15,7 +15,7 @@
  * normal during an election or TiCDC's start. */
 #define TRANSIENT_MS 5000
 
-/* Returns the sentence that says what to do about the last error, with a leading ". ". */
+/* Returns the sentence that says what to do about the last error. */
 const char *td_drain_advise_on_last_error(const struct td_core *core);
 
 /* Ends a message about failed requests with what to do, and with the raw error. */

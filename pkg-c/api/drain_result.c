@@ -156,7 +156,7 @@ static void describe_failed_until_timeout(const struct td_core *core, const char
 
 	set_message(ret,
 		    "%s %s: requests to TiCDC failed, and the drain timed out after %lld s. "
-		    "%s%s%s. The last error: %s",
+		    "%s. %s%s. The last error: %s",
 		    pod, undrained_verdict(core), seconds, format_unmoved(core, work),
 		    td_drain_advise_on_last_error(core),
 		    core->desired.pod_terminating ? ""

@@ -30,11 +30,64 @@ enum td_error_code {
 	TD_ERR_COUNT
 };
 
+/* Why a request failed. The code says what may have happened to the request, and the cause says
+ * what has to change. It is set where the error arises, and the text of another program is
+ * classified only there. Decisions and advice (api/advice.h) use the cause, never the text. */
+enum td_error_cause {
+	TD_ERROR_CAUSE_UNKNOWN = 0,
+
+	/* Nothing listens at the port. */
+	TD_ERROR_CAUSE_CONNECTION_REFUSED,
+	/* No connection or no response came in time. */
+	TD_ERROR_CAUSE_SILENCE,
+	/* The request had to stay inside the pod, and would have left it. */
+	TD_ERROR_CAUSE_OUTSIDE_POD,
+
+	/* The client's CA, certificate or key cannot be loaded. */
+	TD_ERROR_CAUSE_CERTIFICATE_FILE,
+	/* The server's certificate has expired, or another CA has signed it. */
+	TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE,
+	/* The server's certificate is not valid for the requested name. */
+	TD_ERROR_CAUSE_WRONG_NAME,
+	/* The server has refused the client's certificate, or the lack of it, with a TLS alert. */
+	TD_ERROR_CAUSE_HANDSHAKE_REFUSED,
+	/* The server speaks TLS, and the client does not. */
+	TD_ERROR_CAUSE_TLS_REQUIRED,
+	/* The client speaks TLS, and the server does not. */
+	TD_ERROR_CAUSE_TLS_NOT_SERVED,
+
+	/* The file with TiCDC's user or password cannot be read. */
+	TD_ERROR_CAUSE_CREDENTIALS_FILE,
+	/* TiCDC responded 401, and no user is configured. */
+	TD_ERROR_CAUSE_NO_CREDENTIALS,
+	/* TiCDC responded 401 to the configured user. */
+	TD_ERROR_CAUSE_LOGIN_REFUSED,
+
+	/* The request was not sent, because an address or a name in it is not valid. */
+	TD_ERROR_CAUSE_INVALID_REQUEST,
+	/* The response is not what TiCDC is known to send. */
+	TD_ERROR_CAUSE_UNEXPECTED_RESPONSE,
+	/* TiCDC responded that it has no coordinator. */
+	TD_ERROR_CAUSE_NO_LEADER,
+	/* TiCDC responded that its new coordinator has not taken up its work yet. */
+	TD_ERROR_CAUSE_COORDINATOR_STARTING,
+	/* TiCDC's status has an empty capture ID, as while the process starts. */
+	TD_ERROR_CAUSE_NO_CAPTURE_ID,
+	/* The capture ID changed between two requests of one call. */
+	TD_ERROR_CAUSE_ID_CHANGED,
+	/* Another pod's TiCDC does not list this pod's capture. */
+	TD_ERROR_CAUSE_NOT_LISTED,
+	/* A changefeed runs on no capture. */
+	TD_ERROR_CAUSE_CHANGEFEED_NOT_RUNNING,
+	TD_ERROR_CAUSE_COUNT
+};
+
 /* The buffer size of an error message. The API server's long "exceeded quota" message must fit. */
 #define TD_ERROR_TEXT_MAX 1024
 
 struct td_error {
 	enum td_error_code code;
+	enum td_error_cause cause;
 	/* The response's HTTP status, or 0 if there was no response. */
 	int http_status;
 	/* The errno of the failed system call, or 0 if none has failed. */
@@ -50,7 +103,8 @@ const char *td_error_name(enum td_error_code code);
 
 void td_error_clear(struct td_error *err);
 
-/* Sets *err and returns its code. err may be NULL: then only the code is returned. */
+/* Sets *err, with an unknown cause, and returns its code.
+ * err may be NULL: then only the code is returned. */
 enum td_error_code td_error_set(struct td_error *err, enum td_error_code code, const char *format,
 				...) __attribute__((format(printf, 3, 4)));
 

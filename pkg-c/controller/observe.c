@@ -508,6 +508,7 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key,
 		.config = observer->context->config,
 		.several_clusters = snapshot->several_clusters,
 		.no_answer = any_preview_had_no_answer(snapshot) ? snapshot->ticdc.error : NULL,
+		.no_answer_cause = snapshot->ticdc.error_cause,
 		.has_one_capture = has_one_capture(snapshot, destination),
 		.has_other_templates = td_informer_at(observer->templates, 1) != NULL,
 	};

@@ -4,6 +4,7 @@
  * At most one survey and one load read are in flight. */
 #include "controller/ticdc_probe.h"
 
+#include "api/advice.h"
 #include "api/pod_endpoint.h"
 #include "base/hash.h"
 #include "base/memory.h"
@@ -70,6 +71,7 @@ struct survey {
 	 * false. */
 	bool has_no_leader;
 	char error[TD_TEXT_MAX];
+	enum td_error_cause error_cause;
 };
 
 /* The last change of TiCDC's coordinator that the surveys have shown. */
@@ -117,6 +119,7 @@ struct td_ticdc_probe {
 	enum td_load_state load;
 	struct td_query_time load_time;
 	char load_error[TD_TEXT_MAX];
+	enum td_error_cause load_error_cause;
 	/* What the last load read has shown about a drain that began at drain_wall_ms. */
 	struct td_standstill standstill;
 	int64_t drain_wall_ms;
@@ -300,7 +303,7 @@ static void count_response(struct td_ticdc_probe *probe)
 }
 
 /* True if the error came from an open port: the server has closed the connection, sent a response
- * that is not TiCDC's status, or shown a certificate that is not accepted.
+ * that is not TiCDC's status, or failed the TLS handshake.
  *
  * HTTP status 503 does not count, because TiCDC responds with it while it starts. */
 static bool is_rejection(const struct td_error *err)
@@ -308,7 +311,7 @@ static bool is_rejection(const struct td_error *err)
 	if (err->http_status == 503)
 		return false;
 	if (err->code == TD_ERR_CONNECT)
-		return strstr(err->text, "certificate") != NULL;
+		return td_advice_for(err->cause, false)->blames_settings;
 	return err->code == TD_ERR_TRANSPORT || err->code == TD_ERR_HTTP ||
 	       err->code == TD_ERR_PROTOCOL;
 }
@@ -325,8 +328,10 @@ static void on_status(const struct td_response *answer, const struct td_error *e
 	} else if (err->sys_errno == ECONNREFUSED) {
 		member->state = TD_PROCESS_ABSENT;
 	}
-	if (err->code != TD_OK && (member->is_subject || !member->probe->running.error[0]))
+	if (err->code != TD_OK && (member->is_subject || !member->probe->running.error[0])) {
 		(void)td_strlcpy_utf8(member->probe->running.error, TD_TEXT_MAX, err->text);
+		member->probe->running.error_cause = err->cause;
+	}
 	count_response(member->probe);
 }
 
@@ -338,7 +343,7 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 	probe->captures_call = NULL;
 	/* A repeated request that fails says nothing, so the survey keeps what it knows. */
-	if (err->code == TD_OK || td_ticdc_is_no_leader(err)) {
+	if (err->code == TD_OK || err->cause == TD_ERROR_CAUSE_NO_LEADER) {
 		free(survey->captures);
 		survey->captures = NULL;
 		survey->capture_count = 0;
@@ -360,8 +365,8 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	struct td_ticdc_probe *probe = userdata;
 
 	probe->changefeeds_call = NULL;
-	probe->running.list_needs_coordinator =
-		td_ticdc_is_no_leader(err) || td_ticdc_is_coordinator_starting(err);
+	probe->running.list_needs_coordinator = err->cause == TD_ERROR_CAUSE_NO_LEADER ||
+						err->cause == TD_ERROR_CAUSE_COORDINATOR_STARTING;
 	if (err->code == TD_OK) {
 		td_checkpoints_add_list(&probe->checkpoints, changefeeds, count,
 					probe->running.sent_ms, probe->running.sent_wall_ms);
@@ -531,6 +536,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 		td_standstill_assess(&probe->standstill, load, td_ticdc_probe_checkpoints(probe),
 				     probe->drain_wall_ms);
 	(void)td_strlcpy_utf8(probe->load_error, sizeof(probe->load_error), load ? "" : err->text);
+	probe->load_error_cause = err->cause;
 	td_query_answered(&probe->load_time, probe->load_sent_ms, now_of(probe));
 	td_queue_add(probe->queue);
 }
@@ -628,6 +634,7 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 	ret->leaderless_ms =
 		probe->leaderless.is_running ? probe->survey_ms - probe->leaderless.since_ms : -1;
 	ret->error = probe->load_error[0] ? probe->load_error : probe->last.error;
+	ret->error_cause = probe->load_error[0] ? probe->load_error_cause : probe->last.error_cause;
 	ret->captures_error = probe->last.captures_error;
 	if (scope->standstill && probe->load_key == load_key_of(scope)) {
 		ret->standstill = probe->standstill;

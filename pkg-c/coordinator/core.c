@@ -452,11 +452,12 @@ static bool may_take_long(enum td_request_kind kind)
 }
 
 static void record_failure(struct td_core *core, enum td_request_kind kind, const char *error,
-			   unsigned strikes)
+			   enum td_error_cause cause, unsigned strikes)
 {
 	struct td_poll *poll = &core->polls[kind];
 
 	(void)td_strlcpy_utf8(core->last_error, sizeof(core->last_error), error);
+	core->last_cause = cause;
 	if (poll->failing_ms == INT64_MAX || core->clock.now_ms - poll->failed_ms >= TD_STALE_MS)
 		poll->failing_ms = core->clock.now_ms;
 	poll->failed_ms = core->clock.now_ms;
@@ -498,6 +499,7 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 {
 	struct td_poll *poll = &core->polls[response->kind];
 	const char *error = response->error;
+	enum td_error_cause cause = response->cause;
 
 	set_clock(core, now_ms);
 	core->events++;
@@ -508,7 +510,8 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 		return;
 	if (!error && returns_status(response->kind)) {
 		if (!response->status.id[0]) {
-			error = TD_ERROR_NO_CAPTURE_ID;
+			error = "TiCDC has not reported a capture ID yet";
+			cause = TD_ERROR_CAUSE_NO_CAPTURE_ID;
 		} else if (core->status.id[0] &&
 			   strcmp(core->status.id, response->status.id) != 0) {
 			forget_process(core);
@@ -518,7 +521,7 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 	if (response->refused)
 		core->refused_ms = poll->sent_ms;
 	if (error) {
-		record_failure(core, response->kind, error, 1);
+		record_failure(core, response->kind, error, cause, 1);
 		if (response->no_leader && !poll->via_peer)
 			record_no_leader(core, poll);
 		if (is_unregistered(core, response))
@@ -552,7 +555,8 @@ static void time_out_first_attempts(struct td_core *core)
 			continue;
 		poll->in_flight = false;
 		record_failure(core, (enum td_request_kind)i,
-			       "TiCDC left a request unanswered for 3 s", STRIKES_MAX);
+			       "TiCDC left a request unanswered for 3 s", TD_ERROR_CAUSE_SILENCE,
+			       STRIKES_MAX);
 	}
 }
 

@@ -23,6 +23,7 @@
 #ifndef TD_COORDINATOR_CORE_H
 #define TD_COORDINATOR_CORE_H
 
+#include "base/error.h"
 #include "base/clock.h"
 #include "coordinator/types.h"
 
@@ -220,8 +221,9 @@ struct td_peer_probe {
 struct td_response {
 	enum td_request_kind kind;
 	/* The error message, or NULL on success. After an error, the only valid fields below are
-	 * `refused`, `unknown_capture` and `no_leader`. */
+	 * `cause`, `refused`, `unknown_capture` and `no_leader`. */
 	const char *error;
+	enum td_error_cause cause;
 	/* The port refused the connection. */
 	bool refused;
 	/* TiCDC rejected a drain request because it does not know the capture. */
@@ -375,8 +377,9 @@ struct td_core {
 	/* If true, requests for TiCDC's coordinator are sent to another capture, which forwards
 	 * them. */
 	bool via_peer;
-	/* The last error, for messages to the user. */
+	/* The last error and its cause, for messages to the user. */
 	char last_error[TD_TEXT_MAX];
+	enum td_error_cause last_cause;
 
 	/* ---- the last responses of the local process ---- */
 

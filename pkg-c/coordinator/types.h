@@ -14,16 +14,6 @@
 #define TD_NAME_MAX 254
 #define TD_TEXT_MAX 320
 
-/* Parts of the errors of requests to TiCDC. A message chooses its advice by them. */
-#define TD_ERROR_CREDENTIALS "the credentials are missing or wrong"
-#define TD_ERROR_ID_CHANGED "TiCDC's capture ID changed"
-#define TD_ERROR_NO_CAPTURE_ID "TiCDC has not reported a capture ID yet"
-#define TD_ERROR_NOT_LISTED "another pod's TiCDC does not list this pod's capture"
-#define TD_ERROR_NOT_RUNNING "the changefeed is not running on any capture"
-#define TD_ERROR_NOT_SENT "the sidecar could not send"
-#define TD_ERROR_UNEXPECTED "unexpected response to "
-#define TD_ERROR_WANTS_TLS "TiCDC expects TLS on this port"
-
 /* The kinds of drain API that TiCDC can have ("families"). The sidecar detects the kind from
  * TiCDC's behaviour, because the version number does not show it. */
 enum td_family {

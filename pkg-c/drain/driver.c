@@ -82,7 +82,8 @@ static void schedule_tick(struct td_driver *driver, int64_t delay_ms)
 
 static struct td_response response_of(enum td_request_kind kind, const struct td_error *err)
 {
-	return (struct td_response){.kind = kind, .error = err->code == TD_OK ? NULL : err->text};
+	return (struct td_response){
+		.kind = kind, .error = err->code == TD_OK ? NULL : err->text, .cause = err->cause};
 }
 
 static void deliver(struct td_driver *driver, const struct td_response *response)
@@ -110,7 +111,7 @@ static void on_response(const struct td_response *response, const struct td_erro
 	struct td_driver *driver = userdata;
 	struct td_response adjusted = *response;
 
-	adjusted.no_leader = td_ticdc_is_no_leader(err);
+	adjusted.no_leader = err->cause == TD_ERROR_CAUSE_NO_LEADER;
 	apply_managed_liveness(driver, adjusted.status.id, &adjusted.status);
 	/* Ignore "unknown capture" if the drain request went through another pod. If the pod
 	 * selector is too broad, that pod may be in a different TiCDC cluster, which does not know
@@ -196,8 +197,10 @@ static void on_captures(struct td_probed_capture *probed, size_t count,
 	if (td_peers_summarize(driver->context, driver->core.status.id, probed, count, err, &nodes,
 			       peers))
 		response.error = NULL;
-	if (!response.error && !peers->registered && driver->lists_via_peer)
-		response.error = TD_ERROR_NOT_LISTED;
+	if (!response.error && !peers->registered && driver->lists_via_peer) {
+		response.error = "another pod's TiCDC does not list this pod's capture";
+		response.cause = TD_ERROR_CAUSE_NOT_LISTED;
+	}
 	if (!response.error && count) {
 		free(driver->nodes.at);
 		driver->nodes = nodes;
@@ -497,7 +500,9 @@ static void tick(void *userdata)
 
 	while (td_core_next_request(&driver->core, now_ms, &request)) {
 		const struct td_response failure = {
-			.kind = request.kind, .error = TD_ERROR_NOT_SENT " a request to TiCDC"};
+			.kind = request.kind,
+			.error = "the sidecar could not send a request to TiCDC",
+			.cause = TD_ERROR_CAUSE_INVALID_REQUEST};
 
 		if (!send_request(driver, &request))
 			td_core_handle_response(&driver->core, &failure, now_ms);

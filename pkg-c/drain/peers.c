@@ -172,7 +172,7 @@ bool td_peers_summarize(const struct td_context *context, const char *capture,
 			    .now_wall_ms = td_loop_wall_ms(context->loop)};
 	unsigned coordinators = 0;
 
-	*ret = (struct td_peers){.registered = td_ticdc_is_no_leader(err),
+	*ret = (struct td_peers){.registered = err->cause == TD_ERROR_CAUSE_NO_LEADER,
 				 .has_only_terminating = count > 0};
 	for (size_t i = 0; i < count; i++) {
 		if (probed[i].capture.is_coordinator && coordinators++ == 0)
@@ -190,7 +190,7 @@ bool td_peers_summarize(const struct td_context *context, const char *capture,
 		add_node(&view, &probed[i], strcmp(probed[i].capture.id, capture) == 0, ret_nodes,
 			 ret);
 	ret->starting += count_starting(&view);
-	return err->code == TD_OK || td_ticdc_is_no_leader(err);
+	return err->code == TD_OK || err->cause == TD_ERROR_CAUSE_NO_LEADER;
 }
 
 /* Names the current process of the pod's TiCDC container. */

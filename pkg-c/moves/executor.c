@@ -211,8 +211,10 @@ static void finish_pass(struct td_executor *executor)
 					       executor->listed_count &&
 					       executor->unmaintained == executor->listed_count};
 
-	if (executor->first_error.code != TD_OK && !response.moved && !response.unmovable)
+	if (executor->first_error.code != TD_OK && !response.moved && !response.unmovable) {
 		response.error = executor->first_error.text;
+		response.cause = executor->first_error.cause;
+	}
 	executor->options.pass_finished(&response, executor->options.userdata);
 }
 

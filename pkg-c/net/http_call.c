@@ -13,6 +13,7 @@
 #include "base/text.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,8 +57,9 @@ static int on_before_send(void *userdata, char *remote_ip, char *local_ip, int r
 	if (call->state != TD_CALL_RUNNING)
 		return CURL_PREREQFUNC_ABORT;
 	if (!is_allowed_peer(call, remote_ip, local_ip)) {
-		(void)td_error_set(&call->abort_error, TD_ERR_CONNECT, "%s " TD_ERROR_OUTSIDE_POD,
-				   remote_ip);
+		(void)td_error_set(&call->abort_error, TD_ERR_CONNECT,
+				   "%s is not an address of this pod", remote_ip);
+		call->abort_error.cause = TD_ERROR_CAUSE_OUTSIDE_POD;
 		return CURL_PREREQFUNC_ABORT;
 	}
 	if (call->is_sent && !call->may_resend) {
@@ -156,6 +158,43 @@ static void add_errno(CURL *easy, struct td_error *err)
 		       strerror(err->sys_errno));
 }
 
+/* True if OpenSSL's message names a TLS alert with which a server refuses a client's identity. */
+static bool is_refusing_alert(const char *message)
+{
+	const char *alert = strstr(message, " alert ");
+
+	if (!alert)
+		return false;
+	return strstr(alert, "certificate") || strstr(alert, "unknown ca") ||
+	       strstr(alert, "handshake failure");
+}
+
+/* True if OpenSSL's message says that the response was not TLS. Its words depend on its version. */
+static bool is_plain_response(const char *message)
+{
+	return strstr(message, "wrong version number") || strstr(message, "packet length too long");
+}
+
+/* Finds the cause of a failed transfer. libcurl has one code for a wrong name and a wrong CA, and
+ * none for a TLS alert, so its message is read, too. */
+static enum td_error_cause classify(CURLcode code, const char *message, int sys_errno)
+{
+	if (code == CURLE_OPERATION_TIMEDOUT)
+		return TD_ERROR_CAUSE_SILENCE;
+	if (code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM)
+		return TD_ERROR_CAUSE_CERTIFICATE_FILE;
+	if (code == CURLE_PEER_FAILED_VERIFICATION)
+		return strstr(message, "subject name") ? TD_ERROR_CAUSE_WRONG_NAME
+						       : TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE;
+	if (is_refusing_alert(message))
+		return TD_ERROR_CAUSE_HANDSHAKE_REFUSED;
+	if (is_plain_response(message))
+		return TD_ERROR_CAUSE_TLS_NOT_SERVED;
+	if (sys_errno == ECONNREFUSED)
+		return TD_ERROR_CAUSE_CONNECTION_REFUSED;
+	return TD_ERROR_CAUSE_UNKNOWN;
+}
+
 void td_http_call_error(const struct td_http_call *call, CURLcode code, struct td_error *err)
 {
 	const char *reason = describe_failure(call, code);
@@ -179,6 +218,8 @@ void td_http_call_error(const struct td_http_call *call, CURLcode code, struct t
 	} else {
 		(void)td_error_set(err, TD_ERR_TRANSPORT, "%s", reason);
 	}
+	if (code != CURLE_OK)
+		err->cause = classify(code, reason, err->sys_errno);
 }
 
 static int64_t retry_after_ms(CURL *easy)

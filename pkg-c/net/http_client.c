@@ -86,9 +86,11 @@ static void on_call_timer(void *userdata)
 {
 	struct td_http_call *call = userdata;
 
-	if (call->abort_error.code == TD_OK)
+	if (call->abort_error.code == TD_OK) {
 		(void)td_error_set(&call->abort_error, TD_ERR_TIMEOUT, "no data for %lld ms",
 				   (long long)call->idle_timeout_ms);
+		call->abort_error.cause = TD_ERROR_CAUSE_SILENCE;
+	}
 	finish(call, &call->abort_error);
 }
 

@@ -17,9 +17,6 @@
 
 #include <stddef.h>
 
-/* Ends the error of a request that had to stay inside the pod, and would have left it. */
-#define TD_ERROR_OUTSIDE_POD "is not an address of this pod"
-
 struct td_http_client;
 struct td_http_call;
 

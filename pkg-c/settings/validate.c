@@ -188,9 +188,10 @@ enum td_error_code td_config_validate_files(const struct td_config *config, stru
 	td_error_clear(err);
 	if (check_pem("ticdc-ca", config->ticdc_ca, err) != TD_OK ||
 	    check_pem("ticdc-cert", config->ticdc_cert, err) != TD_OK ||
-	    check_pem("ticdc-key", config->ticdc_key, err) != TD_OK ||
-	    check_credential("ticdc-user-file", config->ticdc_user_file, err) != TD_OK ||
-	    check_credential("ticdc-password-file", config->ticdc_password_file, err) != TD_OK)
-		return err->code;
-	return TD_OK;
+	    check_pem("ticdc-key", config->ticdc_key, err) != TD_OK)
+		err->cause = TD_ERROR_CAUSE_CERTIFICATE_FILE;
+	else if (check_credential("ticdc-user-file", config->ticdc_user_file, err) != TD_OK ||
+		 check_credential("ticdc-password-file", config->ticdc_password_file, err) != TD_OK)
+		err->cause = TD_ERROR_CAUSE_CREDENTIALS_FILE;
+	return err->code;
 }

@@ -9,6 +9,7 @@
 #include "sidecar/replication_lag.h"
 #include "sidecar/pod_checks.h"
 #include "daemon/pod_list.h"
+#include "api/advice.h"
 #include "api/drain_status.h"
 #include "api/drainrequest.h"
 #include "api/message.h"
@@ -280,16 +281,20 @@ static void read_pod(struct td_readiness *readiness, td_kube_done_fn done)
 
 /* ---- the local capture ---- */
 
+static void retry_with_advice(struct td_readiness *readiness, const struct td_error *err)
+{
+	const struct td_advice *advice = td_advice_for(err->cause, readiness->responded_ms != 0);
+
+	retry(readiness, "%s. %s. The error: %s", advice->fact, advice->cure, err->text);
+}
+
 static bool retry_if_file_missing(struct td_readiness *readiness)
 {
 	struct td_error err;
 
 	if (td_config_validate_files(readiness->context->config, &err) == TD_OK)
 		return false;
-	retry(readiness,
-	      "the sidecar cannot read a file that it needs to connect to TiCDC. Check the Secrets "
-	      "named in the Helm values ticdc.tls and ticdc.basicAuth. The error: %s",
-	      err.text);
+	retry_with_advice(readiness, &err);
 	return true;
 }
 
@@ -308,23 +313,6 @@ static void on_pod_of_stopped_ticdc(json_t *object, const struct td_error *err, 
 			"starts. If it lasts, see the state and log of TiCDC's container");
 }
 
-static const char *describe_status_error(const struct td_error *err)
-{
-	if (strstr(err->text, TD_ERROR_WANTS_TLS))
-		return "TiCDC does not accept the sidecar's requests without TLS. Set the Helm "
-		       "value ticdc.tls.secretName, and roll out new pods";
-	if (strstr(err->text, TD_ERROR_OUTSIDE_POD))
-		return "the sidecar's address for TiCDC is wrong: it is outside this pod. In the "
-		       "Helm release's ConfigMap, set the key ticdc-address to 127.0.0.1 with "
-		       "TiCDC's port. If there is no such key, correct the sidecar's argument "
-		       "--ticdc-address";
-	if (err->http_status)
-		return "TiCDC does not give the sidecar a valid status, although the port "
-		       "responds. Check the Helm value ticdc.port, and see TiCDC's log";
-	return "no TiCDC in this pod gives the sidecar a usable response. If TiCDC is running, "
-	       "check the Helm values ticdc.port and ticdc.tls";
-}
-
 static void on_status(const struct td_response *response, const struct td_error *err,
 		      void *userdata)
 {
@@ -339,7 +327,7 @@ static void on_status(const struct td_response *response, const struct td_error 
 		return;
 	}
 	if (err->code != TD_OK) {
-		retry(readiness, "%s. The error: %s", describe_status_error(err), err->text);
+		retry_with_advice(readiness, err);
 		return;
 	}
 	(void)td_strlcpy_utf8(readiness->capture, sizeof(readiness->capture), response->status.id);
@@ -387,20 +375,9 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 /* If TiCDC has rejected the credentials (401), schedules a retry and returns true. */
 static bool retry_if_unauthorized(struct td_readiness *readiness, const struct td_error *err)
 {
-	const struct td_config *config = readiness->context->config;
-
 	if (err->http_status != 401)
 		return false;
-	if (!config->ticdc_user[0] && !config->ticdc_user_file[0])
-		retry(readiness,
-		      "TiCDC requires a user, and this sidecar has none. Set the Helm value "
-		      "ticdc.basicAuth.secretName, and roll out new pods. The error: %s",
-		      err->text);
-	else
-		retry(readiness,
-		      "TiCDC refuses the sidecar's user or password. Correct the Secret named in "
-		      "the Helm value ticdc.basicAuth.secretName. The error: %s",
-		      err->text);
+	retry_with_advice(readiness, err);
 	return true;
 }
 

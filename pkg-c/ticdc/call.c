@@ -59,6 +59,20 @@ void td_ticdc_call_abort(struct td_ticdc_call *call)
 
 static void start_request(struct td_ticdc_call *call);
 
+/* Completes the error of a call with what only the call knows: its request, and its options. */
+static void complete_error(const struct td_ticdc_call *call, struct td_error *err)
+{
+	const struct td_ticdc_options *options = &call->client->options;
+	bool is_unexpected = err->code == TD_ERR_PROTOCOL;
+
+	if (is_unexpected && err->cause == TD_ERROR_CAUSE_UNKNOWN)
+		err->cause = TD_ERROR_CAUSE_UNEXPECTED_RESPONSE;
+	if (err->cause == TD_ERROR_CAUSE_LOGIN_REFUSED && !options->user && !options->user_file)
+		err->cause = TD_ERROR_CAUSE_NO_CREDENTIALS;
+	td_error_wrap(err, "%s%s", is_unexpected ? "unexpected response to " : "",
+		      call->error_prefix);
+}
+
 static void on_response(const struct td_http_response *response, const struct td_error *transport,
 			void *userdata)
 {
@@ -85,8 +99,7 @@ static void on_response(const struct td_http_response *response, const struct td
 		 * finished. */
 		return;
 	if (err.code != TD_OK)
-		td_error_wrap(&err, "%s%s", err.code == TD_ERR_PROTOCOL ? TD_ERROR_UNEXPECTED : "",
-			      call->error_prefix);
+		complete_error(call, &err);
 	LIST_REMOVE(call, link);
 	call->deliver(call, &err);
 	free_call(call);
@@ -206,13 +219,16 @@ static void start_request(struct td_ticdc_call *call)
 	char *password = NULL;
 	struct td_error err;
 
-	if (!call->request.path || !td_ticdc_is_address(call->route.name))
-		td_error_set(
-			&err, TD_ERR_INVALID,
-			TD_ERROR_NOT_SENT
-			" this request, because TiCDC's address or a name in the URL is not valid");
-	else if (!needs_credentials || read_credentials(options, &user, &password, &err))
+	if (!call->request.path || !td_ticdc_is_address(call->route.name)) {
+		td_error_set(&err, TD_ERR_INVALID,
+			     "the sidecar could not send this request, because TiCDC's address or "
+			     "a name in the URL is not valid");
+		err.cause = TD_ERROR_CAUSE_INVALID_REQUEST;
+	} else if (needs_credentials && !read_credentials(options, &user, &password, &err)) {
+		err.cause = TD_ERROR_CAUSE_CREDENTIALS_FILE;
+	} else {
 		call->http = send_request(call, url, user, password);
+	}
 	if (!call->http)
 		call->http = td_http_fail(call->client->http, &err, on_response, call);
 	td_secret_free(user);
@@ -239,6 +255,7 @@ struct td_ticdc_call *td_ticdc_send(struct td_ticdc_call *call,
 static void deliver_simple(struct td_ticdc_call *call, const struct td_error *err)
 {
 	call->result.error = err->code == TD_OK ? NULL : err->text;
+	call->result.cause = err->cause;
 	call->result.refused = err->sys_errno == ECONNREFUSED;
 	call->done(&call->result, err, call->userdata);
 }

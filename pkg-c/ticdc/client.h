@@ -17,8 +17,6 @@
 #include "ticdc/endpoint.h"
 #include "ticdc/types.h"
 
-#include <string.h>
-
 /* The strings of the options are borrowed, and must outlive the client. */
 struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http,
 					    const struct td_ticdc_options *options);
@@ -28,25 +26,6 @@ struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client);
 
 /* Cancels a call without its callback. Accepts NULL, and returns NULL. */
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call);
-
-/* True if TiCDC has responded that it has no coordinator. TiCDC may pass on etcd's leader election
- * error, which has no error code, so the text is matched. */
-static inline bool td_ticdc_is_no_leader(const struct td_error *err)
-{
-	if (err->code != TD_ERR_HTTP)
-		return false;
-	return strstr(err->text, "election: no leader") ||
-	       strstr(err->text, "CDC:ErrOwnerNotFound");
-}
-
-/* True if TiCDC has responded that its new coordinator has not taken up its work yet. */
-static inline bool td_ticdc_is_coordinator_starting(const struct td_error *err)
-{
-	if (err->code != TD_ERR_HTTP)
-		return false;
-	return strstr(err->text, "coordinator is not fully initialized") ||
-	       strstr(err->text, "coordinator is not bootstrapped");
-}
 
 /* ---- the requests that a drain sends to TiCDC ---- */
 

@@ -68,10 +68,11 @@ static const char **sort_unique_names(const struct td_buf *packed, size_t packed
 
 static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 {
+	bool has_new_id = strcmp(op->id, op->load.status.id) != 0;
 	const char *error;
 
-	if (strcmp(op->id, op->load.status.id) != 0)
-		error = TD_ERROR_ID_CHANGED " while the sidecar read its metrics";
+	if (has_new_id)
+		error = "TiCDC's capture ID changed while the sidecar read its metrics";
 	else
 		error = td_ticdc_metrics_finish(&op->metrics, is_classic, &op->load.counts);
 	if (error) {
@@ -79,6 +80,8 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 		(void)td_strlcpy_utf8(op->call.error_prefix, sizeof(op->call.error_prefix),
 				      "GET /metrics");
 		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
+		if (has_new_id)
+			err->cause = TD_ERROR_CAUSE_ID_CHANGED;
 		return;
 	}
 	for (int work = 0; work < TD_WORK_COUNT; work++) {

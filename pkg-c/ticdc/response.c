@@ -62,11 +62,29 @@ static bool wants_tls(const struct td_http_response *response)
 static const char *describe_plain_response(const struct td_http_response *response)
 {
 	if (wants_tls(response))
-		return TD_ERROR_WANTS_TLS ": set the Helm value ticdc.tls.secretName";
+		return "TiCDC expects TLS on this port";
 	if (td_ticdc_response_is_unknown_route(response))
 		return "the server has no such API (it is another program, or a version of TiCDC "
 		       "without it)";
 	return "TiCDC gave no reason";
+}
+
+/* Finds the cause of an error response. TiCDC's errors about its coordinator have no code of their
+ * own, or are etcd's, so their message is read. */
+static enum td_error_cause classify(const struct td_http_response *response, const char *message)
+{
+	if (response->status < 400)
+		return TD_ERROR_CAUSE_UNKNOWN;
+	if (response->status == 401)
+		return TD_ERROR_CAUSE_LOGIN_REFUSED;
+	if (wants_tls(response))
+		return TD_ERROR_CAUSE_TLS_REQUIRED;
+	if (strstr(message, "election: no leader") || strstr(message, "CDC:ErrOwnerNotFound"))
+		return TD_ERROR_CAUSE_NO_LEADER;
+	if (strstr(message, "coordinator is not fully initialized") ||
+	    strstr(message, "coordinator is not bootstrapped"))
+		return TD_ERROR_CAUSE_COORDINATOR_STARTING;
+	return TD_ERROR_CAUSE_UNKNOWN;
 }
 
 /* Reads the error message from the body whatever the content type is: TiCDC sends some errors as
@@ -78,13 +96,11 @@ void td_ticdc_response_error(const struct td_http_response *response, struct td_
 	/* The message already begins with the error's code, if it has a code. */
 	const char *message = json_string_value(json_object_get(root, "error_msg"));
 	enum td_error_code code = response->status >= 400 ? TD_ERR_HTTP : TD_ERR_PROTOCOL;
-	const char *hint = "";
 
 	if (!message)
 		message = describe_plain_response(response);
-	if (response->status == 401)
-		hint = TD_ERROR_CREDENTIALS " (ticdc.basicAuth.secretName): ";
-	td_error_set(err, code, "%s%s", hint, message);
+	td_error_set(err, code, "%s", message);
+	err->cause = classify(response, message);
 	json_decref(root);
 }
 

@@ -87,7 +87,7 @@ bool td_ticdc_route_advance(struct td_ticdc_route *route, const struct td_error 
 		use_name(route, route->name_index);
 		return true;
 	}
-	if (!td_ticdc_is_wrong_name(err->text) || !route->fallbacks.host[0])
+	if (err->cause != TD_ERROR_CAUSE_WRONG_NAME || !route->fallbacks.host[0])
 		return false;
 	route->rejected_names++;
 	if (route->rejected_names >= NAME_COUNT)

@@ -205,7 +205,8 @@ static void handle_detail(struct td_ticdc_call *call, const struct td_http_respo
 			     "the changefeed's details are not in the expected format");
 	} else if (maintainer_len == 0) {
 		op->no_maintainer = true;
-		td_error_set(err, TD_ERR_PROTOCOL, TD_ERROR_NOT_RUNNING);
+		td_error_set(err, TD_ERR_PROTOCOL, "the changefeed is not running on any capture");
+		err->cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_RUNNING;
 	} else {
 		if (!td_ticdc_is_address(maintainer) ||
 		    !td_strlcpy_utf8(op->maintainer, sizeof(op->maintainer), maintainer))

@@ -351,17 +351,21 @@ static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 static void the_advice_fits_the_last_error(void **state)
 {
 	static const struct {
-		const char *error, *advice;
+		enum td_error_cause cause;
+		const char *advice;
 	} cases[] = {
-		{"401: " TD_ERROR_CREDENTIALS,
-		 "ticdc.basicAuth.secretName. To try again, create a new DrainRequest. The last error: 401"},
-		{TD_ERROR_NOT_LISTED, "check that the Helm value podSelector"},
-		{TD_ERROR_UNEXPECTED "GET /: " TD_ERROR_NOT_RUNNING, "cdc cli changefeed query"},
-		{TD_ERROR_NO_CAPTURE_ID, "TiCDC may still be starting"},
-		{TD_ERROR_NOT_SENT, "report a bug with the sidecar's log. To try again"},
-		{TD_ERROR_UNEXPECTED "GET /metrics: " TD_ERROR_ID_CHANGED, "TiCDC has probably restarted"},
-		{TD_ERROR_UNEXPECTED "GET /metrics", "Check that TiCDC's version is supported"},
-		{"500", "See TiCDC's log for the cause"},
+		{TD_ERROR_CAUSE_LOGIN_REFUSED,
+		 "Correct the Secret named in the Helm value ticdc.basicAuth.secretName. To try again, create a new "
+		 "DrainRequest. The last error: 500"},
+		{TD_ERROR_CAUSE_NO_CREDENTIALS, "Set the Helm value ticdc.basicAuth.secretName, and roll out new pods"},
+		{TD_ERROR_CAUSE_WRONG_NAME, "ticdc.tls.serverName"},
+		{TD_ERROR_CAUSE_NOT_LISTED, "check that the Helm value podSelector"},
+		{TD_ERROR_CAUSE_CHANGEFEED_NOT_RUNNING, "cdc cli changefeed query"},
+		{TD_ERROR_CAUSE_NO_CAPTURE_ID, "TiCDC may still be starting"},
+		{TD_ERROR_CAUSE_INVALID_REQUEST, "report a bug with the sidecar's log. To try again"},
+		{TD_ERROR_CAUSE_ID_CHANGED, "TiCDC has probably restarted"},
+		{TD_ERROR_CAUSE_UNEXPECTED_RESPONSE, "Check that TiCDC's version is supported"},
+		{TD_ERROR_CAUSE_UNKNOWN, "See TiCDC's log for the cause"},
 	};
 	struct td_core core = core_in(TD_STATE_TIMED_OUT);
 
@@ -371,7 +375,9 @@ static void the_advice_fits_the_last_error(void **state)
 	core.polls[TD_REQUEST_MOVE].failing_ms = 40000;
 	core.polls[TD_REQUEST_MOVE].failed_ms = 80000;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		(void)strcpy(core.last_error, cases[i].error);
+		/* TiCDC passes on the words of its sinks, so the text must not choose the advice. */
+		(void)strcpy(core.last_error, "500: kafka: the credentials are missing or wrong");
+		core.last_cause = cases[i].cause;
 		assert_non_null(strstr(words_for(&core, POD).message, cases[i].advice));
 	}
 }

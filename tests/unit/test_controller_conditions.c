@@ -516,6 +516,7 @@ static void whether_the_pods_are_found(void **state)
 	static const struct {
 		int64_t wanted;
 		const char *pod, *statefulsets, *no_answer;
+		enum td_error_cause error_cause;
 		bool has_one_capture, has_other_templates;
 		struct expected found;
 	} cases[] = {
@@ -529,10 +530,10 @@ static void whether_the_pods_are_found(void **state)
 			     .cause = TD_CAUSE_NO_ANSWER)},
 		{3, PORTS("8300", ""), .no_answer = "",
 		 .found = IS(FALSE, "NoAnswer", "requires TLS", .cause = TD_CAUSE_NO_ANSWER)},
-		{3, PORTS("8301", ""), .no_answer = "SSL: no alternative certificate subject name matches",
+		{3, PORTS("8301", ""), .no_answer = "x", .error_cause = TD_ERROR_CAUSE_WRONG_NAME,
 		 .found = IS(FALSE, "NoAnswer", "ticdc.tls.serverName", .cause = TD_CAUSE_NO_ANSWER)},
-		{3, BARE, .no_answer = "SSL certificate problem: unable to get local issuer certificate",
-		 .found = IS(FALSE, "NoAnswer", "needs the ca.crt", .cause = TD_CAUSE_NO_ANSWER)},
+		{3, BARE, .no_answer = "x", .error_cause = TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE,
+		 .found = IS(FALSE, "NoAnswer", "has the ca.crt", .cause = TD_CAUSE_NO_ANSWER)},
 		{0, .found = IS(FALSE, "NoPods", "app=ticdc", .cause = TD_CAUSE_NO_PODS)},
 		{0, NULL, STATEFULSET("", "cdc"),
 		 .found = IS(FALSE, "NoPods", "", "podSelector=app=cdc\\,db=a", .cause = TD_CAUSE_NO_PODS)},
@@ -540,11 +541,10 @@ static void whether_the_pods_are_found(void **state)
 		 .found = IS(FALSE, "NoPods", "", .cause = TD_CAUSE_NO_PODS)},
 		{0, NULL, STATEFULSET("", "$(id)"), .found = IS(FALSE, "NoPods", "", .cause = TD_CAUSE_NO_PODS)},
 		/* TiCDC has answered, so the message must not send the reader to the network. */
-		{3, BARE, .no_answer = "SSL: no alternative certificate subject name matches",
-		 .found = IS(FALSE, "NoAnswer", "TiCDC's certificate at port 8300 is not valid",
-			     .cause = TD_CAUSE_NO_ANSWER)},
-		{3, BARE, .no_answer = "SSL certificate problem: unable to get local issuer certificate",
-		 .found = IS(FALSE, "NoAnswer", "fails because of a certificate", .cause = TD_CAUSE_NO_ANSWER)},
+		{3, BARE, .no_answer = "x", .error_cause = TD_ERROR_CAUSE_WRONG_NAME,
+		 .found = IS(FALSE, "NoAnswer", "TiCDC's certificate is not valid", .cause = TD_CAUSE_NO_ANSWER)},
+		{3, BARE, .no_answer = "GET https://certificate.crt: refused",
+		 .found = IS(FALSE, "NoAnswer", "no TiCDC answers at port 8300", .cause = TD_CAUSE_NO_ANSWER)},
 		/* TiCDC's captures count, not the pods: it may have captures in other namespaces. */
 		{3, BARE, .has_one_capture = true,
 		 .found = IS(FALSE, "NoOtherCapture", "", .cause = TD_CAUSE_NO_OTHER_CAPTURE)},
@@ -575,6 +575,7 @@ static void whether_the_pods_are_found(void **state)
 			.pod = pod,
 			.config = &(const struct td_config){.ticdc_address = (char *)"127.0.0.1:8300"},
 			.no_answer = cases[i].no_answer,
+			.no_answer_cause = cases[i].error_cause,
 			.has_one_capture = cases[i].has_one_capture,
 			.has_other_templates = cases[i].has_other_templates,
 		};

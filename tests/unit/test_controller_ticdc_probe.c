@@ -60,6 +60,12 @@ struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const st
 	return NULL;
 }
 
+struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
+{
+	(void)call;
+	return NULL;
+}
+
 const struct td_capture *td_capture_find(const struct td_capture *captures, size_t count, const char *id)
 {
 	(void)captures, (void)count, (void)id;
@@ -120,7 +126,7 @@ static bool knows_checkpoints(const struct td_error *of_subject, const struct td
 static const struct td_error success = {.code = TD_OK};
 static const struct td_error closed = {.code = TD_ERR_TRANSPORT};
 static const struct td_error refused = {.code = TD_ERR_HTTP, .http_status = 401};
-static const struct td_error no_leader = {.code = TD_ERR_HTTP, .http_status = 500, .text = "election: no leader"};
+static const struct td_error no_leader = {.code = TD_ERR_HTTP, .cause = TD_ERROR_CAUSE_NO_LEADER, .http_status = 500};
 
 static void another_pod_of_the_same_cluster_is_asked_after_a_failure(void **state)
 {

@@ -123,7 +123,7 @@ static const struct outcome *ask(struct secure *secure, const char *url, const c
 static void assert_not_trusted(const struct outcome *outcome)
 {
 	assert_int_equal(outcome->err.code, TD_ERR_CONNECT);
-	assert_non_null(strstr(outcome->err.text, "SSL"));
+	assert_int_equal(outcome->err.cause, TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE);
 }
 
 static void server_signed_by_the_given_authority_is_trusted(void **state)
@@ -162,7 +162,8 @@ static void name_in_the_certificate_must_be_the_url_s_also_with_connect_to(void 
 	(void)state;
 	secure_init(&secure);
 	assert_int_equal(ask(&secure, "https://td.test/", all.authority.certificate_file)->status, 200);
-	assert_not_trusted(ask(&secure, "https://other.test/", all.authority.certificate_file));
+	assert_int_equal(ask(&secure, "https://other.test/", all.authority.certificate_file)->err.cause,
+			 TD_ERROR_CAUSE_WRONG_NAME);
 	secure_done(&secure);
 }
 
@@ -173,6 +174,7 @@ static void missing_authority_file_is_a_connect_error(void **state)
 	(void)state;
 	secure_init(&secure);
 	assert_int_equal(ask(&secure, secure.url, "/nowhere/ca.pem")->err.code, TD_ERR_CONNECT);
+	assert_int_equal(ask(&secure, secure.url, "/nowhere/ca.pem")->err.cause, TD_ERROR_CAUSE_CERTIFICATE_FILE);
 	secure_done(&secure);
 }
 
@@ -260,8 +262,33 @@ static void silent_handshake_is_a_connect_error(void **state)
 	request.connect_timeout_ms = 100;
 	outcome = perform(&bench, &request, NULL);
 	assert_int_equal(outcome->err.code, TD_ERR_CONNECT);
+	assert_int_equal(outcome->err.cause, TD_ERROR_CAUSE_SILENCE);
 	assert_int_equal(bench.peer.accepted, 1);
 	bench_done(&bench);
+}
+
+static void port_without_tls_is_called_so(void **state)
+{
+	struct td_http_request request;
+	struct secure secure;
+	struct evhttp *plain;
+	struct sockaddr_in address = {0};
+	socklen_t len = sizeof(address);
+	int fd;
+
+	(void)state;
+	secure_init(&secure);
+	plain = evhttp_new(td_loop_event_base(secure.bench.rig.loop));
+	/* A TLS record need not contain a line break, so only a limit makes this server respond. */
+	evhttp_set_max_headers_size(plain, 16);
+	fd = evhttp_bound_socket_get_fd(evhttp_bind_socket_with_handle(plain, "127.0.0.1", 0));
+	assert_return_code(getsockname(fd, (struct sockaddr *)&address, &len), errno);
+	snprintf(secure.url, sizeof(secure.url), "https://127.0.0.1:%d/", ntohs(address.sin_port));
+	request = get_request(secure.url);
+	request.tls.ca_file = all.authority.certificate_file;
+	assert_int_equal(perform(&secure.bench, &request, NULL)->err.cause, TD_ERROR_CAUSE_TLS_NOT_SERVED);
+	evhttp_free(plain);
+	secure_done(&secure);
 }
 
 /* As PowerShell writes it: UTF-16 behind its mark, and line ends of Windows. */
@@ -399,6 +426,19 @@ static void client_without_the_right_certificate_is_refused(void **state)
 	}
 }
 
+static void refused_identity_is_told_from_a_missing_file(void **state)
+{
+	const struct identity missing = {.certificate_file = "/nowhere/tls.crt", .key_file = "/nowhere/tls.key"};
+	struct mutual mutual;
+
+	(void)state;
+	mutual_init(&mutual, TLS1_2_VERSION);
+	assert_int_equal(ask_as(&mutual, NULL)->err.cause, TD_ERROR_CAUSE_HANDSHAKE_REFUSED);
+	assert_int_equal(ask_as(&mutual, &all.foreign)->err.cause, TD_ERROR_CAUSE_HANDSHAKE_REFUSED);
+	assert_int_equal(ask_as(&mutual, &missing)->err.cause, TD_ERROR_CAUSE_CERTIFICATE_FILE);
+	mutual_done(&mutual);
+}
+
 static void kept_connection_is_not_shared_between_identities(void **state)
 {
 	struct identity windows = {0};
@@ -432,9 +472,11 @@ int main(void)
 		cmocka_unit_test(unusable_new_certificate_leaves_the_old_one_in_service),
 		cmocka_unit_test(unusable_certificate_at_the_start_is_an_error_that_names_the_file),
 		cmocka_unit_test(silent_handshake_is_a_connect_error),
+		cmocka_unit_test(port_without_tls_is_called_so),
 		cmocka_unit_test(certificates_may_come_from_windows),
 		cmocka_unit_test(client_shows_its_certificate),
 		cmocka_unit_test(client_without_the_right_certificate_is_refused),
+		cmocka_unit_test(refused_identity_is_told_from_a_missing_file),
 		cmocka_unit_test(kept_connection_is_not_shared_between_identities),
 	};
 

@@ -4,6 +4,7 @@
 
 #include "base/date.h"
 #include "sidecar/readiness.h"
+#include "ticdc/client.h"
 
 #define WITH_HOOK(command) "{\"lifecycle\":{\"preStop\":{\"exec\":{\"command\":[" command "]}}}}"
 
@@ -154,7 +155,7 @@ static void start(struct test *test)
 				       .pod_name = "ticdc-0",
 				       .pod_uid = "u",
 				       .process.name = test->peer.server + strlen("http://")};
-	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){0});
+	context->ticdc = test->ticdc = td_ticdc_client_new(test->peer.http, &(struct td_ticdc_options){.user = test->user});
 	informers_start(&test->informers, context, (struct td_informer_options){.failed = informer_ignore_failure});
 	test->ready = td_readiness_new(context, &test->was_ready, &test->family);
 	assert_non_null(test->ready);
@@ -176,7 +177,7 @@ static void each_missing_thing_is_named_until_it_is_mended(void **state)
 					    [HOOK] = "http://localhost:8321/stop",
 					    [RIGHTS] = "no rights",
 					    [FOREIGN_HOOK] = "names another pod (before/ticdc-0)",
-					    [TICDC] = "TiCDC does not give the sidecar a valid status",
+					    [TICDC] = "no TiCDC gives a valid status",
 					    [MEMBERSHIP] = "has not joined its cluster",
 					    [USER] = "ticdc.basicAuth.secretName",
 					    [MOVES] = "ticdc.basicAuth.secretName",

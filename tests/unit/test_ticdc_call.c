@@ -28,6 +28,7 @@ static void an_error_says_what_was_asked_of_whom_and_what_came(void **state)
 		       "PUT http://%s/api/v1/captures/drain: 500: [CDC:ErrOwnerNotFound]owner not found", peer->host);
 	assert_string_equal(peer->err.text, wanted);
 	assert_int_equal(peer->err.http_status, 500);
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_NO_LEADER);
 }
 
 /* Its certificate may be made for another name, and then an error with that name would send people to the wrong place. */
@@ -50,9 +51,13 @@ static void refused_credentials_are_called_so(void **state)
 	struct peer *peer = *state;
 
 	assert_string_equal(ask(peer, DRAIN, rules), "ERR");
-	assert_non_null(strstr(peer->err.text, "credentials"));
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_NO_CREDENTIALS);
+	peer_client(peer, "cdc", NULL);
 	assert_string_equal(ask(peer, RESIGN, rules), "ERR");
-	assert_non_null(strstr(peer->err.text, "credentials"));
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_REFUSED);
+	peer_client(peer, "cdc", "/nowhere/password");
+	assert_string_equal(ask(peer, RESIGN, rules), "ERR");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_CREDENTIALS_FILE);
 }
 
 /* As Go's server says it, in plain text. */
@@ -63,19 +68,27 @@ static void a_port_that_speaks_tls_is_called_so(void **state)
 	struct peer *peer = *state;
 
 	assert_string_equal(ask(peer, STATUS, rules), "ERR");
-	assert_non_null(
-		strstr(peer->err.text, "400: TiCDC expects TLS on this port: set the Helm value ticdc.tls.secretName"));
+	assert_non_null(strstr(peer->err.text, "400: TiCDC expects TLS on this port"));
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_TLS_REQUIRED);
 }
 
 /* Whoever starts a capture's pod anew relies on the difference. */
 static void a_closed_port_is_told_from_silence(void **state)
 {
 	struct peer *peer = *state;
+	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof(address);
+	/* A socket that is bound and does not listen refuses connections, and keeps its port. */
+	int closed = socket(AF_INET, SOCK_STREAM, 0);
 
-	strcpy(peer->address, "127.0.0.1:1"); /* one that was free before may be somebody else's by now */
+	assert_return_code(bind(closed, (struct sockaddr *)&address, len), errno);
+	assert_return_code(getsockname(closed, (struct sockaddr *)&address, &len), errno);
+	(void)snprintf(peer->address, sizeof(peer->address), "127.0.0.1:%d", ntohs(address.sin_port));
 	assert_string_equal(ask(peer, STATUS, NULL), "ERR");
 	assert_int_equal(peer->err.code, TD_ERR_CONNECT);
 	assert_int_equal(peer->err.sys_errno, ECONNREFUSED);
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_CONNECTION_REFUSED);
+	close(closed);
 }
 
 static void small_calls_wait_five_seconds(void **state)
@@ -90,6 +103,7 @@ static void small_calls_wait_five_seconds(void **state)
 	for (size_t i = 0; i < COUNT(small); i++) {
 		assert_string_equal(ask(peer, small[i], silence), "ERR");
 		assert_int_equal(peer->err.code, TD_ERR_TIMEOUT);
+		assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_SILENCE);
 	}
 }
 

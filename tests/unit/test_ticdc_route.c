@@ -6,8 +6,7 @@
 #include <errno.h>
 
 static const struct td_error refused = {.code = TD_ERR_CONNECT, .sys_errno = ECONNREFUSED};
-static const struct td_error wrong_name = {.code = TD_ERR_CONNECT,
-					   .text = "SSL: no alternative certificate subject name matches target host name"};
+static const struct td_error wrong_name = {.code = TD_ERR_CONNECT, .cause = TD_ERROR_CAUSE_WRONG_NAME};
 
 static struct td_ticdc_route route_of(uint16_t port, const char *host, unsigned name_index)
 {
@@ -81,7 +80,7 @@ static void no_other_error_repeats_a_request(void **state)
 		{.code = TD_OK},
 		{.code = TD_ERR_CONNECT, .sys_errno = ETIMEDOUT},
 		{.code = TD_ERR_CONNECT, .text = "SSL certificate problem: unable to get local issuer certificate"},
-		{.code = TD_ERR_TRANSPORT, .sys_errno = ECONNREFUSED, .text = "subject name"},
+		{.code = TD_ERR_TRANSPORT, .sys_errno = ECONNREFUSED, .cause = TD_ERROR_CAUSE_WRONG_NAME},
 	};
 	struct td_ticdc_route route = route_of(8301, "a.b.c", 0);
 

@@ -90,12 +90,21 @@ static void refuse(struct td_ticdc_call *call, int http_status, const char *text
 {
 	(void)td_error_set(&call->err, TD_ERR_HTTP, "http://%s: %d: %s", call->address, http_status, text);
 	call->err.http_status = http_status;
+	if (http_status == 401)
+		call->err.cause = TD_ERROR_CAUSE_LOGIN_REFUSED;
+}
+
+static void refuse_without_leader(struct td_ticdc_call *call)
+{
+	refuse(call, 500, "election: no leader");
+	call->err.cause = TD_ERROR_CAUSE_NO_LEADER;
 }
 
 static void refuse_connection(struct td_ticdc_call *call)
 {
 	(void)td_error_set(&call->err, TD_ERR_CONNECT, "http://%s: connection refused", call->address);
 	call->err.sys_errno = ECONNREFUSED;
+	call->err.cause = TD_ERROR_CAUSE_CONNECTION_REFUSED;
 }
 
 static int port_of(const struct td_ticdc_call *call)
@@ -126,7 +135,7 @@ static bool serve_through_coordinator(struct td_ticdc_call *call, int capture)
 	if (call->endpoint->reach == REACH_COORDINATOR_WITH_PASSWORD && call->daemon->pod->flaw == FLAW_PASSWORD)
 		refuse(call, 401, "CDC:ErrUnauthorized");
 	else if (!coordinator)
-		refuse(call, 500, "election: no leader");
+		refuse_without_leader(call);
 	else if (coordinator->node_lost_ms != NEVER || has_trouble(coordinator, TROUBLE_TICDC_HUNG))
 		return false;
 	else if (!ticdc->captures[ticdc->coordinator].runs)
@@ -170,6 +179,7 @@ static int64_t draw_delay_ms(const struct daemon *daemon)
 static void time_out(struct td_ticdc_call *call)
 {
 	(void)td_error_set(&call->err, TD_ERR_TIMEOUT, "http://%s: timed out", call->address);
+	call->err.cause = TD_ERROR_CAUSE_SILENCE;
 }
 
 static bool waits_for_hung_process(const struct td_ticdc_call *call, const struct pod *host)

@@ -3,6 +3,7 @@
  * leave out values that are unsafe in a shell. */
 #include "controller/checks/conditions.h"
 
+#include "api/advice.h"
 #include "api/message.h"
 #include "api/pod_endpoint.h"
 #include "base/buf.h"
@@ -329,29 +330,17 @@ static void suggest_port(struct td_condition *condition, const struct td_pods_fo
 		td_cure_values(condition, "ticdc.port=%lld", (long long)port);
 }
 
-/* Reports that TiCDC does not respond, and suggests a fix. The fix is chosen by the text of
- * libcurl's error, because only the text tells a wrong server name from a wrong CA. */
+/* Reports that TiCDC does not respond, and suggests a fix. */
 static void describe_no_answer(struct td_condition *ret, const struct td_pods_found_input *input)
 {
+	const struct td_advice *advice = td_advice_for(input->no_answer_cause, false);
 	const char *error = input->no_answer;
 	const char *label = error[0] ? ". The error: " : "";
 	unsigned port = tried_port(input);
 
-	if (td_ticdc_is_wrong_name(error)) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoAnswer",
-			"TiCDC's certificate at port %u is not valid for the host name that the "
-			"controller uses. Set the Helm value ticdc.tls.serverName to a name in "
-			"that certificate. The error: %s",
-			port, error);
-	} else if (strstr(error, "certificate") || strstr(error, ".crt")) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoAnswer",
-			"the TLS connection to TiCDC at port %u fails because of a certificate. "
-			"Check the Secret named in the Helm value ticdc.tls.secretName. It needs "
-			"the ca.crt that signed TiCDC's certificate, and a tls.crt and tls.key "
-			"that TiCDC accepts. The error: %s",
-			port, error);
+	if (advice->blames_settings) {
+		td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer", "%s. %s. The error: %s",
+				 advice->fact, advice->cure, error);
 	} else {
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "NoAnswer",

@@ -51,6 +51,7 @@ struct td_pods_found_input {
 	/* NULL if TiCDC responds. Otherwise the reason why it does not, or "" if the reason is not
 	 * known. */
 	const char *no_answer;
+	enum td_error_cause no_answer_cause;
 	/* True if TiCDC has no second capture, neither in these pods nor elsewhere. */
 	bool has_one_capture;
 	bool has_other_templates;

@@ -192,6 +192,7 @@ struct td_ticdc_snapshot {
 	/* The error of a failed request to TiCDC, or "" if none has failed. If requests to several
 	 * pods have failed, the error of the pod that is updated next is preferred. */
 	const char *error;
+	enum td_error_cause error_cause;
 	/* The error of the last request for TiCDC's list of captures, or "". */
 	const char *captures_error;
 };

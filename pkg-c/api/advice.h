@@ -1,0 +1,22 @@
+/* What to tell the user about a failed request to TiCDC. Reports, Events and conditions all take
+ * their words from here, so one cause has one cure wherever it is shown. */
+#ifndef TD_API_ADVICE_H
+#define TD_API_ADVICE_H
+
+#include "base/error.h"
+
+struct td_advice {
+	/* What is wrong, as a clause that can begin a message. It has no full stop. */
+	const char *fact;
+	/* What to do, as a sentence without its full stop. */
+	const char *cure;
+	/* True if the cause proves that a setting or a Secret is wrong, so that waiting does not
+	 * help. Silence or a closed port proves nothing: TiCDC may be starting. */
+	bool blames_settings;
+};
+
+/* Returns the advice for a cause, never NULL. `has_seen_ticdc` is true if TiCDC has ever given a
+ * valid status at this address. If it has not, an unspecific failure may mean a wrong port. */
+const struct td_advice *td_advice_for(enum td_error_cause cause, bool has_seen_ticdc);
+
+#endif
