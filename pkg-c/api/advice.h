@@ -5,6 +5,9 @@
 
 #include "base/error.h"
 
+/* The cure for a TiCDC that cannot be drained. */
+#define TD_UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
+
 struct td_advice {
 	/* What is wrong, as a clause that can begin a message. It has no full stop. */
 	const char *fact;

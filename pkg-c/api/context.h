@@ -11,6 +11,7 @@
 struct td_context {
 	const struct td_config *config;
 	struct td_loop *loop;
+	struct td_http_client *http;
 	struct td_kube_client *kube;
 	struct td_ticdc_client *ticdc;
 	/* The caches. Their values are struct td_pod and struct td_drainrequest. */

@@ -1,14 +1,13 @@
 /* Lost work never sounds like progress: a message gives the verdict first, then its cause. */
 #include "api/drain_result.h"
 
+#include "api/advice.h"
 #include "api/drain_phrases.h"
 #include "api/message.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-
-#define UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
 
 /* Formats the work that was left when the drain ended. */
 static const char *format_unmoved(const struct td_core *core, char into[96])
@@ -193,7 +192,7 @@ void td_drain_describe_undrained(const struct td_core *core, const char *pod,
 	} else if (td_core_looks_empty(core) && core->family == TD_FAMILY_UNDRAINABLE) {
 		set_message(ret,
 			    "%s %s: it looked empty, but this version of TiCDC cannot confirm "
-			    "that. %s" UPGRADE_TICDC,
+			    "that. %s" TD_UPGRADE_TICDC,
 			    pod, unproven_verdict(core),
 			    core->desired.pod_terminating ? "" : "The pod keeps running. ");
 	} else if (td_core_looks_empty(core)) {
@@ -205,7 +204,7 @@ void td_drain_describe_undrained(const struct td_core *core, const char *pod,
 		td_drain_append_last_error(core, ret);
 	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
 		set_message(ret,
-			    "%s %s: this version of TiCDC cannot be drained. %s. " UPGRADE_TICDC,
+			    "%s %s: this version of TiCDC cannot be drained. %s. " TD_UPGRADE_TICDC,
 			    pod, verdict, format_unmoved(core, work));
 	} else if (td_core_moves_by_table(core)) {
 		describe_two_marks(core, pod, ret);
@@ -302,7 +301,7 @@ void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 	else if (core->family == TD_FAMILY_UNDRAINABLE)
 		set_message(ret,
 			    "this version of TiCDC cannot be drained: %s would be left in "
-			    "%s. " UPGRADE_TICDC,
+			    "%s. " TD_UPGRADE_TICDC,
 			    work, pod);
 	else if (!core->peers.available)
 		set_message(ret,

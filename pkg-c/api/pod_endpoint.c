@@ -123,3 +123,12 @@ struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
 	set_fallbacks(config, hints, &storage->fallbacks);
 	return point_into(storage);
 }
+
+void td_sidecar_address(const struct td_config *config, const struct td_pod *pod,
+			char into[TD_ADDRESS_MAX])
+{
+	char port[8];
+
+	td_snprintf_utf8(port, sizeof(port), ":%u", pod->sidecar_port);
+	td_pod_address(pod->ip, pod->sidecar_port ? port : config->listen, into);
+}

@@ -35,4 +35,8 @@ struct td_ticdc_endpoint td_remote_endpoint(const struct td_config *config,
 					    const struct td_kube_object *pod,
 					    struct td_pod_endpoint *storage);
 
+/* Writes the "host:port" at which the pod's sidecar serves its probes and metrics. */
+void td_sidecar_address(const struct td_config *config, const struct td_pod *pod,
+			char into[TD_ADDRESS_MAX]);
+
 #endif

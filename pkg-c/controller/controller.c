@@ -4,7 +4,7 @@
  *   plan.c       decides, with the rules of rules.c
  *   status.c     reports the decision
  *   actions.c    carries it out, once the decision is written to the status
- *   prechecks.c, ticdc_probe.c    ask what the next reconcile needs to know
+ *   prechecks.c, ticdc_probe.c, dry_run.c    ask what the next reconcile needs to know
  *
  * Response callbacks only store the result and queue the next reconcile. */
 #include "controller/controller.h"
@@ -31,6 +31,7 @@ struct td_controller {
 	struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	struct td_ticdc_probe *probe;
+	struct td_dry_run *dry_run;
 	struct td_observer observer;
 	struct td_template_writer status;
 	struct td_actions actions;
@@ -173,6 +174,7 @@ static void reconcile_template(struct td_controller *controller,
 	}
 	td_prechecks_run(controller->prechecks, plan.pace, sync == TD_STATUS_NEEDS_POD_LIST, clock);
 	td_ticdc_probe_run(controller->probe, &observer->probe_scope, plan.pace, clock);
+	td_dry_run_start_or_wake(controller->dry_run, &observer->dry_run_scope, clock);
 }
 
 static enum td_sidecar_intent intent_of(const struct td_sidecartemplate *template)
@@ -276,11 +278,13 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 		controller->templates = watch_templates(controller, context);
 	controller->prechecks = td_prechecks_new(queue, controller->templates, token_file);
 	controller->probe = td_ticdc_probe_new(queue);
+	controller->dry_run = td_dry_run_new(queue);
 	controller->observer = (struct td_observer){
 		.context = context,
 		.templates = controller->templates,
 		.prechecks = controller->prechecks,
 		.probe = controller->probe,
+		.dry_run = controller->dry_run,
 		.previewer = &controller->previewer,
 		.made_with = made_with,
 	};
@@ -305,6 +309,7 @@ struct td_controller *td_controller_free(struct td_controller *controller)
 	td_queue_cancel(&controller->previewer.call);
 	td_events_done(&controller->events);
 	td_observer_done(&controller->observer);
+	td_dry_run_free(controller->dry_run);
 	td_ticdc_probe_free(controller->probe);
 	td_prechecks_free(controller->prechecks);
 	if (controller->templates)

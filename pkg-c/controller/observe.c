@@ -515,6 +515,29 @@ static void observe_subject(struct td_observer *observer, uint64_t pod_set_key,
 	td_prechecks_report(observer->prechecks, &subject, clock->now_ms, &snapshot->checks);
 }
 
+/* True if the release's values are worth a dry run: the controller has the current ones, pods shall
+ * get them, and no other condition already says that they do not fit. */
+static bool needs_dry_run(const struct td_snapshot *snapshot)
+{
+	return snapshot->is_current && snapshot->mode != TD_ROLLOUT_REMOVE &&
+	       !snapshot->missing_values;
+}
+
+static void observe_dry_run(struct td_observer *observer)
+{
+	struct td_snapshot *snapshot = &observer->snapshot;
+	struct td_dry_run_scope *scope = &observer->dry_run_scope;
+
+	*scope = (struct td_dry_run_scope){0};
+	if (!needs_dry_run(snapshot))
+		return;
+	scope->pod = td_dry_run_choose_pod(snapshot, observer->probe_scope.subject);
+	scope->key = td_hash_add(observer->spec_key, observer->probe_scope.survey_key) | 1;
+	snapshot->dry_run_is_pending = td_dry_run_is_pending(observer->dry_run, scope);
+	snapshot->checks.conditions[TD_CONDITION_DRAINABLE] =
+		scope->pod ? td_dry_run_condition(observer->dry_run) : NULL;
+}
+
 void td_observe(struct td_observer *observer, const struct td_kube_object *template_object,
 		const struct td_stored_status *stored, struct td_clock *clock)
 {
@@ -556,6 +579,7 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 
 	observe_values(observer, template);
 	observe_subject(observer, pod_set_key, clock);
+	observe_dry_run(observer);
 	observe_progress(observer, clock->now_ms);
 	snapshot->watch_is_stale = has_silent_watch(observer) || snapshot->checks.watch_lags;
 }

@@ -4,6 +4,7 @@
 #ifndef TD_CONTROLLER_OBSERVE_H
 #define TD_CONTROLLER_OBSERVE_H
 
+#include "controller/dry_run.h"
 #include "controller/previewer.h"
 #include "controller/plan/history.h"
 #include "controller/plan/ledger.h"
@@ -18,6 +19,7 @@ struct td_observer {
 	const struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	const struct td_ticdc_probe *probe;
+	const struct td_dry_run *dry_run;
 	const struct td_previewer *previewer;
 	/* The version of the sidecar that this controller was installed with. The controller
 	 * expects this value in the SidecarTemplate's spec.madeWith. */
@@ -35,6 +37,7 @@ struct td_observer {
 	 * reconcile. */
 	struct td_snapshot snapshot;
 	struct td_probe_scope probe_scope;
+	struct td_dry_run_scope dry_run_scope;
 
 	/* The storage that the snapshot points into. Its arrays have room for `capacity` pods. */
 	size_t capacity;

@@ -275,6 +275,7 @@ struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 		.password_file = null_if_empty(config->ticdc_password_file)};
 	struct td_context context = {.config = config,
 				     .loop = daemon->args.loop,
+				     .http = daemon->http,
 				     .kube = daemon->context.kube,
 				     .ticdc = td_ticdc_client_new(daemon->http, &ticdc),
 				     .namespace_ = daemon->kube_config.namespace_,

@@ -2,10 +2,10 @@
  * request, but even its error response shows that it is alive. */
 #include "peers/sidecar_probe.h"
 
+#include "api/pod_endpoint.h"
 #include "base/memory.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define PERIOD_MS 3000
@@ -50,7 +50,6 @@ struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 					      void (*changed)(void *userdata), void *userdata)
 {
 	struct td_sidecar_probe *probe = td_alloc(sizeof(*probe));
-	char port[8];
 
 	probe->context = context;
 	probe->changed = changed;
@@ -58,8 +57,7 @@ struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 	/* The kubelet's readiness probe uses the same port. If the pod is Ready, the port must
 	 * therefore have been open. */
 	probe->was_open = pod->ready;
-	(void)snprintf(port, sizeof(port), ":%u", pod->sidecar_port);
-	td_pod_address(pod->ip, pod->sidecar_port ? port : context->config->listen, probe->address);
+	td_sidecar_address(context->config, pod, probe->address);
 	probe->timer = td_timer_new(context->loop, send_probe, probe);
 	td_timer_arm(probe->timer, probe->was_open ? PERIOD_MS : 0);
 	return probe;

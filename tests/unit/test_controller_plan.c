@@ -134,6 +134,8 @@ static void make_checks(const char *words, struct world *world)
 		{"paused", TD_CONDITION_POD_RECREATED, TD_CAUSE_PAUSED},
 		{"no-token", TD_CONDITION_SIDECARS_AUTHORIZED, TD_CAUSE_OTHER},
 		{"one-capture", TD_CONDITION_PODS_FOUND, TD_CAUSE_OTHER},
+		{"wrong-values", TD_CONDITION_DRAINABLE, TD_CAUSE_WRONG_VALUES},
+		{"undrainable", TD_CONDITION_DRAINABLE, TD_CAUSE_OTHER},
 		{"staged", TD_CONDITION_TICDC_UNCHANGED, TD_CAUSE_OTHER},
 	};
 	struct td_check_snapshot *checks = &world->snapshot.checks;
@@ -170,6 +172,7 @@ static void make_surroundings(const char *words, struct world *world)
 	snapshot->watch_is_stale = has(words, "blind");
 	snapshot->values_are_in_doubt = has(words, "doubt");
 	snapshot->sidecar_is_left_out = has(words, "mark");
+	snapshot->dry_run_is_pending = has(words, "untested");
 	snapshot->was_ready = has(words, "was-ready");
 	snapshot->expected = (int64_t)snapshot->count + has(words, "missing");
 	snapshot->missing_overdue = has(words, "for-long");
@@ -431,6 +434,32 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 	assert_examples(examples, COUNT(examples));
 }
 
+static void wrong_values_cost_no_healthy_pod(void **state)
+{
+	static const struct example examples[] = {
+		{"a healthy pod stays", ALL, "old | old", "wrong-values", "Refused!", WAIT, "wrong-values"},
+		{"also if a user has drained it", ALL, "old drained by-user empty | old", "wrong-values", "Refused!", WAIT, "wrong-values"},
+		{"the dry run comes first", ALL, "old | old", "untested", "Checking", WAIT, ""},
+		{"an outdated failure is not reported", ALL, "old | old", "wrong-values untested", "Checking", WAIT, ""},
+		{"a broken pod is repaired", ALL, "old | old crashes", "wrong-values", "Draining", DRAIN, ""},
+		{"without a dry run", ALL, "old | old crashes", "untested", "Draining", DRAIN, ""},
+		{"a drain that has begun is finished", ALL, "old | old drained empty", "wrong-values", "Replacing", EVICT, ""},
+		{"an image still changes in place", ALL, "old-image | -", "wrong-values", "NewImage", IMAGE, ""},
+		{"the first look shows them", LOOK, "bare | bare", "wrong-values", "Refused!", WAIT, "wrong-values"},
+		{"and waits for the dry run", LOOK, "bare | bare", "untested", "Checking", WAIT, ""},
+		{"they show after the rollout", ALL, "- | -", "was-ready wrong-values", "Refused!", WAIT, "wrong-values"},
+		{"which is not Complete without a dry run", ALL, "- | -", "untested", "Checking", WAIT, ""},
+		{"but stays so during the next", ALL, "- | -", "was-ready untested", "Complete+", WAIT, ""},
+		{"an undrainable TiCDC is named, and Ready", ALL, "- | -", "undrainable", "Complete+", WAIT, "Note: undrainable"},
+		{"also in the first look", LOOK, "bare | bare", "undrainable", "Looking+", WAIT, "Note: undrainable"},
+		{"and with NewPods", NEW, "bare | -", "undrainable", "OnlyNewPods+", WAIT, "Note: undrainable"},
+		{"it holds no pod back", ALL, "old | old", "undrainable", "Draining", DRAIN, ""},
+	};
+
+	(void)state;
+	assert_examples(examples, COUNT(examples));
+}
+
 /* clang-format on */
 
 static void pods_that_leave_or_are_being_replaced_are_not_up_to_date(void **state)
@@ -498,6 +527,7 @@ int main(void)
 		cmocka_unit_test(one_pod_is_disrupted_at_a_time),
 		cmocka_unit_test(the_status_is_true_now),
 		cmocka_unit_test(a_rollout_that_does_not_help_stops_and_goes_on),
+		cmocka_unit_test(wrong_values_cost_no_healthy_pod),
 		cmocka_unit_test(pods_that_leave_or_are_being_replaced_are_not_up_to_date),
 		cmocka_unit_test(the_advice_for_an_outdated_template_says_what_its_command_does),
 		cmocka_unit_test(every_situation_has_a_reason_and_a_message_with_known_placeholders),

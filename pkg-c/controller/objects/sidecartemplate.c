@@ -34,6 +34,7 @@ static const char *const type_names[TD_CONDITION_COUNT] = {
 	[TD_CONDITION_GRACE_PERIOD_KEPT] = "GracePeriodKept",
 	[TD_CONDITION_NEW_PODS_PROTECTED] = "NewPodsProtected",
 	[TD_CONDITION_REPLACEMENT_MATCHES] = "ReplacementMatches",
+	[TD_CONDITION_DRAINABLE] = "Drainable",
 };
 
 static const char *const status_names[] = {

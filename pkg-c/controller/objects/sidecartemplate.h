@@ -32,6 +32,7 @@ enum td_condition_type {
 	TD_CONDITION_GRACE_PERIOD_KEPT,
 	TD_CONDITION_NEW_PODS_PROTECTED,
 	TD_CONDITION_REPLACEMENT_MATCHES,
+	TD_CONDITION_DRAINABLE,
 	TD_CONDITION_COUNT
 };
 
@@ -69,6 +70,8 @@ enum td_cause {
 	/* A Helm value is missing: the name of the TLS Secret, or a podSelector that selects only
 	 * one TiCDC cluster. */
 	TD_CAUSE_VALUES_MISSING,
+	/* A dry run has proven that a new sidecar could not use TiCDC with the Helm values. */
+	TD_CAUSE_WRONG_VALUES,
 	/* Pods have an injected sidecar, but the Helm release has no SidecarTemplate any more. */
 	TD_CAUSE_NO_TEMPLATE,
 	/* Pods have an injected sidecar, but spec.rollout is now "Look" (observe only), so new pods

@@ -305,6 +305,8 @@ static struct td_plan start_replacement(const struct td_snapshot *snapshot,
 		return report(TD_SITUATION_FUTILE, pod);
 	if (td_must_await_progress(snapshot, pod))
 		return await_progress(snapshot, pod);
+	if (snapshot->dry_run_is_pending && td_dry_run_guards(pod))
+		return report(TD_SITUATION_CHECKING, pod);
 	/* TiCDC in this pod does not respond, so a drain would probably fail. Wait for the result
 	 * of the pod's dry-run DrainRequest, which can tell the user why. */
 	if (!ticdc_responds && pod->preview == TD_PREVIEW_PENDING && !snapshot->preview_overdue)
@@ -372,6 +374,13 @@ static bool awaits_preview(const struct td_pod_snapshot *pod)
 	return pod->preview == TD_PREVIEW_PENDING;
 }
 
+/* True if the status cannot say Ready before the dry run has ended. A status that is Ready stays so
+ * while the dry run is repeated. */
+static bool awaits_dry_run(const struct td_snapshot *snapshot)
+{
+	return snapshot->dry_run_is_pending && !snapshot->was_ready;
+}
+
 static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *subject = td_plan_subject(snapshot);
@@ -391,6 +400,8 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 		return report(snapshot->preview_overdue ? TD_SITUATION_PREVIEW_OVERDUE
 							: TD_SITUATION_CHECKING,
 			      unseen);
+	if (awaits_dry_run(snapshot))
+		return report(TD_SITUATION_CHECKING, subject);
 	return report(TD_SITUATION_LOOKING, NULL);
 }
 
@@ -432,6 +443,7 @@ static struct td_plan conclude(const struct td_snapshot *snapshot)
 	const struct td_pod_snapshot *keeper = find_pod(snapshot, keeps_sidecar);
 	const struct td_pod_snapshot *changed = find_pod(snapshot, keeps_changed_image);
 	const struct td_condition *fault = find_injection_fault(snapshot);
+	const struct td_condition *wrong_values = td_find_wrong_values(snapshot);
 
 	if (unsettled)
 		return await_pod(snapshot, unsettled);
@@ -449,10 +461,14 @@ static struct td_plan conclude(const struct td_snapshot *snapshot)
 		return report(TD_SITUATION_SIDECARS_UNSELECTED, NULL);
 	if (fault)
 		return report_failed_check(fault, NULL);
+	if (wrong_values)
+		return report_failed_check(wrong_values, NULL);
 	if (snapshot->mode == TD_ROLLOUT_ALL_PODS && changed)
 		return report(TD_SITUATION_IMAGE_CHANGED, changed);
 	if (td_must_await_progress(snapshot, NULL))
 		return await_progress(snapshot, NULL);
+	if (awaits_dry_run(snapshot))
+		return report(TD_SITUATION_CHECKING, NULL);
 	return settled(outdated ? TD_SITUATION_ONLY_NEW_PODS : TD_SITUATION_COMPLETE);
 }
 

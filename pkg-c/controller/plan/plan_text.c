@@ -343,6 +343,16 @@ static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 		       first, count - 1);
 }
 
+/* Appends the message of this condition if it is False. */
+static void append_warning(const struct td_snapshot *snapshot, enum td_condition_type type,
+			   char *message)
+{
+	const struct td_condition *warning = snapshot->checks.conditions[type];
+
+	if (warning && warning->status == TD_STATUS_FALSE)
+		append(message, ". Note: %s", warning->message);
+}
+
 static void describe_look(const struct facts *facts, char *message)
 {
 	static const enum td_condition_type warnings[] = {TD_CONDITION_NEW_PODS_PROTECTED,
@@ -357,12 +367,8 @@ static void describe_look(const struct facts *facts, char *message)
 	       "a sidecar are then drained and replaced, one at a time",
 	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
 	append_opted_out(snapshot, message);
-	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++) {
-		const struct td_condition *warning = snapshot->checks.conditions[warnings[i]];
-
-		if (warning && warning->status == TD_STATUS_FALSE)
-			append(message, ". Note: %s", warning->message);
-	}
+	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++)
+		append_warning(snapshot, warnings[i], message);
 }
 
 static void describe_kept_sidecar(const struct facts *facts, char *message)
@@ -634,4 +640,7 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		expand(states[plan->situation].text, &facts, into);
 	else
 		states[plan->situation].describe(&facts, into);
+	/* An undrainable TiCDC must not fail Helm or Flux, so the status stays Ready. */
+	if (states[plan->situation].health == TD_HEALTH_READY)
+		append_warning(snapshot, TD_CONDITION_DRAINABLE, into);
 }

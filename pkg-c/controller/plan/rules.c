@@ -113,6 +113,19 @@ bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_c
 	       check->cause == TD_CAUSE_TOO_OLD;
 }
 
+const struct td_condition *td_find_wrong_values(const struct td_snapshot *snapshot)
+{
+	const struct td_condition *drainable = snapshot->checks.conditions[TD_CONDITION_DRAINABLE];
+	bool is_proven = drainable && drainable->cause == TD_CAUSE_WRONG_VALUES;
+
+	return is_proven && !snapshot->dry_run_is_pending ? drainable : NULL;
+}
+
+bool td_dry_run_guards(const struct td_pod_snapshot *pod)
+{
+	return !td_pod_is_broken(pod) && !td_replacement_started(pod);
+}
+
 static bool check_matters(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
 			  enum td_condition_type type)
 {
@@ -131,6 +144,8 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 	 * down and needs no drain. */
 	if (type == TD_CONDITION_PODS_FOUND)
 		return !pod->ticdc_down && !td_replacement_started(pod);
+	if (type == TD_CONDITION_DRAINABLE)
+		return td_find_wrong_values(snapshot) && td_dry_run_guards(pod);
 	return true;
 }
 
@@ -143,7 +158,7 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 	static const enum td_condition_type required[] = {
 		TD_CONDITION_POD_RECREATED,	  TD_CONDITION_POD_ADMITTED,
 		TD_CONDITION_SIDECARS_AUTHORIZED, TD_CONDITION_PODS_FOUND,
-		TD_CONDITION_EVICTION_ALLOWED,
+		TD_CONDITION_DRAINABLE,		  TD_CONDITION_EVICTION_ALLOWED,
 	};
 
 	for (size_t i = 0; i < sizeof(required) / sizeof(required[0]); i++) {

@@ -42,6 +42,14 @@ bool td_checks_are_fresh(const struct td_snapshot *snapshot);
  * sidecar. */
 bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_condition *check);
 
+/* Returns the condition Drainable if the current dry run has proven the release's values wrong, or
+ * else NULL. Neither silence nor an undrainable TiCDC proves that. */
+const struct td_condition *td_find_wrong_values(const struct td_snapshot *snapshot);
+
+/* True if wrong values keep the pod from being replaced. A broken or drained pod has nothing to
+ * lose. */
+bool td_dry_run_guards(const struct td_pod_snapshot *pod);
+
 /* Returns the failed check that forbids replacing the pod, or NULL if there is none. Checks without
  * a valid result are ignored. */
 const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,

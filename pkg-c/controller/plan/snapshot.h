@@ -238,6 +238,9 @@ struct td_snapshot {
 	bool missing_overdue;
 	/* True if a dry-run DrainRequest has been open for too long. */
 	bool preview_overdue;
+	/* True if the controller's own dry run (dry_run.h) has not ended since the pods last
+	 * changed. The condition Drainable is then that of an earlier dry run, or NULL. */
+	bool dry_run_is_pending;
 
 	/* The name and uid of the pod that is terminating or gone, and whose replacement does not
 	 * exist yet. Both are "" if there is none. */

@@ -148,6 +148,7 @@ static void compose(const struct td_status_report *report, const struct td_store
 {
 	const struct td_snapshot *snapshot = report->snapshot;
 	const struct td_plan *plan = report->plan;
+	const struct td_condition *drainable = snapshot->checks.conditions[TD_CONDITION_DRAINABLE];
 	enum td_health health = td_situation_health(plan->situation);
 
 	ret->generation = stored->template.generation;
@@ -172,6 +173,8 @@ static void compose(const struct td_status_report *report, const struct td_store
 	ret->conditions[TD_CONDITION_READY].status = status_of(health == TD_HEALTH_READY);
 	ret->conditions[TD_CONDITION_STALLED].status = status_of(health == TD_HEALTH_STALLED);
 	ret->conditions[TD_CONDITION_NEW_PODS_PROTECTED] = *report->protection;
+	if (drainable)
+		ret->conditions[TD_CONDITION_DRAINABLE] = *drainable;
 	if (snapshot->futile_replacements)
 		describe_futility(snapshot->futile_replacements,
 				  &ret->conditions[TD_CONDITION_REPLACEMENT_MATCHES]);

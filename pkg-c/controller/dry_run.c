@@ -1,0 +1,303 @@
+/* A dry run has these steps, and ends with the first that fails:
+ *
+ *   1. Read the certificates and the password.
+ *   2. Detect TiCDC's family. That tests the port and the TLS handshake.
+ *   3. Ask TiCDC to move a table of a made-up changefeed. That tests the login.
+ *
+ * The values count as wrong only on evidence: an error that api/advice.h blames on them, or a
+ * sidecar that refuses them. A closed port or silence may as well be a NetworkPolicy. */
+#include "controller/dry_run.h"
+
+#include "api/advice.h"
+#include "api/pod_endpoint.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "controller/objects/cure.h"
+#include "settings/validate.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PERIOD_MS 60000
+#define RETRY_MS 10000
+#define SIDECAR_TIMEOUT_MS 2000
+#define SIDECAR_METRICS_MAX 65536
+/* The last result is withdrawn after this many dry runs in a row without a verdict. A single one
+ * may have met an election, or a pod that was just stopping. */
+#define MISSES_MAX 2
+#define PROBE_NAME "ticdc-drain-probe"
+
+struct td_dry_run {
+	struct td_queue *queue;
+	int64_t created_wall_ms;
+	/* True once the certificates and the password have been read. */
+	bool has_read_files;
+
+	/* The dry run in progress. */
+	bool is_running;
+	uint64_t running_key;
+	char pod[TD_NAME_MAX];
+	struct td_pod_endpoint endpoint_storage;
+	struct td_ticdc_endpoint endpoint;
+	/* The "host:port" of the pod's sidecar, or "" if no sidecar runs there. */
+	char sidecar[TD_ADDRESS_MAX];
+	struct td_ticdc_call *ticdc_call;
+	struct td_http_call *sidecar_call;
+	enum td_family family;
+	/* Why TiCDC was not reached, while the sidecar is asked. */
+	struct td_error err;
+
+	/* The result. */
+	struct td_condition drainable;
+	uint64_t key;
+	unsigned misses;
+	int64_t due_ms;
+	/* TiCDC checks a password by logging in to TiDB, which may lock the account after too many
+	 * failures. So a refused login stands for a whole period, even if the key changes. */
+	bool login_was_refused;
+};
+
+/* ---- results ---- */
+
+static void finish(struct td_dry_run *run, int64_t pause_ms)
+{
+	run->is_running = false;
+	run->key = run->running_key;
+	run->due_ms = td_loop_now_ms(run->queue->context->loop) + pause_ms;
+	td_queue_add(run->queue);
+}
+
+static void finish_with_family(struct td_dry_run *run)
+{
+	if (run->family == TD_FAMILY_UNDRAINABLE)
+		td_condition_set(&run->drainable, TD_STATUS_FALSE, "Undrainable",
+				 "this version of TiCDC cannot be drained, so its pods stop with "
+				 "their work. " TD_UPGRADE_TICDC);
+	else
+		td_condition_set(&run->drainable, TD_STATUS_TRUE, "DryRun",
+				 "a dry run of a drain works with the release's values");
+	run->misses = 0;
+	finish(run, PERIOD_MS);
+}
+
+static void finish_with_wrong_values(struct td_dry_run *run)
+{
+	run->drainable.cause = TD_CAUSE_WRONG_VALUES;
+	run->misses = 0;
+	finish(run, run->login_was_refused ? PERIOD_MS : RETRY_MS);
+}
+
+/* The message is not written again for later misses: errors that vary would each cost a write of
+ * the status. */
+static void finish_without_verdict(struct td_dry_run *run, const struct td_error *err)
+{
+	const struct td_advice *advice = td_advice_for(err->cause, false);
+
+	run->misses++;
+	if (run->misses == MISSES_MAX || run->drainable.status == TD_STATUS_UNSET)
+		td_condition_set(&run->drainable, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the controller cannot test a drain: %s. %s. The error: %s",
+				 advice->fact, advice->cure, err->text);
+	finish(run, RETRY_MS);
+}
+
+/* If the error proves that the values are wrong, ends the dry run and returns true. */
+static bool finish_if_values_are_wrong(struct td_dry_run *run, const struct td_error *err)
+{
+	const struct td_advice *advice = td_advice_for(err->cause, true);
+
+	if (!advice->blames_settings)
+		return false;
+	td_condition_set(&run->drainable, TD_STATUS_FALSE, "WrongValues", "%s. %s. The error: %s",
+			 advice->fact, advice->cure, err->text);
+	run->login_was_refused = err->cause == TD_ERROR_CAUSE_LOGIN_REFUSED;
+	finish_with_wrong_values(run);
+	return true;
+}
+
+/* ---- the sidecar ---- */
+
+static void on_sidecar_metrics(const struct td_http_response *response, const struct td_error *err,
+			       void *userdata)
+{
+	struct td_dry_run *run = userdata;
+
+	run->sidecar_call = NULL;
+	if (err->code != TD_OK || !strstr(response->body, "\nticdc_drain_settings_ok 0\n")) {
+		finish_without_verdict(run, &run->err);
+		return;
+	}
+	td_condition_set(&run->drainable, TD_STATUS_FALSE, "WrongSettings",
+			 "the release's values lead to no TiCDC, and a sidecar refuses them.");
+	td_cure_command(&run->drainable,
+			"Correct the Helm value that its Event WrongSettings names, such as "
+			"ticdc.port: kubectl describe pod",
+			run->pod, "");
+	finish_with_wrong_values(run);
+}
+
+/* A sidecar tests new settings from inside its pod, so it can tell a wrong port from a port that
+ * only the controller cannot reach. The controller may not read Events, so it reads the metric. */
+static void ask_sidecar(struct td_dry_run *run)
+{
+	char url[TD_ADDRESS_MAX + sizeof("http:///metrics")];
+	const struct td_http_request request = {.method = "GET",
+						.url = url,
+						.connect_timeout_ms = SIDECAR_TIMEOUT_MS,
+						.total_timeout_ms = SIDECAR_TIMEOUT_MS,
+						.idle_timeout_ms = SIDECAR_TIMEOUT_MS,
+						.body_max = SIDECAR_METRICS_MAX};
+
+	td_snprintf_utf8(url, sizeof(url), "http://%s/metrics", run->sidecar);
+	run->sidecar_call =
+		td_http_start(run->queue->context->http, &request, NULL, on_sidecar_metrics, run);
+}
+
+/* ---- TiCDC ---- */
+
+/* The changefeed does not exist, so the move always fails. Any response of TiCDC's coordinator but
+ * a refusal shows that the login works. */
+static void on_moved(const struct td_response *response, const struct td_error *err, void *userdata)
+{
+	struct td_dry_run *run = userdata;
+	bool coordinator_responds = err->http_status && err->cause != TD_ERROR_CAUSE_NO_LEADER;
+
+	(void)response;
+	run->ticdc_call = NULL;
+	if (finish_if_values_are_wrong(run, err))
+		return;
+	if (coordinator_responds || run->family == TD_FAMILY_UNDRAINABLE)
+		finish_with_family(run);
+	else
+		finish_without_verdict(run, err);
+}
+
+static void on_family(const struct td_response *response, const struct td_error *err,
+		      void *userdata)
+{
+	struct td_dry_run *run = userdata;
+	bool ticdc_has_trouble = err->http_status >= 500;
+
+	run->ticdc_call = NULL;
+	if (finish_if_values_are_wrong(run, err))
+		return;
+	if (err->code == TD_OK) {
+		run->family = response->family;
+		run->ticdc_call = td_ticdc_post_move_table(
+			run->queue->context->ticdc, run->family, &run->endpoint,
+			"default/" PROBE_NAME, (struct td_table){1, 0}, PROBE_NAME, on_moved, run);
+	} else if (ticdc_has_trouble || !run->sidecar[0]) {
+		finish_without_verdict(run, err);
+	} else {
+		run->err = *err;
+		ask_sidecar(run);
+	}
+}
+
+/* ---- starting ---- */
+
+/* True if the Secrets came after the controller, and the kubelet has yet to mount them in its pod:
+ * a newer pod has become Ready with the same Secrets. */
+static bool awaits_mount(const struct td_dry_run *run, const struct td_pod_snapshot *pod)
+{
+	bool has_same_values =
+		pod->sidecar == TD_SIDECAR_RUNS && !pod->is_merged && pod->drift == TD_DRIFT_NONE;
+
+	return !run->has_read_files && has_same_values &&
+	       pod->created_wall_ms > run->created_wall_ms;
+}
+
+static void locate(struct td_dry_run *run, const struct td_pod_snapshot *pod)
+{
+	const struct td_context *context = run->queue->context;
+	const struct td_kube_object *object = td_informer_get(context->pods, pod->name);
+
+	(void)td_strlcpy_utf8(run->pod, sizeof(run->pod), pod->name);
+	run->endpoint = td_remote_endpoint(context->config, object, &run->endpoint_storage);
+	run->sidecar[0] = '\0';
+	if (pod->sidecar == TD_SIDECAR_RUNS)
+		td_sidecar_address(context->config, td_pod_of(object), run->sidecar);
+}
+
+static void start(struct td_dry_run *run, const struct td_dry_run_scope *scope)
+{
+	const struct td_context *context = run->queue->context;
+	struct td_error err;
+
+	if (scope->key != run->key)
+		run->misses = 0;
+	run->is_running = true;
+	run->running_key = scope->key;
+	run->login_was_refused = false;
+	locate(run, scope->pod);
+	if (td_config_validate_files(context->config, &err) == TD_OK) {
+		run->has_read_files = true;
+		run->ticdc_call =
+			td_ticdc_detect_family(context->ticdc, &run->endpoint, on_family, run);
+	} else if (awaits_mount(run, scope->pod) || !finish_if_values_are_wrong(run, &err)) {
+		finish_without_verdict(run, &err);
+	}
+}
+
+/* ---- public functions ---- */
+
+static bool can_be_tested(const struct td_pod_snapshot *pod)
+{
+	bool is_healthy = pod->ready && !pod->terminating && !pod->ticdc_down && !pod->node_lost;
+
+	return is_healthy && !pod->opted_out && !pod->tls_differs;
+}
+
+const struct td_pod_snapshot *td_dry_run_choose_pod(const struct td_snapshot *snapshot,
+						    const struct td_pod_snapshot *subject)
+{
+	const struct td_pod_snapshot *chosen = subject && can_be_tested(subject) ? subject : NULL;
+
+	/* Only a pod with a sidecar can say that the settings are wrong. */
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+		bool is_better = !chosen || (pod->sidecar == TD_SIDECAR_RUNS &&
+					     chosen->sidecar != TD_SIDECAR_RUNS);
+
+		if (can_be_tested(pod) && is_better)
+			chosen = pod;
+	}
+	return chosen;
+}
+
+bool td_dry_run_is_pending(const struct td_dry_run *run, const struct td_dry_run_scope *scope)
+{
+	return scope->pod && scope->key != run->key && !run->login_was_refused;
+}
+
+void td_dry_run_start_or_wake(struct td_dry_run *run, const struct td_dry_run_scope *scope,
+			      struct td_clock *clock)
+{
+	if (!scope->pod || run->is_running)
+		return;
+	if (td_dry_run_is_pending(run, scope) || td_clock_reached_or_wake(clock, run->due_ms))
+		start(run, scope);
+}
+
+const struct td_condition *td_dry_run_condition(const struct td_dry_run *run)
+{
+	return run->drainable.status == TD_STATUS_UNSET ? NULL : &run->drainable;
+}
+
+struct td_dry_run *td_dry_run_new(struct td_queue *queue)
+{
+	struct td_dry_run *run = td_alloc(sizeof(*run));
+
+	run->queue = queue;
+	run->created_wall_ms = td_loop_wall_ms(queue->context->loop);
+	return run;
+}
+
+struct td_dry_run *td_dry_run_free(struct td_dry_run *run)
+{
+	td_ticdc_cancel(run->ticdc_call);
+	if (run->sidecar_call)
+		td_http_cancel(run->sidecar_call);
+	free(run);
+	return NULL;
+}

@@ -1,0 +1,65 @@
+"""The controller's own dry run: whether a drain would work with the release's values, also when all pods have their sidecars."""
+
+import os
+
+from certificates import make_authority, sign
+from harness import free_port, wait_for
+from rollout import condition
+from scenarios_rollout import is_complete, own_drains, rollout_of, untouched
+
+NEW_TEXT = "ticdc-drain/00000002.00000001"
+
+
+def protected_cluster(family="N1", **options):
+    return rollout_of(family, first={"rollout": "AllPods"}, changefeeds=4, tables=24, **options)
+
+
+def assert_upgrade_is_held(cluster, reason, cure):
+    """Upgrades the release to the cluster's present options, for which each pod would be replaced."""
+    with untouched(cluster, 3):
+        cluster.release(rollout="AllPods", made_with=NEW_TEXT)
+        status = cluster.wait_reason("Refused", 40)
+    drainable = next(item for item in status["conditions"] if item["type"] == "Drainable")
+    assert (drainable["status"], drainable["reason"]) == ("False", reason), status
+    assert cure in drainable["message"] and drainable["message"] in status["message"], status
+    assert not own_drains(cluster)
+
+
+def scenario_dry_run_finds_an_undrainable_ticdc():
+    """The release stays Ready, so Helm and Flux do not fail."""
+    with protected_cluster("N0") as cluster:
+        status = is_complete(cluster)
+        assert condition(status, "Drainable")[0] == "False", status
+        assert "cannot be drained" in status["message"], status
+        assert not [event for event in cluster.events() if event["involvedObject"]["kind"] == "SidecarTemplate" and event["type"] == "Warning"]
+
+
+def scenario_dry_run_lacks_a_certificate():
+    with protected_cluster(tls=True) as cluster:
+        cluster.tls["client"] = (os.path.join(cluster.dir, "misspelt.crt"), os.path.join(cluster.dir, "misspelt.key"))
+        assert_upgrade_is_held(cluster, "WrongValues", "ticdc.tls.secretName exists")
+
+
+def scenario_dry_run_is_refused_the_handshake():
+    with protected_cluster(tls=True) as cluster:
+        make_authority(cluster.dir, "stranger")
+        cluster.tls["client"] = sign(cluster.dir, "unknown", authority="stranger")
+        assert_upgrade_is_held(cluster, "WrongValues", "that TiCDC accepts")
+
+
+def scenario_dry_run_is_refused_the_login():
+    """A classic TiCDC checks the password only for a move."""
+    with protected_cluster("C", password="right") as cluster:
+        cluster.fault("auth_401", user="drainer", password="right")
+        assert condition(is_complete(cluster), "Drainable")[0] == "True"
+        cluster.sidecar_args += ["--ticdc-user", "stranger"]
+        assert_upgrade_is_held(cluster, "WrongValues", "ticdc.basicAuth.secretName")
+
+
+def scenario_dry_run_hears_of_wrong_settings():
+    """The controller finds only a closed port. The sidecars know that the port is wrong."""
+    with protected_cluster() as cluster:
+        cluster.set_settings(f"ticdc-address: 127.0.0.1:{free_port()}\n")
+        wait_for("both sidecars refuse it", lambda: all(
+            "\nticdc_drain_settings_ok 0\n" in cluster.ask_sidecar(pod, "/metrics") for pod in cluster.pods), 30)
+        assert_upgrade_is_held(cluster, "WrongSettings", "ticdc.port")
