@@ -389,6 +389,8 @@ static void the_status_is_true_now(void **state)
 		{"waits for the dry runs", LOOK, "bare unseen | bare", "", "Checking", WAIT, ""},
 		{"and for TiCDC", LOOK, "bare | bare", "unsurveyed", "Checking", WAIT, ""},
 		{"names what is in the way", LOOK, "bare | bare", "no-token", "Refused!", WAIT, "no-token"},
+		{"such as a budget", LOOK, "bare | bare", "budget", "Refused!", WAIT, "budget"},
+		{"unless a pod is away", LOOK, "bare terminating | bare", "budget", "WaitingForPod", WAIT, "ticdc-0"},
 		{"and what else would change", LOOK, "bare | bare", "staged", "Looking+", WAIT, "staged"},
 		{"and a wrong rolloutOnly", LOOK, "bare excluded", "only", "NoPods!", WAIT, ""},
 	};

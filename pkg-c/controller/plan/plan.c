@@ -385,6 +385,7 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *subject = td_plan_subject(snapshot);
 	const struct td_pod_snapshot *unseen = find_pod(snapshot, awaits_preview);
+	const struct td_pod_snapshot *away = td_find_unavailable_pod(snapshot, subject);
 	const struct td_condition *failed;
 
 	if (!subject || snapshot->missing_overdue)
@@ -392,6 +393,10 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 	if (!snapshot->checks.complete || !snapshot->ticdc.surveyed)
 		return await_checks(snapshot, subject);
 	failed = td_blocking_check(snapshot, subject);
+	/* A budget is right to refuse while a pod is away, and a rollout would wait for that pod.
+	 */
+	if (failed && away && failed == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED])
+		return await_pod(snapshot, away);
 	if (failed)
 		return report_failed_check(failed, subject);
 	if (!find_pod(snapshot, is_included))
