@@ -96,6 +96,10 @@ class Links(unittest.TestCase):
     def test_commands_refuse_an_empty_namespace(self):
         self.assertEqual([str(page) for page in pages(TREE) if re.search(r"\$NS\b", page.read_text())], [])
 
+    def test_no_page_changes_the_start_scripts_of_a_whole_database(self):
+        """This field of a TidbCluster restarts PD, TiKV and TiDB, too."""
+        self.assertEqual([str(page) for page in pages(TREE) if "startScriptVersion" in page.read_text()], [])
+
 
 class Reference(unittest.TestCase):
     maxDiff = None

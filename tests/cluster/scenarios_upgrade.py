@@ -44,6 +44,7 @@ def change_version(world, page, heading, tag, **variables):
     for commands in guide.blocks(page)[heading]:
         guide.run(commands, world.namespace, **variables)
     assert world.status()["reason"] == "Complete", world.template()
+    assert world.template()["spec"]["sidecar"]["image"].endswith(f":{tag}"), world.template()
     assert world.sidecars() == [tag] * world.count
     world.wait_settled()
     assert ticdc(world.pods()) == running
@@ -56,6 +57,15 @@ def delete_a_pod(world, trigger):
     world.wait_settled()
 
 
+def stop_a_bad_upgrade(world):
+    """By the patch for a Helm that is busy. Helm 4 notices who else has written a field, and the rollback must pass."""
+    helm("upgrade", "ticdc-drain", f"oci://{registry.published()}/charts/ticdc-drain", "-n", world.namespace,
+         "--reset-then-reuse-values", "--set=image.tag=missing")
+    guide.run(guide.blocks("operations.md")["Stop the rollout"][1], world.namespace)
+    spec = world.template()["spec"]
+    assert spec["rollout"] == "NewPods" and spec["sidecar"]["image"].endswith(":missing"), spec
+
+
 def upgrade_undo_and_upgrade(world, tag):
     install_release(world, tag)
     world.deploy_bare()
@@ -64,6 +74,7 @@ def upgrade_undo_and_upgrade(world, tag):
     wait_phase(world, "before", "DryRun")
 
     change_version(world, "tasks.md", "Upgrade", guide.VERSION)
+    stop_a_bad_upgrade(world)
     change_version(world, "operations.md", "Undo an upgrade", tag, REVISION="1", SYSTEM_REVISION="1")
     change_version(world, "tasks.md", "Upgrade", guide.VERSION)
     delete_a_pod(world, "after the upgrade")
