@@ -2,8 +2,6 @@
  * batch, and each slow or failed move takes one from it. */
 #include "moves/batch.h"
 
-#include "moves/drain_scheduler.h"
-
 /* claim_a_waiting_move_responds_in_steps_of_two_seconds */
 #define STEP_MS 2000
 /* A quick move adds one to the batch only if a normal move takes this many steps, and otherwise its

@@ -8,9 +8,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* At most this many moves are in progress at a time. */
+#define TD_BATCH_MAX 100
+/* TiCDC's own drain moves this many maintainers at a time, or tables of each changefeed. */
+#define TD_BATCH_PART 10
+
 /* Durations are counted in the steps of 2 s in which TiCDC looks whether a move has ended. */
 struct td_batch {
-	/* How many moves may be in progress, from 1 to size_max. */
+	/* How many moves may be in progress, at most size_max. Slow moves never lower it to 0. */
 	size_t size;
 	size_t size_max;
 	/* The summed steps of the quick moves that have not yet added to the size. */

@@ -1,6 +1,6 @@
 /* Moves tables beside TiCDC's own drain, which moves only ten tables of a changefeed at a time.
- * drain_scheduler.h chooses the moves, batch.h their number, and budget.h limits them with TLS. A
- * table that TiCDC refuses to move is left to TiCDC's drain. */
+ * batch.h chooses the number of moves, and budget.h limits them with TLS. A table that TiCDC
+ * refuses to move is left to TiCDC's drain. */
 #ifndef TD_MOVES_BATCH_MOVER_H
 #define TD_MOVES_BATCH_MOVER_H
 
@@ -11,7 +11,6 @@ struct td_batch_mover;
 
 /* All pointers are borrowed, and must outlive the mover. */
 struct td_batch_mover_options {
-	/* Its setting max_batch_size must be positive. */
 	const struct td_context *context;
 	/* The ID of the capture that is being drained. */
 	const char *capture;

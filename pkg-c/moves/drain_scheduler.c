@@ -139,27 +139,10 @@ static void end_finished_moves(struct td_drain_scheduler *scheduler,
 	}
 }
 
-void td_drain_scheduler_list_again(struct td_drain_scheduler *scheduler)
-{
-	scheduler->pass_is_over = false;
-	enter_phase(scheduler, TD_WORK_DISPATCHERS);
-}
-
-/* True if the changefeed's work may be moved. A request about a table hangs if its
- * maintainer moves, and TiCDC's own drain is about to move the source's maintainers. */
-static bool may_move(const struct td_drain_scheduler *scheduler, const struct td_capture_load *load,
-		     const char *changefeed)
-{
-	return !scheduler->batch_size ||
-	       !td_strv_contains(load->changefeeds[TD_WORK_MAINTAINERS],
-				 load->changefeed_counts[TD_WORK_MAINTAINERS], changefeed);
-}
-
 void td_drain_scheduler_observe(struct td_drain_scheduler *scheduler,
 				const struct td_capture_load *load, int64_t now_ms)
 {
-	if (!scheduler->batch_size)
-		end_finished_moves(scheduler, load);
+	end_finished_moves(scheduler, load);
 	scheduler->counts[TD_WORK_MAINTAINERS] = load->counts.maintainers;
 	scheduler->counts[TD_WORK_DISPATCHERS] = load->counts.dispatchers;
 	scheduler->cursor = 0;
@@ -168,13 +151,9 @@ void td_drain_scheduler_observe(struct td_drain_scheduler *scheduler,
 		for (size_t i = 0; i < load->changefeed_counts[work]; i++) {
 			const char *name = load->changefeeds[work][i];
 
-			if (may_move(scheduler, load, name))
-				(void)td_buf_append(&scheduler->names[work], name,
-						    strlen(name) + 1);
+			(void)td_buf_append(&scheduler->names[work], name, strlen(name) + 1);
 		}
 	}
-	if (scheduler->batch_size)
-		return;
 	if (scheduler->pass_is_over && !scheduler->move_count &&
 	    (scheduler->pass_ms == INT64_MIN || now_ms - scheduler->pass_ms >= PASS_MS)) {
 		scheduler->pass_is_over = false;
@@ -190,10 +169,8 @@ static bool plan_move(struct td_drain_scheduler *scheduler, int64_t now_ms, cons
 	struct td_node *destination =
 		td_schedulable_least_loaded(&scheduler->destinations, scheduler->phase);
 
-	*move = (struct td_move){.work = scheduler->phase,
-				 .table = table,
-				 .until_ms = scheduler->batch_size ? INT64_MAX
-								   : now_ms + MOVE_TIMEOUT_MS};
+	*move = (struct td_move){
+		.work = scheduler->phase, .table = table, .until_ms = now_ms + MOVE_TIMEOUT_MS};
 	memcpy(move->changefeed, changefeed, sizeof(move->changefeed));
 	memcpy(move->to, destination->id, sizeof(move->to));
 	destination->load[scheduler->phase]++;
@@ -205,8 +182,6 @@ static bool has_room(const struct td_drain_scheduler *scheduler, const char *cha
 {
 	size_t count = 0;
 
-	if (scheduler->batch_size)
-		return true;
 	for (size_t i = 0; i < scheduler->move_count; i++)
 		count += strcmp(scheduler->moves[i].changefeed, changefeed) == 0;
 	return count < TD_BATCH_PART;
@@ -256,23 +231,12 @@ static bool plan_table(struct td_drain_scheduler *scheduler, int64_t now_ms,
 	return false;
 }
 
-/* Plans the next action beside TiCDC's own drain. */
-static bool plan_batch(struct td_drain_scheduler *scheduler, int64_t now_ms,
-		       struct td_drain_action *ret)
-{
-	if (scheduler->move_count >= scheduler->batch_size || !scheduler->destinations.count)
-		return false;
-	return !scheduler->pass_is_over && plan_table(scheduler, now_ms, ret);
-}
-
 bool td_drain_scheduler_next(struct td_drain_scheduler *scheduler, int64_t now_ms,
 			     struct td_drain_action *ret)
 {
 	const char *changefeed = NULL;
 
 	expire_moves(scheduler, now_ms);
-	if (scheduler->batch_size)
-		return plan_batch(scheduler, now_ms, ret);
 	if (scheduler->pass_is_over || !scheduler->destinations.count ||
 	    scheduler->move_count == TD_BATCH_MAX)
 		return false;
@@ -312,19 +276,6 @@ static bool is_same_move(const struct td_move *a, const struct td_move *b)
 {
 	return a->work == b->work && a->table.id == b->table.id && a->table.mode == b->table.mode &&
 	       strcmp(a->changefeed, b->changefeed) == 0;
-}
-
-bool td_drain_scheduler_is_moving(const struct td_drain_scheduler *scheduler,
-				  const char *changefeed, struct td_table table)
-{
-	for (size_t i = 0; i < scheduler->move_count; i++) {
-		const struct td_move *move = &scheduler->moves[i];
-
-		if (move->table.id == table.id && move->table.mode == table.mode &&
-		    strcmp(move->changefeed, changefeed) == 0)
-			return true;
-	}
-	return false;
 }
 
 void td_drain_scheduler_move_failed(struct td_drain_scheduler *scheduler,

@@ -6,9 +6,6 @@
  * first, and then their tables, in batches like those of TiCDC's own drain. A move that hangs times
  * out, and the next pass retries it.
  *
- * With a batch_size, the scheduler helps a drain that TiCDC is running. It then moves only tables,
- * any number of them of one changefeed. The caller begins each pass, and ends each move.
- *
  * The other schedulers (managed/) use it for their moves. The balance scheduler leaves the source
  * its fair share. The basic scheduler reports absent maintainers as the source's work, because a
  * move request makes TiCDC start them. */
@@ -16,13 +13,9 @@
 #define TD_MOVES_DRAIN_SCHEDULER_H
 
 #include "base/buf.h"
+#include "moves/batch.h"
 #include "moves/node_manager.h"
 
-/* At most this many moves are in progress at a time. */
-#define TD_BATCH_MAX 100
-/* At most this many maintainers move at a time. The same limit applies to the tables of each
- * changefeed. */
-#define TD_BATCH_PART 10
 #define TD_LISTS_MAX (TD_BATCH_MAX / TD_BATCH_PART)
 
 struct td_move {
@@ -52,9 +45,6 @@ struct td_drain_scheduler {
 	/* How many listings may be pending at a time: 1, unless the caller sets it after
 	 * td_drain_scheduler_init(). At most TD_LISTS_MAX. */
 	size_t listings_max;
-	/* How many tables move at a time beside TiCDC's own drain, at most TD_BATCH_MAX. It is 0,
-	 * unless the caller sets it. The caller may change it to another positive number. */
-	size_t batch_size;
 
 	struct td_schedulable destinations;
 
@@ -113,14 +103,8 @@ bool td_drain_scheduler_next(struct td_drain_scheduler *scheduler, int64_t now_m
  * them failed. */
 void td_drain_scheduler_listed(struct td_drain_scheduler *scheduler, size_t index,
 			       const struct td_table *tables, size_t count);
-/* Drops the tables that wait to be moved, and begins with the first changefeed again. The moves in
- * progress go on. Requires a batch_size, and that no listing is pending. */
-void td_drain_scheduler_list_again(struct td_drain_scheduler *scheduler);
 void td_drain_scheduler_move_failed(struct td_drain_scheduler *scheduler,
 				    const struct td_move *move, int64_t now_ms);
-/* True if a move of this table is in progress. */
-bool td_drain_scheduler_is_moving(const struct td_drain_scheduler *scheduler,
-				  const char *changefeed, struct td_table table);
 /* Stops tracking a move, without waiting for it to finish. */
 void td_drain_scheduler_forget(struct td_drain_scheduler *scheduler, const struct td_move *move);
 

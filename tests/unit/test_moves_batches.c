@@ -125,6 +125,11 @@ static void the_setting_limits_the_batch(void **state)
 	run_mover(*state, 4, 0, NULL, 4);
 }
 
+static void a_batch_of_zero_moves_nothing(void **state)
+{
+	run_mover(*state, 0, 200, NULL, 0);
+}
+
 static void moves_stop_when_the_budget_is_spent(void **state)
 {
 	struct td_budget budget = {.share = 12};
@@ -140,6 +145,7 @@ int main(void)
 		cmocka_unit_test(a_tiny_table_does_not_make_the_others_seem_slow),
 		peer_test(a_refused_table_is_left_to_ticdc),
 		peer_test(the_setting_limits_the_batch),
+		peer_test(a_batch_of_zero_moves_nothing),
 		peer_test(ten_moves_begin_and_even_out_the_captures),
 		peer_test(each_table_is_moved_once),
 		peer_test(moves_stop_when_the_budget_is_spent),
