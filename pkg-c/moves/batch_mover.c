@@ -18,8 +18,9 @@
 #define TABLES_PER_LIST 1000
 /* A list of tables is used for this long. A table that TiCDC has moved meanwhile moves twice. */
 #define LIST_VALID_MS 5000
-/* A failed move keeps its place in the batch for this long. That limits the rate of requests. */
-#define FAILURE_PAUSE_MS 1000
+/* A move keeps its place in the batch at least this long, so that instant responses do not raise
+ * the rate of requests. A real move takes longer. */
+#define MOVE_MIN_MS 1000
 
 /* A place in the batch, with the move that has used it last. */
 struct slot {
@@ -41,8 +42,8 @@ struct td_batch_mover {
 	struct td_schedulable destinations;
 	/* The changefeeds whose tables may move, sorted. */
 	struct td_strv changefeeds;
-	/* The tables whose move has failed. */
-	struct td_move_set refused;
+	/* The tables whose request has ended, and may have reached TiCDC. */
+	struct td_move_set tried;
 
 	/* The changefeed that was listed last, or "", and the request in flight that lists it. */
 	char changefeed[TD_NAME_MAX];
@@ -83,19 +84,6 @@ static struct slot *find_free_slot(struct td_batch_mover *mover)
 	return taken < mover->batch.size ? unused : NULL;
 }
 
-static void handle_failure(struct td_batch_mover *mover, struct slot *slot,
-			   const struct td_error *err)
-{
-	td_log(TD_LOG_DEBUG, "move_refused", "changefeed", slot->changefeed, "error", err->text,
-	       NULL);
-	if (err->code == TD_ERR_CONNECT)
-		mover->must_forward = true;
-	else
-		td_move_set_add(&mover->refused, slot->changefeed, slot->table);
-	td_batch_move_failed(&mover->batch);
-	slot->taken_until_ms = now(mover) + FAILURE_PAUSE_MS;
-}
-
 static void on_moved(const struct td_response *response, const struct td_error *err, void *userdata)
 {
 	struct slot *slot = userdata;
@@ -103,10 +91,17 @@ static void on_moved(const struct td_response *response, const struct td_error *
 
 	(void)response;
 	slot->call = NULL;
-	if (err->code == TD_OK)
-		td_batch_move_finished(&mover->batch, now(mover) - slot->sent_ms);
+	if (err->code == TD_ERR_CONNECT)
+		mover->must_forward = true;
 	else
-		handle_failure(mover, slot, err);
+		td_move_set_add(&mover->tried, slot->changefeed, slot->table);
+	if (err->code == TD_OK) {
+		td_batch_move_finished(&mover->batch, now(mover) - slot->sent_ms);
+	} else {
+		td_log(TD_LOG_DEBUG, "move_refused", "changefeed", slot->changefeed, "error",
+		       err->text, NULL);
+		td_batch_move_failed(&mover->batch);
+	}
 	fill_batch(mover);
 }
 
@@ -119,8 +114,10 @@ static void move_next_table(struct td_batch_mover *mover, struct slot *slot)
 	struct td_node *destination =
 		td_schedulable_least_loaded(&mover->destinations, TD_WORK_DISPATCHERS);
 
-	*slot = (struct slot){
-		.mover = mover, .table = mover->tables[mover->next_table++], .sent_ms = now(mover)};
+	*slot = (struct slot){.mover = mover,
+			      .table = mover->tables[mover->next_table++],
+			      .sent_ms = now(mover),
+			      .taken_until_ms = now(mover) + MOVE_MIN_MS};
 	memcpy(slot->changefeed, mover->changefeed, sizeof(slot->changefeed));
 	memcpy(slot->to, destination->id, sizeof(slot->to));
 	destination->load[TD_WORK_DISPATCHERS]++;
@@ -163,7 +160,7 @@ static void set_tables(struct td_batch_mover *mover, const struct td_table_list 
 	for (size_t i = 0; i < list->count && mover->table_count < TABLES_PER_LIST; i++) {
 		struct td_table table = list->tables[i];
 
-		if (td_move_set_has(&mover->refused, mover->changefeed, table) ||
+		if (td_move_set_has(&mover->tried, mover->changefeed, table) ||
 		    td_move_set_has(&planned, mover->changefeed, table))
 			continue;
 		td_move_set_add(&planned, mover->changefeed, table);
@@ -268,7 +265,7 @@ struct td_batch_mover *td_batch_mover_free(struct td_batch_mover *mover)
 	td_ticdc_cancel(mover->listing);
 	for (size_t i = 0; i < TD_BATCH_MAX; i++)
 		td_ticdc_cancel(mover->slots[i].call);
-	td_move_set_done(&mover->refused);
+	td_move_set_done(&mover->tried);
 	td_strv_done(&mover->changefeeds);
 	free(mover);
 	return NULL;

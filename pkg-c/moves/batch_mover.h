@@ -1,6 +1,6 @@
 /* Moves tables beside TiCDC's own drain, which moves only ten tables of a changefeed at a time.
- * batch.h chooses the number of moves, and budget.h limits them with TLS. A table that TiCDC
- * refuses to move is left to TiCDC's drain. */
+ * batch.h chooses the number of moves, and budget.h limits them with TLS. Each table gets one
+ * request. If it stays, whatever the response was, it is left to TiCDC's drain. */
 #ifndef TD_MOVES_BATCH_MOVER_H
 #define TD_MOVES_BATCH_MOVER_H
 

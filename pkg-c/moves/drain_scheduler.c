@@ -2,6 +2,7 @@
  * on its way there. Ties are broken by capture ID, so the same inputs give the same moves. */
 #include "moves/drain_scheduler.h"
 
+#include "base/clock.h"
 #include "base/memory.h"
 #include "base/text.h"
 
@@ -12,8 +13,10 @@
 /* After a move fails, it still counts as in progress for this long. That delays the next move, and
  * so limits the rate of failing requests. */
 #define FAILURE_PAUSE_MS 1000
-/* The shortest time between the starts of two passes through all changefeeds. */
-#define PASS_MS 1000
+/* The time between the starts of two passes through all changefeeds. It doubles with each pass
+ * whose moves take no work off the source. */
+#define PASS_MIN_MS 1000
+#define PASS_MAX_MS 16000
 /* The scheduler remembers at most this many tables of one changefeed. Any others are moved later,
  * when the changefeed's tables are listed again. */
 #define LIST_MAX 10000
@@ -71,7 +74,7 @@ void td_drain_scheduler_init(struct td_drain_scheduler *scheduler,
 			     const uint32_t keep[TD_WORK_COUNT])
 {
 	*scheduler = (struct td_drain_scheduler){
-		.listings_max = 1, .pass_is_over = true, .pass_ms = INT64_MIN};
+		.listings_max = 1, .pass_is_over = true, .pass_ms = TD_NEVER_MS};
 	for (int work = 0; work < TD_WORK_COUNT; work++) {
 		td_buf_init(&scheduler->names[work], (size_t)16 * 1024 * 1024);
 		scheduler->keep[work] = keep ? keep[work] : 0;
@@ -139,9 +142,21 @@ static void end_finished_moves(struct td_drain_scheduler *scheduler,
 	}
 }
 
+static bool is_pass_due(const struct td_drain_scheduler *scheduler, int64_t now_ms)
+{
+	int64_t pause_ms = td_backoff_ms(scheduler->futile_passes, PASS_MIN_MS, PASS_MAX_MS);
+
+	if (!scheduler->pass_is_over || scheduler->move_count)
+		return false;
+	return now_ms - scheduler->pass_ms >= pause_ms;
+}
+
 void td_drain_scheduler_observe(struct td_drain_scheduler *scheduler,
 				const struct td_capture_load *load, int64_t now_ms)
 {
+	if (load->counts.maintainers < scheduler->counts[TD_WORK_MAINTAINERS] ||
+	    load->counts.dispatchers < scheduler->counts[TD_WORK_DISPATCHERS])
+		scheduler->futile_passes = 0;
 	end_finished_moves(scheduler, load);
 	scheduler->counts[TD_WORK_MAINTAINERS] = load->counts.maintainers;
 	scheduler->counts[TD_WORK_DISPATCHERS] = load->counts.dispatchers;
@@ -154,9 +169,9 @@ void td_drain_scheduler_observe(struct td_drain_scheduler *scheduler,
 			(void)td_buf_append(&scheduler->names[work], name, strlen(name) + 1);
 		}
 	}
-	if (scheduler->pass_is_over && !scheduler->move_count &&
-	    (scheduler->pass_ms == INT64_MIN || now_ms - scheduler->pass_ms >= PASS_MS)) {
+	if (is_pass_due(scheduler, now_ms)) {
 		scheduler->pass_is_over = false;
+		scheduler->pass_has_moves = false;
 		scheduler->pass_ms = now_ms;
 		enter_phase(scheduler, TD_WORK_MAINTAINERS);
 	}
@@ -174,6 +189,9 @@ static bool plan_move(struct td_drain_scheduler *scheduler, int64_t now_ms, cons
 	memcpy(move->changefeed, changefeed, sizeof(move->changefeed));
 	memcpy(move->to, destination->id, sizeof(move->to));
 	destination->load[scheduler->phase]++;
+	if (!scheduler->pass_has_moves)
+		scheduler->futile_passes++;
+	scheduler->pass_has_moves = true;
 	*ret = (struct td_drain_action){.move = *move};
 	return true;
 }

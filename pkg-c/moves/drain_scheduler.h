@@ -4,7 +4,7 @@
  *
  * In one "pass", the scheduler goes through the changefeeds by name. It moves their maintainers
  * first, and then their tables, in batches like those of TiCDC's own drain. A move that hangs times
- * out, and the next pass retries it.
+ * out, and the next pass retries it. While no work leaves, the passes back off.
  *
  * The other schedulers (managed/) use it for their moves. The balance scheduler leaves the source
  * its fair share. The basic scheduler reports absent maintainers as the source's work, because a
@@ -65,7 +65,10 @@ struct td_drain_scheduler {
 	/* The changefeed that was handled last. The scheduler goes through them by name. */
 	char changefeed[TD_NAME_MAX];
 	bool pass_is_over;
-	/* When the scheduler last began a pass through all changefeeds, or INT64_MIN for never. */
+	bool pass_has_moves;
+	/* How many passes have planned moves since work last left the source. */
+	unsigned futile_passes;
+	/* When the scheduler last began a pass through all changefeeds, or TD_NEVER_MS. */
 	int64_t pass_ms;
 	/* The tables that are waiting to be moved, for each changefeed that is being handled. */
 	struct td_list {

@@ -36,6 +36,8 @@ struct td_executor {
 	size_t unmaintained;
 	/* How many moves TiCDC has accepted. Counted only if options.pass_finished is set. */
 	size_t accepted_count;
+	/* How many moves TiCDC may have accepted, although its response was not valid. */
+	size_t unclear_count;
 	struct td_error first_error;
 	/* The move requests in flight. An entry without a call is free. */
 	struct post {
@@ -85,6 +87,7 @@ static void on_move_response(const struct td_response *response, const struct td
 		td_move_set_add(executor->options.moved, post->move.changefeed, post->move.table);
 	if (executor->options.pass_finished) {
 		executor->accepted_count += accepted;
+		executor->unclear_count += err->code == TD_ERR_PROTOCOL;
 		td_drain_scheduler_forget(&executor->scheduler, &post->move);
 		run_scheduler(executor);
 	} else if (!accepted) {
@@ -160,9 +163,14 @@ static void list_tables(struct td_executor *executor, const struct td_drain_acti
 				    action->move.changefeed, executor->capture, on_tables, listing);
 }
 
+static bool has_reached_limit(const struct td_executor *executor)
+{
+	return executor->accepted_count + executor->unclear_count >= ACCEPTED_MAX;
+}
+
 static bool may_request_more(const struct td_executor *executor)
 {
-	return executor->accepted_count < ACCEPTED_MAX && can_pay(executor);
+	return !has_reached_limit(executor) && can_pay(executor);
 }
 
 static void run_scheduler(struct td_executor *executor)
@@ -223,7 +231,7 @@ static bool has_finished_pass(const struct td_executor *executor)
 {
 	if (executor->scheduler.move_count)
 		return false;
-	if (executor->scheduler.pass_is_over || executor->accepted_count >= ACCEPTED_MAX)
+	if (executor->scheduler.pass_is_over || has_reached_limit(executor))
 		return true;
 	return !executor->scheduler.listings && !can_pay(executor);
 }

@@ -193,11 +193,16 @@ struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client,
 
 /* ---- requests that TiCDC accepts now and carries out later ---- */
 
+/* TiCDC's new architecture responds to a move with 200 and an empty JSON object. */
 static void expect_ok(struct td_ticdc_call *call, const struct td_http_response *response,
 		      struct td_error *err)
 {
+	json_t *root = td_ticdc_response_json(response, 200, 0, err);
+
 	(void)call;
-	(void)td_ticdc_response_check(response, 200, NULL, err);
+	if (root && !json_is_object(root))
+		td_error_set(err, TD_ERR_PROTOCOL, "the response is not a JSON object");
+	json_decref(root);
 }
 
 static void expect_accepted(struct td_ticdc_call *call, const struct td_http_response *response,

@@ -61,9 +61,9 @@ static size_t count_requests(const struct peer *peer, const char *part)
 	return count;
 }
 
-/* Runs a mover until TiCDC has got `moves` moves, and a little longer. The maintainer of "local" is
- * still on the capture. "orders" has 14 tables on it, 3 on "busy", and none on "idle". */
-static void run_mover(struct peer *peer, int64_t size_max, int move_status, struct td_budget *budget, size_t moves)
+/* Runs a mover for `seconds`, and returns how many moves it has requested. The maintainer of "local" is
+ * still on the capture. "orders" has 14 tables on it, 3 on "busy", and none on "idle". No table ever leaves. */
+static size_t run_mover(struct peer *peer, int64_t size_max, int move_status, struct td_budget *budget, int seconds)
 {
 	static const char *const changefeeds[] = {"default/local", "default/orders"};
 	struct td_node captures[] = {{.id = ID}, {.id = "busy"}, {.id = "idle"}};
@@ -81,60 +81,63 @@ static void run_mover(struct peer *peer, int64_t size_max, int move_status, stru
 	struct td_batch_mover *mover = td_batch_mover_new(
 		&(struct td_batch_mover_options){.context = &context, .capture = ID, .nodes = &nodes, .budget = budget});
 	struct td_timer *timer = td_timer_new(peer->loop, stop_loop, peer->loop);
-	int quiet_turns = 0;
+	const struct td_capture_load load = {
+		.changefeeds = {changefeeds, changefeeds}, .changefeed_counts = {1, 2}, .counts = {1, 20}};
 
 	(void)snprintf(detail, sizeof(detail), "{'id':'orders','maintainer_addr':'%s'}", peer->address);
 	peer->rules = rules;
-	td_batch_mover_observe(mover, &(struct td_capture_load){.changefeeds = {changefeeds, changefeeds},
-								.changefeed_counts = {1, 2},
-								.counts = {1, 20}});
-	for (int turn = 0; turn < 1000 && quiet_turns < 5; turn++) {
-		td_timer_arm(timer, 10);
+	for (int turn = 0; turn < 2 * seconds; turn++) {
+		td_batch_mover_observe(mover, &load);
+		td_timer_arm(timer, 500);
 		td_loop_run(peer->loop);
-		quiet_turns += count_requests(peer, "move_table") >= moves;
 	}
-	assert_int_equal(count_requests(peer, "move_table"), moves);
 	assert_int_equal(count_requests(peer, "/local"), 0);
 	td_timer_free(timer);
 	td_batch_mover_free(mover);
 	peer->rules = NULL;
+	return count_requests(peer, "move_table");
 }
 
 static void ten_moves_begin_and_even_out_the_captures(void **state)
 {
-	run_mover(*state, 100, 0, NULL, 10);
+	assert_int_equal(run_mover(*state, 100, 0, NULL, 10), 10);
 	assert_int_equal(count_requests(*state, "wait=true"), 10);
 	assert_int_equal(count_requests(*state, "targetNodeID=busy"), 4);
 	assert_int_equal(count_requests(*state, "targetNodeID=idle"), 6);
 }
 
-static void each_table_is_moved_once(void **state)
+static void a_table_that_stays_after_its_move_is_left_to_ticdc(void **state)
 {
-	run_mover(*state, 100, 200, NULL, 14);
+	assert_int_equal(run_mover(*state, 100, 200, NULL, 80), 14);
 	assert_int_equal(count_requests(*state, "tableID=1&"), 1);
 }
 
 static void a_refused_table_is_left_to_ticdc(void **state)
 {
-	run_mover(*state, 100, 500, NULL, 10);
+	assert_int_equal(run_mover(*state, 100, 500, NULL, 80), 14);
 	assert_int_equal(count_requests(*state, "tableID=1&"), 1);
+}
+
+static void instant_responses_do_not_speed_up_the_requests(void **state)
+{
+	assert_int_equal(run_mover(*state, 4, 200, NULL, 2), 8);
 }
 
 static void the_setting_limits_the_batch(void **state)
 {
-	run_mover(*state, 4, 0, NULL, 4);
+	assert_int_equal(run_mover(*state, 4, 0, NULL, 10), 4);
 }
 
 static void a_batch_of_zero_moves_nothing(void **state)
 {
-	run_mover(*state, 0, 200, NULL, 0);
+	assert_int_equal(run_mover(*state, 0, 200, NULL, 10), 0);
 }
 
 static void moves_stop_when_the_budget_is_spent(void **state)
 {
 	struct td_budget budget = {.share = 12};
 
-	run_mover(*state, 100, 200, &budget, 3);
+	assert_int_equal(run_mover(*state, 100, 200, &budget, 10), 3);
 }
 
 int main(void)
@@ -144,10 +147,11 @@ int main(void)
 		cmocka_unit_test(short_moves_enlarge_the_batch_slowly),
 		cmocka_unit_test(a_tiny_table_does_not_make_the_others_seem_slow),
 		peer_test(a_refused_table_is_left_to_ticdc),
+		peer_test(instant_responses_do_not_speed_up_the_requests),
 		peer_test(the_setting_limits_the_batch),
 		peer_test(a_batch_of_zero_moves_nothing),
 		peer_test(ten_moves_begin_and_even_out_the_captures),
-		peer_test(each_table_is_moved_once),
+		peer_test(a_table_that_stays_after_its_move_is_left_to_ticdc),
 		peer_test(moves_stop_when_the_budget_is_spent),
 	};
 

@@ -258,6 +258,42 @@ static void what_hangs_does_not_keep_the_others(void **state)
 	td_drain_scheduler_done(&world.scheduler);
 }
 
+/* Returns how many moves are planned in `seconds`, while none of them takes effect. */
+static int count_futile_moves(struct world *world, int seconds, bool are_refused)
+{
+	struct td_drain_action order;
+	int moves = 0;
+
+	for (int64_t end_ms = world->now_ms + seconds * 1000L; world->now_ms < end_ms; world->now_ms += READ_MS) {
+		see(world, 0);
+		for (; td_drain_scheduler_next(&world->scheduler, world->now_ms, &order); moves++)
+			if (are_refused)
+				td_drain_scheduler_move_failed(&world->scheduler, &order.move, world->now_ms);
+	}
+	return moves;
+}
+
+static void moves_without_effect_are_repeated_with_backoff(void **state)
+{
+	struct world world;
+
+	(void)state;
+	for (int are_refused = 0; are_refused < 2; are_refused++) {
+		begin(&world, 7, NULL);
+		for (int c = 0; c < CHANGEFEEDS; c++)
+			for (int t = 0; t <= TABLES; t++)
+				world.maintainers[c].at = world.tables[c][t].at = 1;
+		(void)place(&world, 0);
+		assert_int_equal(count_futile_moves(&world, 60, are_refused), 0); /* an empty source adds no backoff */
+		world.maintainers[0].at = world.maintainers[1].at = 0;
+		assert_int_equal(count_futile_moves(&world, 1, are_refused), 2);
+		assert_in_range(count_futile_moves(&world, 80, are_refused), 2 * 6, 2 * 8);
+		world.maintainers[1].at = 1; /* progress ends the backoff */
+		assert_in_range(count_futile_moves(&world, 11, are_refused), 2, 4);
+		td_drain_scheduler_done(&world.scheduler);
+	}
+}
+
 static void maintainers_go_first(void **state)
 {
 	struct world world;
@@ -406,6 +442,7 @@ int main(void)
 		cmocka_unit_test(random_drains_end_and_keep_every_rule),
 		cmocka_unit_test(as_much_moves_as_in_ticdcs_own_drain),
 		cmocka_unit_test(what_hangs_does_not_keep_the_others),
+		cmocka_unit_test(moves_without_effect_are_repeated_with_backoff),
 		cmocka_unit_test(maintainers_go_first),
 		cmocka_unit_test(nothing_moves_without_a_place),
 		cmocka_unit_test(work_survives_a_destination_that_fails),

@@ -73,6 +73,24 @@ static void refused_tables_keep_nothing_waiting(void **state)
 	assert_true(td_loop_now_ms(peer->loop) - began_ms < 3000);
 }
 
+/* TiCDC may have accepted these moves, so they count towards the limit of a pass. */
+static void garbage_is_an_error_and_ends_the_pass_early(void **state)
+{
+	static const struct rule rules[] = {LED("orders"),
+					    LED("search"),
+					    LIST("orders", HUNDRED_SPANS HUNDRED_SPANS HUNDRED_SPANS HUNDRED_SPANS "7"),
+					    LIST("search", ""),
+					    MOVE("orders", 200, "garbage"),
+					    {0}};
+	struct peer *peer = *state;
+	int moves = 0;
+
+	assert_string_equal(pass(peer, rules), "refused");
+	for (const char *at = td_buf_str(&peer->log); (at = strstr(at, "move_table")); at++)
+		moves++;
+	assert_in_range(moves, 200, 210);
+}
+
 static void what_nobody_can_move_is_said_when_all_were_looked_at(void **state)
 {
 	static const struct rule ownerless[] = {DETAIL("orders", ""), DETAIL("search", ""), {0}};
@@ -88,6 +106,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(refused_tables_keep_nothing_waiting),
+		peer_test(garbage_is_an_error_and_ends_the_pass_early),
 		peer_test(what_nobody_can_move_is_said_when_all_were_looked_at),
 	};
 
