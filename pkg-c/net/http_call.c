@@ -26,6 +26,10 @@
 /* A connection older than this is not reused, so that a busy client also picks up rotated
  * certificates. */
 #define CONNECTION_AGE_S_MAX 300L
+/* TCP keepalive ends a watch whose server has vanished without closing it. Linux gives up after 9
+ * probes, so that takes 28 s. */
+#define KEEPALIVE_IDLE_S 10L
+#define KEEPALIVE_INTERVAL_S 2L
 
 /* ---- libcurl's callbacks ---- */
 
@@ -344,6 +348,9 @@ static void set_connection(struct td_http_call *call, const struct td_http_reque
 	SET(CURLOPT_TIMEOUT_MS, (long)request->total_timeout_ms);
 	SET(CURLOPT_DNS_CACHE_TIMEOUT, DNS_CACHE_S);
 	SET(CURLOPT_MAXLIFETIME_CONN, CONNECTION_AGE_S_MAX);
+	SET(CURLOPT_TCP_KEEPALIVE, 1L);
+	SET(CURLOPT_TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
+	SET(CURLOPT_TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S);
 	/* libcurl keeps a connection unless the response, too, says "Connection: close". */
 	SET(CURLOPT_FORBID_REUSE, (long)request->closes_connection);
 	/* Without this option, cancelling a request would block until its DNS lookup has ended. */

@@ -1,6 +1,8 @@
 /* One HTTP call: what is sent, what an answer becomes at any split, and what each way to fail is called. */
 #include "net_client.h"
 
+#include <netinet/tcp.h>
+
 #define OK_ANSWER "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello"
 #define CHUNKED                                                                                                             \
 	"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nTransfer-Encoding: "                                                \
@@ -487,6 +489,31 @@ static void request_that_cannot_be_sent_ends_like_any_other(void **state)
 	bench_done(&bench);
 }
 
+static int socket_option(int fd, int level, int name)
+{
+	int value = 0;
+	socklen_t len = sizeof(value);
+
+	return getsockopt(fd, level, name, &value, &len) == 0 ? value : 0;
+}
+
+static void a_dead_connection_is_noticed_within_half_a_minute(void **state)
+{
+	const struct script script = {.bytes = OK_ANSWER};
+	struct bench bench;
+	int fd = 0;
+
+	(void)state;
+	bench_init(&bench, &script, 1);
+	assert_int_equal(get(&bench)->err.code, TD_OK);
+	while (!socket_option(fd, SOL_SOCKET, SO_KEEPALIVE))
+		assert_true(++fd < FD_SETSIZE);
+	/* Linux gives up after 9 probes. */
+	assert_in_range(socket_option(fd, IPPROTO_TCP, TCP_KEEPIDLE) + 9 * socket_option(fd, IPPROTO_TCP, TCP_KEEPINTVL), 20,
+			30);
+	bench_done(&bench);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -513,6 +540,7 @@ int main(void)
 		cmocka_unit_test(headers_over_the_limit_are_too_large),
 		cmocka_unit_test(endless_header_line_ends_the_call),
 		cmocka_unit_test(request_that_cannot_be_sent_ends_like_any_other),
+		cmocka_unit_test(a_dead_connection_is_noticed_within_half_a_minute),
 	};
 
 	return cmocka_run_group_tests_name("net/http_call", tests, NULL, NULL);
