@@ -148,6 +148,16 @@ static void describe_unmovable(const struct td_core *core, const char *pod,
 		set_message(ret, "%s. See TiCDC's log for the cause", ret->message);
 }
 
+static void describe_incompatible_versions(const struct td_core *core, const char *pod,
+					   struct td_drain_status *ret)
+{
+	const struct td_advice *advice = td_advice_for(TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS, true);
+	char work[96];
+
+	set_message(ret, "%s %s: %s. %s. %s", pod, undrained_verdict(core), advice->fact,
+		    format_unmoved(core, work), advice->cure);
+}
+
 static void describe_failed_until_timeout(const struct td_core *core, const char *pod,
 					  long long seconds, struct td_drain_status *ret)
 {
@@ -189,6 +199,8 @@ void td_drain_describe_undrained(const struct td_core *core, const char *pod,
 		describe_failed_until_timeout(core, pod, seconds, ret);
 	} else if (core->state == TD_STATE_TIMED_OUT) {
 		describe_out_of_time(core, pod, verdict, seconds, ret);
+	} else if (td_core_has_incompatible_versions(core)) {
+		describe_incompatible_versions(core, pod, ret);
 	} else if (td_core_looks_empty(core) && core->family == TD_FAMILY_UNDRAINABLE) {
 		set_message(ret,
 			    "%s %s: it looked empty, but this version of TiCDC cannot confirm "

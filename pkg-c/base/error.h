@@ -71,6 +71,8 @@ enum td_error_cause {
 	TD_ERROR_CAUSE_NO_LEADER,
 	/* TiCDC responded that its new coordinator has not taken up its work yet. */
 	TD_ERROR_CAUSE_COORDINATOR_STARTING,
+	/* TiCDC refused a drain, because it does not support TiKV's version. */
+	TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS,
 	/* TiCDC's status has an empty capture ID, as while the process starts. */
 	TD_ERROR_CAUSE_NO_CAPTURE_ID,
 	/* The capture ID changed between two requests of one call. */

@@ -77,6 +77,7 @@ static void forget_responses(struct td_core *core)
 	core->zero_ms = INT64_MAX;
 	core->blocked_ms = INT64_MAX;
 	core->unmovable_ms = INT64_MAX;
+	core->incompatible_ms = INT64_MAX;
 	td_proof_reset(core);
 }
 
@@ -229,11 +230,14 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 		*since_ms = core->clock.now_ms;
 }
 
-/* Records that work has left the capture, and resets the timeout for work that cannot be moved. */
+/* Records that work has left the capture, and resets the timeouts for work that stays. */
 static void note_progress(struct td_core *core)
 {
 	core->progress_ms = core->clock.now_ms;
 	core->unmovable_ms = INT64_MAX;
+	/* Before the drain has begun, work leaves only by chance, as for TiCDC's balancer. */
+	if (core->state == TD_STATE_MOVING)
+		core->incompatible_ms = INT64_MAX;
 }
 
 /* True if work should be leaving the capture. That also holds after a timeout, which does not end
@@ -338,6 +342,7 @@ static bool is_progress(const struct td_core *core, int64_t remaining)
 
 static void store_remaining(struct td_core *core, int64_t remaining)
 {
+	core->incompatible_ms = INT64_MAX;
 	if (remaining != 0)
 		core->first_zero_ms = INT64_MAX;
 	else if (core->first_zero_ms == INT64_MAX)
@@ -480,6 +485,20 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 		core->no_coordinator_ms = core->clock.now_ms;
 }
 
+/* Records a refusal for incompatible versions, if it holds back work. Other errors in between, as
+ * from a retry through another capture, restart the count only if they last. */
+static void record_incompatible_versions(struct td_core *core)
+{
+	int64_t now_ms = core->clock.now_ms;
+
+	if (core->state != TD_STATE_ASKING && core->state != TD_STATE_MOVING)
+		return;
+	if (core->incompatible_ms == INT64_MAX ||
+	    now_ms - core->last_incompatible_ms >= TD_STALE_MS)
+		core->incompatible_ms = now_ms;
+	core->last_incompatible_ms = now_ms;
+}
+
 /* True if the response to this kind of request includes the status of the local process. */
 static bool returns_status(enum td_request_kind kind)
 {
@@ -524,6 +543,9 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 		record_failure(core, response->kind, error, cause, 1);
 		if (response->no_leader && !poll->via_peer)
 			record_no_leader(core, poll);
+		if (response->kind == TD_REQUEST_DRAIN &&
+		    cause == TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS)
+			record_incompatible_versions(core);
 		if (is_unregistered(core, response))
 			td_core_become(core, TD_STATE_IDENTIFYING);
 		return;

@@ -461,6 +461,9 @@ struct td_core {
 	/* Since when the remaining tables have been unmovable, because their changefeeds have no
 	 * maintainer. */
 	int64_t unmovable_ms;
+	/* Since when TiCDC has been refusing the drain for incompatible versions, without a drain
+	 * that makes progress; and when it last did. */
+	int64_t incompatible_ms, last_incompatible_ms;
 
 	/* ---- the evidence that the capture is empty (see proof.h) ---- */
 
@@ -562,6 +565,9 @@ bool td_core_wants_batches(const struct td_core *core);
 
 /* True if the process has responded during this drain, and its port now refuses connections. */
 bool td_core_has_stopped_listening(const struct td_core *core);
+
+/* True if TiCDC has refused the drain for incompatible versions for so long that it ends. */
+bool td_core_has_incompatible_versions(const struct td_core *core);
 
 /* True if requests of this kind have failed for span_ms, without a success in between. */
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms);

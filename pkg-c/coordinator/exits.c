@@ -106,6 +106,11 @@ static bool has_nowhere_to_go(struct td_core *core)
 	return td_peer_loss_is_confirmed(core) || is_stop_for_good(core);
 }
 
+bool td_core_has_incompatible_versions(const struct td_core *core)
+{
+	return core->last_incompatible_ms - core->incompatible_ms >= (int64_t)INCOMPATIBLE_MS;
+}
+
 bool td_exits_check(struct td_core *core)
 {
 	bool is_terminal = td_state_is_terminal(core->state);
@@ -125,6 +130,8 @@ bool td_exits_check(struct td_core *core)
 		td_core_become(core, TD_STATE_UNRESPONSIVE);
 	else if (has_nowhere_to_go(core))
 		td_core_become(core, TD_STATE_NOWHERE_TO_GO);
+	else if (td_core_has_incompatible_versions(core))
+		td_core_become(core, TD_STATE_UNDRAINABLE);
 	else
 		return true;
 	return false;

@@ -174,17 +174,34 @@ bool td_proof_by_pause_is_possible(struct td_core *core)
 	return !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS) || core->all_paused;
 }
 
-bool td_proof_by_pause(struct td_core *core)
+/* Polls the changefeeds and the metrics. True if both were read in this state, and all changefeeds
+ * are paused. */
+static bool is_read_as_paused(struct td_core *core)
 {
-	int64_t evidence_ms = td_min_ms(core->polls[TD_REQUEST_COUNTS].received_ms,
-					core->polls[TD_REQUEST_CHANGEFEEDS].received_ms);
-
 	td_poll_now_and_every(core, TD_REQUEST_CHANGEFEEDS, POLL_SLOW_MS);
 	td_poll_now_and_every(core, TD_REQUEST_COUNTS, POLL_SLOW_MS);
-	if (!td_core_is_fresh(core, TD_REQUEST_COUNTS) ||
-	    !td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS))
+	return td_core_is_fresh(core, TD_REQUEST_COUNTS) &&
+	       td_core_is_fresh(core, TD_REQUEST_CHANGEFEEDS) && core->all_paused;
+}
+
+static bool accept_pause_if_recent(struct td_core *core)
+{
+	return accept_if_recent(core, td_min_ms(core->polls[TD_REQUEST_COUNTS].received_ms,
+						core->polls[TD_REQUEST_CHANGEFEEDS].received_ms));
+}
+
+bool td_proof_by_pause(struct td_core *core)
+{
+	return is_read_as_paused(core) && core->family == TD_FAMILY_UNDRAINABLE &&
+	       accept_pause_if_recent(core);
+}
+
+bool td_proof_without_drain(struct td_core *core)
+{
+	if (!td_core_is_fresh(core, TD_REQUEST_COUNTS) || td_work_counts_nonzero(&core->counts))
 		return false;
-	if (core->family != TD_FAMILY_UNDRAINABLE || !core->all_paused)
-		return false;
-	return accept_if_recent(core, evidence_ms);
+	if (is_read_as_paused(core))
+		return accept_pause_if_recent(core);
+	return td_proof_by_duration(core) &&
+	       accept_if_recent(core, core->polls[TD_REQUEST_COUNTS].received_ms);
 }

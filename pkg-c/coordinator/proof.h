@@ -30,4 +30,8 @@ bool td_proof_by_pause_is_possible(struct td_core *core);
 /* Like td_proof_is_complete(), for that proof. Call it only while the proof is possible. */
 bool td_proof_by_pause(struct td_core *core);
 
+/* Like td_proof_is_complete(), for a capture without a destination, which TiCDC refuses to drain.
+ * Only the proofs by pause and by duration count. */
+bool td_proof_without_drain(struct td_core *core);
+
 #endif

@@ -54,8 +54,17 @@ static bool must_resign(const struct td_core *core)
 	return is_coordinator(core) && !is_marked(core) && core->family != TD_FAMILY_MANAGED;
 }
 
-/* True if another capture can take the work. If the drain has waited too long for such a capture,
- * this ends the drain in the state NowhereToGo. */
+/* True if the pod may stop without a destination, once it is proven empty. It may not while it
+ * could be about to get work: from another terminating pod, or after an election. A pod that keeps
+ * running needs a destination, too: without a drain, nothing keeps it empty. */
+static bool may_stop_without_drain(const struct td_core *core)
+{
+	return core->desired.pod_terminating && !core->peers.has_terminating &&
+	       core->peers.coordinator[0];
+}
+
+/* True if another capture can take the work. Otherwise this may end the drain: in the state Empty
+ * if there is no work, or in NowhereToGo if it has waited too long for such a capture. */
 static bool check_destination(struct td_core *core)
 {
 	const struct td_peers *peers = &core->peers;
@@ -66,6 +75,10 @@ static bool check_destination(struct td_core *core)
 
 	if (peers->available && !core->desired.namespace_terminating)
 		return true;
+	if (may_stop_without_drain(core) && td_proof_without_drain(core)) {
+		td_core_become(core, TD_STATE_EMPTY);
+		return false;
+	}
 	if (!peers->coordinator[0]) {
 		/* Wait as long as one election takes. If TiCDC still has no coordinator then,
 		 * assume that only draining captures are left, which cannot be elected. */

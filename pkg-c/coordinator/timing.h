@@ -89,6 +89,9 @@
 #define UNMOVABLE_MS (30 * SECOND)
 /* How long to wait for a capture that is starting or restarting. */
 #define NEWCOMER_MS (60 * SECOND)
+/* How long TiCDC may refuse a drain for incompatible versions. Only an upgrade ends that, and an
+ * upgrade needs the pod to stop. */
+#define INCOMPATIBLE_MS (60 * SECOND)
 /* A drain counts as stuck after this long without progress. */
 #define STANDSTILL_MS (60 * SECOND)
 /* If TiCDC has no working drain API, the sidecar moves the tables itself. It gives up after this

@@ -79,6 +79,8 @@ static enum td_error_cause classify(const struct td_http_response *response, con
 		return TD_ERROR_CAUSE_LOGIN_REFUSED;
 	if (wants_tls(response))
 		return TD_ERROR_CAUSE_TLS_REQUIRED;
+	if (td_ticdc_response_has_error_code(response, 503, "CDC:ErrVersionIncompatible"))
+		return TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS;
 	if (strstr(message, "election: no leader") || strstr(message, "CDC:ErrOwnerNotFound"))
 		return TD_ERROR_CAUSE_NO_LEADER;
 	if (strstr(message, "coordinator is not fully initialized") ||

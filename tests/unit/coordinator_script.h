@@ -31,6 +31,7 @@ struct script {
 	int64_t left;
 	bool shares_data, all_paused;
 	bool moved, unmovable, unknown_capture, no_leader;
+	enum td_error_cause cause;	     /* of each error */
 	bool has_more_tables;		     /* than one pass moves */
 	bool refuses;			     /* nobody listens at my process' port: an error */
 	const char *fails[TD_REQUEST_COUNT]; /* with this error */
@@ -65,6 +66,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 												  : s->fails[kind],
 		.refused = s->refuses && kind == TD_REQUEST_STATUS,
 		.unknown_capture = s->unknown_capture,
+		.cause = s->cause,
 		.no_leader = s->no_leader,
 		.probe = s->peers,
 		.connected = !s->is_cut_off,

@@ -23,7 +23,8 @@ static struct td_core core_in(enum td_core_state state)
 			       .no_destination_ms = INT64_MAX,
 			       .no_successor_ms = INT64_MAX,
 			       .blocked_ms = INT64_MAX,
-			       .unmovable_ms = INT64_MAX};
+			       .unmovable_ms = INT64_MAX,
+			       .incompatible_ms = INT64_MAX};
 
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)
 		core.polls[i].failing_ms = INT64_MAX;
@@ -617,6 +618,20 @@ static void only_a_marked_pod_is_promised_to_stay_empty(void **state)
 	assert_non_null(strstr(words_for(&core, POD).message, "gets no work until it restarts"));
 }
 
+static void incompatible_versions_are_named_with_their_cure(void **state)
+{
+	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
+
+	(void)state;
+	core.family = TD_FAMILY_CLASSIC;
+	core.desired.pod_terminating = true;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	core.incompatible_ms = 1000;
+	core.last_incompatible_ms = 61000;
+	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses drains, because it does not support TiKV's version. 3 "
+			   "tables were not moved. Upgrade TiCDC to TiKV's version");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -646,6 +661,7 @@ int main(void)
 		cmocka_unit_test(a_restart_is_named_only_if_the_drain_waits_for_it),
 		cmocka_unit_test(giving_up_between_two_marks_names_the_other_pod),
 		cmocka_unit_test(only_a_marked_pod_is_promised_to_stay_empty),
+		cmocka_unit_test(incompatible_versions_are_named_with_their_cure),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

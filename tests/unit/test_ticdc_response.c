@@ -53,6 +53,8 @@ static void published_answers_are_read_as_what_they_mean(void **state)
 		{DRAIN, 400, JSON, FAULT("CDC:ErrSchedulerRequestFailed", "CDC:ErrCaptureNotExist"), "ERR"},
 		{DRAIN, 500, JSON, FAULT("", "words of Go, without a code"), "ERR"},
 		{DRAIN, 503, "text/plain", FAULT("CDC:ErrServerIsNotReady", "x"), "ERR"},
+		{DRAIN, 503, "text/plain", FAULT("CDC:ErrVersionIncompatible", "x"), "ERR incompatible"},
+		{DRAIN, 503, "text/plain", FAULT("", "CDC:ErrVersionIncompatible"), "ERR"},
 		{DRAIN, 404, "text/plain", "404 page not found", "ERR"},
 		{DRAIN, 500, NULL, NULL, "ERR"}, /* a panic */
 		{DRAIN, -1, NULL, NULL, "ERR"},

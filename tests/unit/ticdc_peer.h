@@ -229,6 +229,8 @@ static inline void on_drain(const struct td_response *answer, const struct td_er
 		ADD("%" PRId64, answer->remaining);
 	else if (answer->unknown_capture)
 		ADD(" unknown");
+	else if (answer->cause == TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS)
+		ADD(" incompatible");
 	ended(peer, err);
 }
 

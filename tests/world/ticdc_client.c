@@ -274,6 +274,7 @@ struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http, const s
 static void deliver_answer(struct td_ticdc_call *call)
 {
 	call->answer.error = call->err.code == TD_OK ? NULL : call->err.text;
+	call->answer.cause = call->err.cause;
 	call->answer.refused = call->err.sys_errno == ECONNREFUSED;
 	if (call->answer.error)
 		call->answer.family = TD_FAMILY_UNKNOWN;
@@ -350,6 +351,15 @@ static void serve_drain(struct td_ticdc_call *call, int capture)
 	int left = 0;
 
 	(void)capture;
+	if (world.traits.has_newer_tikv) {
+		refuse(call, 503, "CDC:ErrVersionIncompatible");
+		call->err.cause = TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS;
+		return;
+	}
+	if (world.traits.has_broken_scheduler) {
+		refuse(call, 503, "scheduler error");
+		return;
+	}
 	switch (call->capture == NOBODY ? UNKNOWN_CAPTURE : ticdc_drain(&world.ticdc, call->capture, &left)) {
 	case ACCEPTED:
 		call->answer.remaining = left;

@@ -84,6 +84,9 @@ struct traits {
 	bool has_merged_sidecars;
 	bool has_idle_controller; /* beside merged sidecars. It only helps */
 
+	/* A classic owner refuses each drain with 503: for TiKV's version, or for an error of its scheduler. */
+	bool has_newer_tikv, has_broken_scheduler;
+
 	bool has_foreign_capture; /* TiCDC also runs in another namespace */
 	bool has_budget;	  /* maxUnavailable: 1 */
 	bool has_exact_quota;	  /* a new pod fits only when the old pod is gone */

@@ -164,6 +164,7 @@ void judge_reports_tick(void)
 	if (sim_now_ms() % SECOND != 0)
 		return;
 	judge_full_stop();
+	judge_refused_drains();
 	FOR_EACH_POD (pod)
 		if (pod->deleted_ms != NEVER && !pod->is_removed)
 			judge_help_comes(pod);

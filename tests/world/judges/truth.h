@@ -104,6 +104,7 @@ bool asks_for_help(const json_t *object);
 
 int64_t successor_overdue_ms(void); /* the last time at which all pods were stopping for good */
 void judge_full_stop(void);	    /* every second */
+void judge_refused_drains(void);    /* the same */
 void judge_own_resignation(const struct pod *pod);
 
 #endif

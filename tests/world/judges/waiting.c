@@ -1,7 +1,8 @@
 /* For what a terminating pod does not wait. gate.c says for what it must.
  *
  *  - A coordinator does not resign for peers that do not respond.
- *  - When all pods are terminating, they give up their drains once a successor is overdue. */
+ *  - When all pods are terminating, they give up their drains once a successor is overdue.
+ *  - A pod gives up its drain if TiCDC refuses it for TiKV's version. */
 #include "truth.h"
 
 #include <string.h>
@@ -9,11 +10,24 @@
 #define UNHEARD_MS SECONDS(12) /* a list of captures is up to 5 s old, and requests take their time */
 #define OVERDUE_MS SECONDS(29) /* of the documented 30 s */
 #define GIVING_UP_MS SECONDS(55)
+#define REFUSED_MS SECONDS(90)
 
 /* While all pods are terminating: since when an owner could have created a successor. Else NEVER. */
 static int64_t successor_due_ms = NEVER;
 /* The last time at which that had been so for OVERDUE_MS. */
 static int64_t overdue_ms = LONG_AGO;
+
+static bool waits_in_hook(const struct pod *pod)
+{
+	return pod->ticdc.state == CONTAINER_IN_HOOK && truth_of(pod)->released_ms < pod->deleted_ms;
+}
+
+void judge_refused_drains(void)
+{
+	FOR_EACH_REPLICA (pod)
+		if (world.traits.has_newer_tikv && waits_in_hook(pod) && !is_recent(pod->deleted_ms, REFUSED_MS))
+			sim_fail("%s still waits for a drain that TiCDC refuses for TiKV's version", pod->name);
+}
 
 /* ---- all pods stop ---- */
 
@@ -74,9 +88,7 @@ void judge_full_stop(void)
 	if (!is_recent(successor_due_ms, OVERDUE_MS - SECOND))
 		overdue_ms = sim_now_ms();
 	FOR_EACH_REPLICA (pod) {
-		bool waits = pod->ticdc.state == CONTAINER_IN_HOOK && truth_of(pod)->released_ms < pod->deleted_ms;
-
-		if (!waits || is_recent(successor_due_ms, GIVING_UP_MS) || !has_seen_full_stop(pod))
+		if (!waits_in_hook(pod) || is_recent(successor_due_ms, GIVING_UP_MS) || !has_seen_full_stop(pod))
 			continue;
 		/* A hook that a returning kubelet starts begins a new drain, and its wait for a successor. */
 		if (is_recent(pod->trouble_until_ms[TROUBLE_KUBELET_LOST], GIVING_UP_MS))

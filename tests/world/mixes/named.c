@@ -505,6 +505,20 @@ static const struct life lives[] = {
 			      {INCIDENT_DELETION, 1, AT(52)},
 			      {INCIDENT_DELETION, 0, AT(150)}},
 	},
+	{
+		.name = "a pod does not wait for a drain that TiCDC refuses for TiKV's version",
+		.shows = "gate: opened after a minute of refusals for TiKV's version",
+		.traits = {.arch = CLASSIC, .has_merged_sidecars = true, .has_newer_tikv = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 0, AT(40)}},
+	},
+	{
+		.name = "a pod waits until its deadline for a drain that TiCDC refuses for another cause",
+		.shows = "gate: opened at the deadline",
+		.traits = {.arch = CLASSIC, .has_merged_sidecars = true, .has_broken_scheduler = true, .grace_s = 150},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 0, AT(40)}},
+	},
 };
 
 static void set_up(const struct life *life)
