@@ -76,3 +76,24 @@ void td_drain_append_faster_setting(const struct td_core *core, struct td_drain_
 			    "debug.scheduler.max-task-concurrency in its server configuration",
 			    ret->message);
 }
+
+/* True if another capture is marked in a pod that is not being deleted. A classic capture reports
+ * Draining even when it is empty, so slot_pod_stays misses it. */
+static bool has_mark_that_stays(const struct td_peers *peers)
+{
+	/* A silent capture may be the predecessor of the process that runs in its pod now. */
+	if (peers->has_unresponsive || !peers->slot_pod[0])
+		return false;
+	return peers->has_marked && !peers->has_drained;
+}
+
+bool td_drain_waits_for_restart(const struct td_core *core)
+{
+	/* A terminating pod of the new architecture frees the slot itself. */
+	bool can_go_ahead = core->family != TD_FAMILY_CLASSIC && core->desired.pod_terminating &&
+			    core->no_destination_ms == INT64_MAX;
+
+	if (can_go_ahead || core->family == TD_FAMILY_MANAGED || core->peers.has_draining)
+		return false;
+	return core->peers.slot_pod_stays || has_mark_that_stays(&core->peers);
+}

@@ -39,4 +39,8 @@ const char *td_drain_format_last_read(const struct td_core *core, char into[96])
 /* Appends the setting that makes a slow drain faster, if TiCDC has such a setting. */
 void td_drain_append_faster_setting(const struct td_core *core, struct td_drain_status *ret);
 
+/* True if the drain waits for the restart of the pod in peers.slot_pod. That pod's capture is
+ * marked as draining or drained, and the pod is not being deleted. */
+bool td_drain_waits_for_restart(const struct td_core *core);
+
 #endif

@@ -3,24 +3,6 @@
 
 #include "api/drain_phrases.h"
 
-/* True if this drain waits for the restart of the pod in peers.slot_pod, which is marked, and is
- * not being deleted. A classic capture reports Draining even when it is empty, so slot_pod_stays
- * misses it. */
-static bool has_mark_that_stays(const struct td_core *core)
-{
-	const struct td_peers *peers = &core->peers;
-	/* A terminating pod of the new architecture frees the slot itself. */
-	bool can_go_ahead = core->family != TD_FAMILY_CLASSIC && core->desired.pod_terminating &&
-			    core->no_destination_ms == INT64_MAX;
-
-	if (can_go_ahead || core->family == TD_FAMILY_MANAGED)
-		return false;
-	/* A silent capture may be the predecessor of the process that runs in its pod now. */
-	if (peers->has_unresponsive || !peers->slot_pod[0])
-		return false;
-	return peers->has_marked && !peers->has_draining && !peers->has_drained;
-}
-
 /* Writes the message for a drain that waits for a marked pod that is not being deleted. */
 static void describe_mark_that_stays(const struct td_core *core, const char *pod,
 				     struct td_drain_status *ret)
@@ -44,7 +26,7 @@ static void describe_no_destination(const struct td_core *core, const char *pod,
 			    "the drain of %s waits for %s, which was drained and can take work "
 			    "only after it restarts",
 			    pod, drained);
-	} else if (has_mark_that_stays(core)) {
+	} else if (td_drain_waits_for_restart(core)) {
 		describe_mark_that_stays(core, pod, ret);
 	} else {
 		set_message(ret,
@@ -87,7 +69,7 @@ void td_drain_describe_waiting(const struct td_core *core, const char *pod,
 		ret->reason = "WaitingForSlot";
 		ret->obstacle = TD_OBSTACLE_SLOT_POD;
 		describe_drained_slot_pod(core, pod, ret);
-	} else if (has_mark_that_stays(core)) {
+	} else if (td_drain_waits_for_restart(core)) {
 		ret->reason = "WaitingForSlot";
 		describe_mark_that_stays(core, pod, ret);
 	} else if (peers->slot_pod[0]) {

@@ -59,6 +59,14 @@ static void describe_unresponsive(const struct td_core *core, const char *pod,
 	td_drain_append_last_error(core, ret);
 }
 
+/* Appends which pod's restart the drain has waited for. */
+static void append_slot_pod(const struct td_core *core, struct td_drain_status *ret)
+{
+	ret->obstacle = TD_OBSTACLE_SLOT_POD;
+	set_message(ret, "%s. TiCDC counts %s as draining, and gives it no work until it restarts",
+		    ret->message, core->peers.slot_pod);
+}
+
 static void describe_out_of_time(const struct td_core *core, const char *pod, const char *verdict,
 				 long long seconds, struct td_drain_status *ret)
 {
@@ -70,6 +78,8 @@ static void describe_out_of_time(const struct td_core *core, const char *pod, co
 		    format_unmoved(core, work));
 	if (has_moved_steadily && td_core_standstill_ms(core) < PACE_PAUSE_MS)
 		td_drain_append_faster_setting(core, ret);
+	else if (td_drain_waits_for_restart(core) && !td_core_moves_by_table(core))
+		append_slot_pod(core, ret);
 }
 
 /* Appends the names of the changefeeds that cannot be moved, as many as fit into the first half of
@@ -254,6 +264,13 @@ void td_drain_describe_no_other_capture(const struct td_core *core, const char *
 {
 	const char *cause = "", *advice = "";
 
+	if (td_drain_waits_for_restart(core)) {
+		ret->is_fault = true;
+		set_message(ret, "%s %s: no other TiCDC capture can take its work", pod,
+			    undrained_verdict(core));
+		append_slot_pod(core, ret);
+		return;
+	}
 	if (td_core_successor_is_overdue(core)) {
 		cause = " (all TiCDC pods are terminating, and no new pod has come)";
 	} else if (core->peer_loss.since_ms != INT64_MAX) {
@@ -271,9 +288,9 @@ void td_drain_describe_no_other_capture(const struct td_core *core, const char *
 /* Says what becomes of a drained pod that is not terminating. */
 static const char *outlook_of_drained_pod(const struct td_core *core)
 {
-	/* Once the DrainRequest is deleted, the sidecar stops verifying that the pod is empty. */
+	/* Without an open DrainRequest, the sidecar stops verifying that the pod is empty. */
 	if (!core->desired.requested)
-		return "was being drained when its DrainRequest was deleted. It may still hold "
+		return "was being drained when its DrainRequest ended. It may still hold "
 		       "some work, and may get no new work until it restarts";
 	/* A classic TiCDC does not mark a capture that was empty already. */
 	if (core->family == TD_FAMILY_CLASSIC && core->status.liveness == TD_ALIVE)
@@ -302,6 +319,19 @@ void td_drain_describe_drained(const struct td_core *core, const char *pod,
 			    pod);
 }
 
+static void describe_dry_run_without_destination(const struct td_core *core, const char *pod,
+						 const char *work, struct td_drain_status *ret)
+{
+	set_message(ret,
+		    "a drain of %s would fail: no other TiCDC capture could take its work (%s)",
+		    pod, work);
+	if (td_drain_waits_for_restart(core))
+		append_slot_pod(core, ret);
+	else
+		set_message(ret, "%s. A drain needs a second TiCDC pod that is Ready",
+			    ret->message);
+}
+
 void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret)
 {
@@ -316,10 +346,7 @@ void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			    "%s. " TD_UPGRADE_TICDC,
 			    work, pod);
 	else if (!core->peers.available)
-		set_message(ret,
-			    "a drain of %s would fail: no other TiCDC capture could take its work "
-			    "(%s). A drain needs a second TiCDC pod that is Ready",
-			    pod, work);
+		describe_dry_run_without_destination(core, pod, work, ret);
 	else
 		set_message(ret, "a drain would move %s off %s. This dry run moved nothing", work,
 			    pod);

@@ -288,16 +288,6 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 		       grace_s);
 }
 
-/* Advises the user to delete the pod that blocks this drain. TiCDC starts no new drain until the
- * previously drained capture has exited. The advice is given only if an open DrainRequest shows
- * that pod as Drained, so that deleting it is safe. */
-static void advise_on_slot_pod(const struct td_outcome_input *input, struct td_drain_status *status)
-{
-	if (input->slot_pod_is_safe_to_delete)
-		append(status, ". To restart that pod: kubectl delete pod %s (it is empty)",
-		       td_message_argument(input->core->peers.slot_pod, "POD"));
-}
-
 static void name_lost_node(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	const char *node = td_message_argument(input->pod->lost_node, "NODE");
@@ -351,14 +341,22 @@ static void advise_on_standstill(const struct td_outcome_input *input,
 
 static void add_advice(const struct td_outcome_input *input, struct td_drain_status *status)
 {
-	if (input->pod->is_node_lost)
+	const struct td_core *core = input->core;
+	bool must_restart = !is_terminating(input) && td_marked_pod_is_left_behind(core);
+
+	if (input->pod->is_node_lost) {
 		name_lost_node(input, status);
-	else if (stands_still(input, status))
+		return;
+	}
+	if (stands_still(input, status))
 		advise_on_standstill(input, status);
-	else if (status->obstacle == TD_OBSTACLE_TIME)
+	else if (status->obstacle == TD_OBSTACLE_TIME && !must_restart)
 		advise_more_time(input, status);
 	else if (status->obstacle == TD_OBSTACLE_SLOT_POD)
-		advise_on_slot_pod(input, status);
+		td_marked_pod_append_advice(input->slot_pod_advice, core->peers.slot_pod,
+					    status->message);
+	if (must_restart)
+		td_marked_pod_append_own_advice(core, input->pod_name, status->message);
 }
 
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret)

@@ -6,6 +6,7 @@
 
 #include "api/drainrequest.h"
 #include "api/standstill.h"
+#include "drain/marked_pod.h"
 #include "drain/termination.h"
 
 struct td_outcome_input {
@@ -28,9 +29,8 @@ struct td_outcome_input {
 	/* True if the capture has been read with work since the pod was allowed to stop as empty.
 	 */
 	bool is_refilled;
-	/* True if the pod that blocks this drain can be deleted, because an open DrainRequest shows
-	 * it as Drained. A pod can block another because TiCDC drains one capture at a time. */
-	bool slot_pod_is_safe_to_delete;
+	/* Whether the pod that blocks this drain (core->peers.slot_pod) can be deleted. */
+	enum td_restart_advice slot_pod_advice;
 	/* status.seen_empty_wall_ms of the last outcome. The core forgets its reads when a late
 	 * hook restarts the drain, and the DrainRequest is not written after each read. */
 	int64_t seen_empty_wall_ms;

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "drain/driver.h"
 #include "drain/full_stop.h"
+#include "drain/marked_pod.h"
 #include "drain/outcome.h"
 #include "kube/reflector.h"
 
@@ -78,6 +79,8 @@ struct td_target {
 	/* The phase (such as Drained) that was last recorded as an Event, or TD_PHASE_PENDING if
 	 * none was. It prevents duplicate Events. */
 	enum td_phase recorded_phase;
+	/* See td_marked_pod_warn(). */
+	int64_t warned_ms;
 };
 
 /* ---- choosing the pod's DrainRequests ---- */
@@ -351,9 +354,7 @@ static void compute_outcome(struct td_target *target, bool is_gone)
 					     : target->last_standstill,
 		.is_gone = is_gone,
 		.is_refilled = target->refilled_capture[0],
-		.slot_pod_is_safe_to_delete =
-			core->peers.slot_pod[0] &&
-			td_drainrequest_has_drained(context->drains, core->peers.slot_pod),
+		.slot_pod_advice = td_marked_pod_advice(context, core->peers.slot_pod),
 		.seen_empty_wall_ms = target->outcome.status.seen_empty_wall_ms,
 		.port_closed_ms = target->port_closed_ms,
 		.now_ms = td_loop_now_ms(context->loop),
@@ -396,6 +397,7 @@ void td_target_reconcile(struct td_target *target, const struct td_termination *
 	observe_port(target);
 	compute_outcome(target, false);
 	log_state(target);
+	td_marked_pod_warn(context, td_target_core(target), &target->warned_ms);
 }
 
 /* ---- the status ---- */

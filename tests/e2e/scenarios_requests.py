@@ -62,6 +62,31 @@ def scenario_request_with_a_deadline():
         assert status["reason"] == "TimedOut" and "200 tables" in status["message"], status
 
 
+def timed_out_request_leaves_a_pod(family):
+    """TiCDC goes on with the drain. The request, a Warning, and the report of the only other pod name the cure."""
+    with cluster_of(family, pods=2, changefeeds=2, tables=20) as cluster:
+        drained, other = Stop(cluster), Stop(cluster, cluster.ticdc_owner_pod())
+        cure = f"kubectl -n tidb delete pod {drained.pod}"
+        cluster.fault("freeze")
+        cluster.apply("late", podName=drained.pod, timeoutSeconds=6)
+        status = cluster.wait_phase("late", "Undrained", timeout=20)
+        assert status["message"].endswith(cure), status
+        warnings = wait_for("a Warning", lambda: [e for e in cluster.events() if e["type"] == "Warning"], 10)
+        assert [(e["reason"], e["message"].endswith(cure)) for e in warnings] == [("DrainedPodStillRuns", True)], warnings
+        cluster.sim("DELETE", "/sim/fault")
+        wait_for("TiCDC has emptied it", lambda: not holds(drained.truth()), 30)
+        other.delete()
+        wait_for("the other pod's report names it", lambda: other.said(cure), 20)
+
+
+def scenario_timed_out_request_leaves_a_pod_native():
+    timed_out_request_leaves_a_pod("N1")
+
+
+def scenario_timed_out_request_leaves_a_pod_classic():
+    timed_out_request_leaves_a_pod("C")
+
+
 def scenario_requests_that_make_no_sense():
     """Each ends, and says which field is wrong."""
     with cluster_of("N1") as cluster:

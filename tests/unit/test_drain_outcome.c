@@ -282,7 +282,7 @@ static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work stays");
 }
 
-static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
+static void a_blocking_pod_is_to_be_deleted_only_if_that_stops_no_work(void **state)
 {
 	struct test test;
 
@@ -293,7 +293,9 @@ static void only_a_pod_that_a_request_has_drained_is_to_be_deleted(void **state)
 				"sidecar resets that, so no action is needed");
 	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "TiCDC drains one capture at a time, and counts that pod as draining until it restarts");
-	test.input.slot_pod_is_safe_to_delete = true;
+	test.input.slot_pod_advice = TD_RESTART_ONCE_EMPTY;
+	assert_ends_with(&test, "Once a new DrainRequest shows that pod as Drained: kubectl delete pod ticdc-0");
+	test.input.slot_pod_advice = TD_RESTART_IS_EMPTY;
 	assert_ends_with(&test, "To restart that pod: kubectl delete pod ticdc-0 (it is empty)");
 	(void)strcpy(test.core.peers.slot_pod, "a; reboot");
 	assert_ends_with(&test, "To restart that pod: kubectl delete pod POD (it is empty)");
@@ -393,6 +395,48 @@ static void drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_lat
 	assert_int_equal(summary(&test)->phase, TD_PHASE_UNDRAINED);
 }
 
+static void a_request_that_gives_up_a_running_drain_names_the_pod_to_delete(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_TIMED_OUT);
+	read_tables(&test, 30, 40);
+	test.core.desired = (struct td_desired){.requested = true, .since_ms = 75000};
+	test.core.responded_ms = 79000;
+	assert_ends_with(&test, "30 tables were not moved. Create a new DrainRequest with a longer timeoutSeconds");
+	test.core.status.liveness = TD_DRAINING;
+	test.core.responded_ms = 0; /* so the mark is only remembered */
+	assert_ends_with(&test, "with a longer timeoutSeconds");
+	test.core.responded_ms = 79000;
+	assert_ends_with(&test, "30 tables were not moved. TiCDC cannot cancel the drain, and gives the pod no work until "
+				"it restarts. To restart it: kubectl delete pod ticdc-1");
+	test.core.state = TD_STATE_NOWHERE_TO_GO;
+	assert_ends_with(&test, "To restart it: kubectl delete pod ticdc-1");
+	test.core.desired.is_remote = true; /* no hook would wait for the 30 tables */
+	assert_ends_with(&test, "Once a new DrainRequest shows it as Drained: kubectl delete pod ticdc-1");
+}
+
+static void a_drain_that_has_waited_for_a_marked_pod_names_it_in_its_result(void **state)
+{
+	static const enum td_core_state ends[] = {TD_STATE_NOWHERE_TO_GO, TD_STATE_TIMED_OUT, TD_STATE_DRY_RUN};
+	struct test test;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(ends); i++) {
+		start(&test, ends[i]);
+		read_tables(&test, 40, 40);
+		test.core.no_destination_ms = 30000;
+		test.core.peers = (struct td_peers){.slot_pod = "ticdc-0", .has_marked = true};
+		test.input.slot_pod_advice = TD_RESTART_HAS_HOOK;
+		assert_ends_with(&test, "TiCDC counts ticdc-0 as draining, and gives it no work until it restarts. To "
+					"restart that pod: kubectl delete pod ticdc-0");
+		assert_int_equal(summary(&test)->is_fault, ends[i] != TD_STATE_DRY_RUN);
+		test.core.peers.has_draining = true; /* that pod is being deleted */
+		assert_null(strstr(summary(&test)->message, "ticdc-0"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -410,7 +454,7 @@ int main(void)
 		cmocka_unit_test(the_advice_names_the_limit_that_ended_the_drain),
 		cmocka_unit_test(a_standstill_is_reported_after_a_minute),
 		cmocka_unit_test(more_time_is_advised_only_if_it_could_have_helped),
-		cmocka_unit_test(only_a_pod_that_a_request_has_drained_is_to_be_deleted),
+		cmocka_unit_test(a_blocking_pod_is_to_be_deleted_only_if_that_stops_no_work),
 		cmocka_unit_test(a_lost_node_is_named_with_the_taint),
 		cmocka_unit_test(ticdcs_error_brings_no_control_characters),
 		cmocka_unit_test(a_proof_ages_until_ticdc_closes_its_port),
@@ -418,6 +462,8 @@ int main(void)
 		cmocka_unit_test(a_read_ages_until_ticdc_drops_the_capture),
 		cmocka_unit_test(a_sidecar_that_cannot_read_leaves_an_old_proof_to_its_helper),
 		cmocka_unit_test(drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later),
+		cmocka_unit_test(a_request_that_gives_up_a_running_drain_names_the_pod_to_delete),
+		cmocka_unit_test(a_drain_that_has_waited_for_a_marked_pod_names_it_in_its_result),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -82,6 +82,14 @@ static const char *find_cause(const struct pod *pod)
 	return NULL;
 }
 
+/* The line can also say that of another pod, for which this pod has waited. */
+static bool says_that_pod_is_empty(const struct pod *pod, const char *line)
+{
+	const char *name = strstr(line, pod->name);
+
+	return name && strstr(name, " is empty") == name + strlen(pod->name);
+}
+
 void judge_gate_opened(struct pod *pod, const char *line)
 {
 	struct truth *truth = truth_of(pod);
@@ -89,7 +97,7 @@ void judge_gate_opened(struct pod *pod, const char *line)
 
 	sim_trace(pod->name, "* its gate opens: %s", line);
 	truth->released_ms = sim_now_ms();
-	truth->gate_said_empty = strstr(line, "is empty") != NULL;
+	truth->gate_said_empty = says_that_pod_is_empty(pod, line);
 	if (!holds_work(pod) || is_recent(truth->empty_ms, PROOF_MS))
 		return;
 	cause = find_cause(pod);

@@ -165,6 +165,7 @@ void judge_reports_tick(void)
 		return;
 	judge_full_stop();
 	judge_refused_drains();
+	judge_marked_pods();
 	FOR_EACH_POD (pod)
 		if (pod->deleted_ms != NEVER && !pod->is_removed)
 			judge_help_comes(pod);

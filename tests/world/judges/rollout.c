@@ -299,6 +299,8 @@ void judge_changed(const char *plural, const json_t *before, const json_t *after
 		judge_status_write(before, after, cause);
 	else if (is_equal(plural, "sidecartemplates"))
 		note_new_spec(after);
+	else if (is_equal(plural, "events") && after && is_equal(text_at(after, "reason"), "DrainedPodStillRuns"))
+		judge_drained_pod_warning(after, sender_of(cause));
 	else if (is_equal(plural, "events") && after && is_controller(sender_of(cause)))
 		judge_event(after);
 	else if (is_equal(plural, "drainrequests") && cause && !before)

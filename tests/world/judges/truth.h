@@ -100,6 +100,11 @@ bool is_report(const json_t *object);
 bool is_about_last_process(const struct pod *pod, const json_t *status); /* of its TiCDC */
 bool asks_for_help(const json_t *object);
 
+/* ---- marked_pods.c ---- */
+
+void judge_marked_pods(void); /* every second */
+void judge_drained_pod_warning(const json_t *event, const struct pod *sender);
+
 /* ---- waiting.c ---- */
 
 int64_t successor_overdue_ms(void); /* the last time at which all pods were stopping for good */

@@ -506,6 +506,22 @@ static const struct life lives[] = {
 			      {INCIDENT_DELETION, 0, AT(150)}},
 	},
 	{
+		.name = "a Warning names the pod of a request that has timed out",
+		.shows = "event: a drained pod that stays was named",
+		.traits = {.arch = CLASSIC, .has_merged_sidecars = true},
+		.replicas = 2,
+		.faults = {{FAULT_MOVES_STUCK, FOR(40), .delay_ms = SECONDS(39)}},
+		.incidents = {{INCIDENT_REQUEST, 1, AT(40), .span_ms = SECONDS(25), .has_timeout = true}},
+	},
+	{
+		.name = "a Warning names a drained pod that a budget keeps running",
+		.shows = "event: a drained pod that stays was named",
+		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_BUDGET_BLOCKS, MOMENT_DRAIN_BEGUN, FOR(200), AT_ONCE}},
+	},
+	{
 		.name = "a pod does not wait for a drain that TiCDC refuses for TiKV's version",
 		.shows = "gate: opened after a minute of refusals for TiKV's version",
 		.traits = {.arch = CLASSIC, .has_merged_sidecars = true, .has_newer_tikv = true},

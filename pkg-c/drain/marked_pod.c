@@ -1,0 +1,127 @@
+/* A message recommends a deletion without a condition only if that stops no work. */
+#include "drain/marked_pod.h"
+
+#include "api/drainrequest.h"
+#include "api/message.h"
+#include "api/pod.h"
+#include "base/log.h"
+#include "base/text.h"
+
+/* How long a drained pod may run on without a Warning. A rollout or a script deletes it sooner. */
+#define PATIENCE_MS 60000
+/* The Event is sent again after this long, because it can be lost, and expires after an hour. The
+ * API server refuses a copy while it has the Event. */
+#define REPEAT_MS 600000
+
+#define append(message, format, ...)                                                               \
+	td_snprintf_utf8(message, TD_MESSAGE_MAX, "%s" format, message, __VA_ARGS__)
+
+enum td_restart_advice td_marked_pod_advice(const struct td_context *context, const char *name)
+{
+	const struct td_kube_object *pod = td_pod_find(context->pods, name, NULL);
+	const struct td_kube_object *other;
+
+	if (!pod || td_pod_is_terminating(pod))
+		return TD_RESTART_NOT_ADVISED;
+	if (td_drainrequest_has_drained(context->drains, name))
+		return TD_RESTART_IS_EMPTY;
+	if (td_drainrequest_active_for_pod(context->drains, name, pod->uid, "", &other))
+		return TD_RESTART_NOT_ADVISED;
+	return td_pod_of(pod)->sidecar == TD_SIDECAR_RUNS ? TD_RESTART_HAS_HOOK
+							  : TD_RESTART_ONCE_EMPTY;
+}
+
+static void append_command(enum td_restart_advice advice, const char *subject, const char *pod,
+			   char message[TD_MESSAGE_MAX])
+{
+	if (advice == TD_RESTART_ONCE_EMPTY)
+		append(message, ". Once a new DrainRequest shows %s as Drained", subject);
+	else
+		append(message, ". To restart %s", subject);
+	append(message, ": kubectl delete pod %s%s", td_message_argument(pod, "POD"),
+	       advice == TD_RESTART_IS_EMPTY ? " (it is empty)" : "");
+}
+
+void td_marked_pod_append_advice(enum td_restart_advice advice, const char *pod,
+				 char message[TD_MESSAGE_MAX])
+{
+	if (advice != TD_RESTART_NOT_ADVISED)
+		append_command(advice, "that pod", pod, message);
+}
+
+/* True if TiCDC has begun the drain. Its response can show that before the capture's status does.
+ */
+static bool has_begun(const struct td_core *core)
+{
+	bool has_own_drain = core->family == TD_FAMILY_NATIVE || core->family == TD_FAMILY_CLASSIC;
+
+	return core->status.liveness > TD_ALIVE || (has_own_drain && core->has_slot);
+}
+
+/* True if the capture's status is known from a response, and TiCDC has not failed to give it since.
+ * A resumed drain begins with a remembered status. */
+static bool responds(const struct td_core *core)
+{
+	return core->responded_ms >= core->desired.since_ms &&
+	       !td_core_failing_for(core, TD_REQUEST_STATUS, 0);
+}
+
+bool td_marked_pod_is_left_behind(const struct td_core *core)
+{
+	bool has_given_up = core->state == TD_STATE_TIMED_OUT ||
+			    core->state == TD_STATE_NOWHERE_TO_GO ||
+			    core->state == TD_STATE_UNDRAINABLE;
+
+	if (!core->desired.requested || core->desired.pod_terminating)
+		return false;
+	return has_given_up && has_begun(core) && responds(core);
+}
+
+static void append_own_command(const struct td_core *core, const char *pod,
+			       char message[TD_MESSAGE_MAX])
+{
+	bool is_safe = !core->desired.is_remote || core->state == TD_STATE_DRAINED;
+
+	append_command(is_safe ? TD_RESTART_HAS_HOOK : TD_RESTART_ONCE_EMPTY, "it", pod, message);
+}
+
+void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod,
+				     char message[TD_MESSAGE_MAX])
+{
+	append(message, ". %s",
+	       "TiCDC cannot cancel the drain, and gives the pod no work until it restarts");
+	append_own_command(core, pod, message);
+}
+
+/* True if the marked capture has kept responding for PATIENCE_MS since its drain, and still does.
+ */
+static bool runs_on(const struct td_core *core)
+{
+	if (core->state != TD_STATE_DRAINED || core->desired.pod_terminating)
+		return false;
+	if (core->status.liveness == TD_ALIVE || !responds(core))
+		return false;
+	return core->responded_ms >= core->entered_ms + PATIENCE_MS;
+}
+
+void td_marked_pod_warn(const struct td_context *context, const struct td_core *core,
+			int64_t *warned_ms)
+{
+	const struct td_object_reference pod = {"v1", "Pod", context->pod_name, context->pod_uid};
+	int64_t now_ms = td_loop_now_ms(context->loop);
+	char message[TD_MESSAGE_MAX];
+
+	if (!td_marked_pod_is_left_behind(core) && !runs_on(core))
+		return;
+	if (*warned_ms && now_ms - *warned_ms < REPEAT_MS)
+		return;
+	*warned_ms = now_ms;
+	td_snprintf_utf8(
+		message, sizeof(message),
+		"%s runs on after a drain, and takes no work until it restarts, even if all "
+		"other pods stop",
+		pod.name);
+	append_own_command(core, pod.name, message);
+	td_log(TD_LOG_WARN, "drained_pod_still_runs", "pod", pod.name, "message", message, NULL);
+	td_event_warn_once(context, &pod, "DrainedPodStillRuns", message);
+}

@@ -1,0 +1,72 @@
+/* A pod that a DrainRequest has drained, and that stays, is never a secret.
+ *
+ *  - A Warning names it within two minutes, if its sidecar is well.
+ *  - No other pod gets that Warning, and no pod does in a life without a mishap. */
+#include "truth.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WARNING_MS SECONDS(120)
+
+static struct marked_pod {
+	int64_t stayed_ms; /* the last time at which it was marked, and not terminating */
+	int64_t unsure_ms; /* the last time at which it was not, or its sidecar could not tell */
+	bool is_named;
+} marked_pods[PODS_MAX];
+
+static bool can_sidecar_tell(const struct pod *pod)
+{
+	const struct truth *truth = truth_of(pod);
+
+	if (pod->flaw != FLAW_NONE || !truth->has_called_for_drain || holds_work(pod))
+		return false;
+	return has_been_sound(pod, CAUSE_MS) && !is_recent(truth->blind_ms, CAUSE_MS);
+}
+
+void judge_marked_pods(void)
+{
+	FOR_EACH_REPLICA (pod) {
+		struct marked_pod *marked = &marked_pods[pod - world.pods];
+		bool stays = is_draining(pod) && !pod_is_terminating(pod);
+
+		if (stays)
+			marked->stayed_ms = sim_now_ms();
+		if (!stays || !can_sidecar_tell(pod))
+			marked->unsure_ms = sim_now_ms();
+		if (!marked->is_named && !is_recent(marked->unsure_ms, WARNING_MS))
+			sim_fail("%s stays drained, and no Warning says so", pod->name);
+	}
+}
+
+static bool has_had_mishap(void)
+{
+	for (enum mishap mishap = MISHAP_POD; mishap < MISHAP_COUNT; mishap++)
+		if (world.mishap_until_ms[mishap])
+			return true;
+	return false;
+}
+
+static void judge_named_pod(const struct pod *pod, const struct pod *sender, const char *message)
+{
+	struct marked_pod *marked = &marked_pods[pod - world.pods];
+	char command[NAME_SIZE + 16];
+
+	(void)snprintf(command, sizeof(command), "delete pod %.*s", NAME_SIZE, pod->name);
+	if (!strstr(message, command))
+		sim_fail("the Warning about %s lacks its cure: %s", pod->name, message);
+	if (!has_had_mishap())
+		sim_fail("a Warning, although nothing has gone wrong: %s", message);
+	if (!is_recent(marked->stayed_ms, CAUSE_MS) && has_been_sound(sender, CAUSE_MS))
+		sim_fail("a Warning about %s, which does not stay drained", pod->name);
+	marked->is_named = true;
+	sim_count("event: a drained pod that stays was named");
+}
+
+void judge_drained_pod_warning(const json_t *event, const struct pod *sender)
+{
+	sim_trace("event", "%s", text_at(event, "message"));
+	FOR_EACH_POD (pod)
+		if (is_equal(pod->uid, text_at(event, "involvedObject.uid")))
+			judge_named_pod(pod, sender, text_at(event, "message"));
+}
