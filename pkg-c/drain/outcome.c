@@ -126,8 +126,9 @@ static void describe_not_running(const struct td_outcome_input *input,
 static void correct_verdict(const struct td_outcome_input *input, struct td_drain_status *status)
 {
 	const struct td_core *core = input->core;
-	bool is_overdue =
-		input->termination->holds_gate && input->now_ms >= input->termination->deadline_ms;
+	const struct td_termination *termination = input->termination;
+	bool is_overdue = termination->is_terminating && termination->holds_gate &&
+			  input->now_ms >= termination->deadline_ms;
 
 	if (input->is_refilled && status->phase != TD_PHASE_DRAINED) {
 		td_drain_status_for_refilled_pod(core, input->pod_name, status);

@@ -437,6 +437,19 @@ static void a_drain_that_has_waited_for_a_marked_pod_names_it_in_its_result(void
 	}
 }
 
+static void hold_calls_only_an_overdue_termination_timed_out(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_MOVING);
+	test.core.desired = (struct td_desired){.requested = true};
+	test.ending = (struct td_termination){.holds_gate = true};
+	assert_string_equal(summary(&test)->reason, "MovingTables");
+	test.ending = (struct td_termination){.holds_gate = true, .is_terminating = true, .deadline_ms = 90000};
+	assert_string_equal(summary(&test)->reason, "TimedOut");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -464,6 +477,7 @@ int main(void)
 		cmocka_unit_test(drained_for_lack_of_a_capture_does_not_cover_a_ticdc_that_starts_later),
 		cmocka_unit_test(a_request_that_gives_up_a_running_drain_names_the_pod_to_delete),
 		cmocka_unit_test(a_drain_that_has_waited_for_a_marked_pod_names_it_in_its_result),
+		cmocka_unit_test(hold_calls_only_an_overdue_termination_timed_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
