@@ -163,6 +163,7 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 	ret->has_status = td_json_get_string(status, "phase") != NULL;
 	ret->is_moving = td_json_string_equals(status, "phase", "Draining");
 	ret->is_drained = td_json_string_equals(status, "phase", "Drained");
+	ret->is_undrained = td_json_string_equals(status, "phase", "Undrained");
 	ret->is_dry_run = td_json_string_equals(status, "phase", "DryRun");
 	ret->is_unresponsive = td_json_string_equals(status, "reason", "NoAnswer");
 	ret->has_finished_annotation =
@@ -193,10 +194,10 @@ void td_drainrequest_from_json(const json_t *object, void *value)
 		(void)td_strlcpy_utf8(ret->pod, sizeof(ret->pod),
 				      td_json_get_string(status, "podName"));
 	ret->selector = selector ? td_hash_string(selector) : 0;
-	if (ret->report_of[0] && ret->finished_wall_ms) {
-		read_word(object, "status.phase", ret->phase, sizeof(ret->phase));
+	if (ret->finished_wall_ms)
 		read_word(object, "status.reason", ret->reason, sizeof(ret->reason));
-	}
+	if (ret->report_of[0] && ret->finished_wall_ms)
+		read_word(object, "status.phase", ret->phase, sizeof(ret->phase));
 }
 
 const struct td_drainrequest *td_drainrequest_of(const struct td_kube_object *object)
@@ -431,6 +432,16 @@ static json_t *format_date(const struct td_drainrequest_status_input *input, int
 	return json_string(text);
 }
 
+static json_t *format_completion(const struct td_drainrequest_status_input *input)
+{
+	char text[TD_TIME_TEXT_MAX];
+
+	if (!input->is_finished)
+		return json_null();
+	td_time_format(input->finished_wall_ms ? input->finished_wall_ms : input->wall_ms, text);
+	return json_string(text);
+}
+
 /* Builds a status condition. While the drain is in progress, lastTransitionTime is the drain's
  * start time. Otherwise it is the current time. */
 static json_t *new_condition(const struct td_drainrequest_status_input *input, const char *type,
@@ -523,8 +534,7 @@ json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *
 		set_field(fields, "podName", json_string(input->pod));
 	set_field(fields, "podUID", json_string(input->pod_uid));
 	set_field(fields, "selector", json_string(input->selector));
-	set_field(fields, "completionTime",
-		  input->is_finished ? format_date(input, input->now_ms) : json_null());
+	set_field(fields, "completionTime", format_completion(input));
 	set_field(fields, "conditions", new_conditions(input));
 	if (input->is_new_process) {
 		set_field(fields, "captureID", json_null());

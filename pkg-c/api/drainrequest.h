@@ -56,6 +56,8 @@ struct td_drainrequest {
 	bool is_moving;
 	/* True if the phase is Drained. */
 	bool is_drained;
+	/* True if the phase is Undrained. */
+	bool is_undrained;
 	/* True if the phase is DryRun. */
 	bool is_dry_run;
 	/* True if status.reason is NoAnswer, which means that TiCDC does not respond. */
@@ -83,8 +85,8 @@ struct td_drainrequest {
 	/* The time in the condition SeenEmpty: the last read that had found the pod empty when
 	 * Drained was written. */
 	int64_t seen_empty_wall_ms;
-	/* status.phase and status.reason, for use as metric labels. They are set only for the
-	 * finished drain of a terminating pod, and only if they consist of letters. */
+	/* status.phase and status.reason of a finished drain, if they consist of letters. The phase
+	 * is set only for the report of a terminating pod, where both are metric labels. */
 	char phase[16], reason[32];
 };
 
@@ -185,6 +187,8 @@ struct td_drainrequest_status_input {
 	const char *helper;
 	/* The current time on the monotonic clock and on the wall clock. Together they convert the
 	 * drain's monotonic times into timestamps. */
+	/* When the DrainRequest finished, or 0 if it finishes now. */
+	int64_t finished_wall_ms;
 	int64_t now_ms, wall_ms;
 };
 

@@ -71,6 +71,8 @@ struct action {
 	bool deletes;
 	/* The final status to write. Unused if `deletes` is true. */
 	struct td_drain_status status;
+	/* The completionTime to keep, or 0 if the DrainRequest finishes now. */
+	int64_t finished_wall_ms;
 };
 
 #define set_message(action, ...)                                                                   \
@@ -196,7 +198,14 @@ static void plan_for_request_without_pod(const struct td_request_gc *gc,
 {
 	if (drain->is_drained) {
 		plan_closing(gc, drain, TD_PHASE_DRAINED, "PodGone", ret);
-		set_message(ret, "the pod was drained, and is gone. No action is needed");
+		set_message(ret, "the pod was drained, and is gone. A new pod of its name needs a "
+				 "new DrainRequest");
+	} else if (drain->is_finished) {
+		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "PodGone", ret);
+		set_message(ret,
+			    "this request ended as %s, and its pod is gone. To see how the pod "
+			    "stopped: kubectl get drains",
+			    drain->reason);
 	} else if (drain->dry_run) {
 		plan_closing(gc, drain, TD_PHASE_FAILED, "PodGone", ret);
 		set_message(ret, "the pod was gone before the dry run had a result");
@@ -228,24 +237,57 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 		    drain->capture);
 }
 
-/* Chooses the cleanup for a DrainRequest that a user or the controller has created. A finished
- * request is deleted after its TTL. An unfinished request is closed if its spec is invalid, or if
- * its pod is gone or never existed. A request of the rollout is deleted if its pod was replaced
- * before the drain began. */
+/* True if a sidecar of this cluster has taken the request up, and its pod is gone. */
+static bool has_lost_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain)
+{
+	return drain->taken_by[0] && is_of_this_cluster(gc, drain) &&
+	       !pod_runs(gc, drain->taken_by);
+}
+
+/* True if a user's finished drain still speaks of its pod as present. A reader would take that for
+ * the next pod of the same name. */
+static bool speaks_of_pod(const struct td_kube_object *request)
+{
+	const struct td_drainrequest *drain = td_drainrequest_of(request);
+
+	if (td_drainrequest_is_of_rollout(request) || !(drain->is_drained || drain->is_undrained))
+		return false;
+	return drain->reason[0] && strcmp(drain->reason, "PodGone") != 0;
+}
+
+/* Deletes a finished request after its TTL. Until then, its status says when its pod has gone. */
+static void plan_for_finished_request(const struct td_request_gc *gc,
+				      const struct td_kube_object *request, struct action *ret)
+{
+	const struct td_drainrequest *drain = td_drainrequest_of(request);
+	int64_t expiry_wall_ms =
+		drain->ttl_s < 0 ? NEVER : drain->finished_wall_ms + drain->ttl_s * 1000;
+	bool has_expired = expiry_wall_ms <= td_loop_wall_ms(gc->context->loop);
+
+	if (has_expired || !speaks_of_pod(request) || !has_lost_pod(gc, drain)) {
+		plan_deletion(expiry_wall_ms, ret);
+		return;
+	}
+	plan_for_request_without_pod(gc, drain, ret);
+	ret->finished_wall_ms = drain->finished_wall_ms;
+}
+
+/* Chooses the cleanup for a DrainRequest that a user or the controller has created. An unfinished
+ * request is closed if its spec is invalid, or if its pod is gone or never existed. A request of
+ * the rollout is deleted if its pod was replaced before the drain began. */
 static void plan_for_request(const struct td_request_gc *gc, const struct td_kube_object *request,
 			     struct action *ret)
 {
 	const struct td_drainrequest *drain = td_drainrequest_of(request);
 
 	if (drain->is_finished) {
-		if (drain->ttl_s >= 0)
-			plan_deletion(drain->finished_wall_ms + drain->ttl_s * 1000, ret);
+		plan_for_finished_request(gc, request, ret);
 	} else if (drain->invalid[0]) {
 		plan_closing(gc, drain, TD_PHASE_FAILED, "InvalidRequest", ret);
 		ret->must_read_pod = false;
 		set_message(ret, "%s", drain->invalid);
 	} else if (drain->taken_by[0]) {
-		if (is_of_this_cluster(gc, drain) && !pod_runs(gc, drain->taken_by))
+		if (has_lost_pod(gc, drain))
 			plan_for_request_without_pod(gc, drain, ret);
 	} else if (has_lost_pod_to_namesake(gc, request)) {
 		plan_deletion(first_status_due_ms(gc, drain), ret);
@@ -328,6 +370,7 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 		.selector = gc->context->config->pod_selector,
 		.status = &action->status,
 		.is_finished = true,
+		.finished_wall_ms = action->finished_wall_ms,
 		.now_ms = td_loop_now_ms(gc->context->loop),
 		.wall_ms = td_loop_wall_ms(gc->context->loop)};
 	struct td_kube_request request = {.verb = action->deletes ? TD_KUBE_DELETE

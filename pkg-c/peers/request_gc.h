@@ -1,5 +1,6 @@
 /* The garbage collector for DrainRequests. It deletes those that have expired. It also writes a
- * final status into those that no sidecar will finish, for example because their pod is gone.
+ * final status into those that no sidecar will finish, for example because their pod is gone. A
+ * user's finished request gets the reason PodGone then, too.
  *
  * Every sidecar runs this collector, and so does the controller. They take turns 10 s apart, in the
  * order of their pod names (td_pod_rank()). Normally the first does the work and the others find

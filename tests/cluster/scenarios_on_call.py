@@ -38,10 +38,11 @@ def stop_without_helm(world):
 
 
 def drain_by_hand(world):
-    pod = world.pod("ticdc-1")
-    run(world, "operations.md", "Drain a pod by hand", POD="ticdc-1")
-    world.wait_stopped(pod)
-    world.wait_settled()
+    for page, heading, index in ("operations.md", "Drain a pod by hand", 0), ("tasks.md", "Drain by hand", 1):
+        pod = world.pod("ticdc-1")
+        run(world, page, heading, index, POD="ticdc-1")
+        world.wait_stopped(pod)
+        world.wait_settled()
 
 
 def let_a_drained_pod_stop(world):

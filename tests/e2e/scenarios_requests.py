@@ -24,6 +24,7 @@ def drained(family, **spec):
         assert 'ticdc_drain_state{state="Drained"} 1' in cluster.ask_sidecar(stop.pod, "/metrics")
         stop.delete().drained(20)
         wait_for("the request is closed", lambda: cluster.status("one").get("completionTime"), 10)
+        wait_for("it says that its pod is gone", lambda: cluster.status("one")["reason"] == "PodGone", 40)
         assert cluster.status("one")["phase"] == "Drained"
         return status
 

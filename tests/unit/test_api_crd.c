@@ -270,6 +270,21 @@ static int unload(void **state)
 	return 0;
 }
 
+/* Sidecars of every version take a request up only while its status has no phase. */
+static void the_default_status_says_where_to_look_and_is_no_phase(void **state)
+{
+	json_t *status = json_object_get(schema("status"), "default");
+	json_t *object = json_pack("{s:{s:s}, s:O?}", "spec", "podName", "ticdc-1", "status", status);
+	struct td_drainrequest request = {0};
+
+	(void)state;
+	assert_non_null(strstr(td_json_get_string_or(status, "message", ""), "namespace"));
+	assert_fits(schema("status"), status, "status");
+	td_drainrequest_from_json(object, &request);
+	assert_false(request.has_status || request.is_finished || request.taken_by[0]);
+	json_decref(object);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -278,6 +293,7 @@ int main(void)
 		cmocka_unit_test(a_rollout_fits_and_fills_the_schemas),
 		cmocka_unit_test(people_find_every_phase_and_reason),
 		cmocka_unit_test(both_refuse_the_same_specs),
+		cmocka_unit_test(the_default_status_says_where_to_look_and_is_no_phase),
 	};
 
 	return cmocka_run_group_tests(tests, load, unload);

@@ -5,6 +5,7 @@
 
 #include "base/date.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "peers/request_gc.h"
 
 #define POD(name, container)                                                                                                \
@@ -27,10 +28,11 @@ struct test {
 	struct informers informers;
 	struct td_context context;
 	struct td_request_gc *housekeeping;
-	const char *theirs;  /* a pod of the namespace that our selector does not find */
-	int asked;	     /* for single pods */
-	struct td_buf story; /* "close NAME REASON MESSAGE; delete NAME; " */
-	int status;	     /* of the answers to writes; 0: success */
+	const char *theirs;		   /* a pod of the namespace that our selector does not find */
+	int asked;			   /* for single pods */
+	struct td_buf story;		   /* "close NAME REASON MESSAGE; delete NAME; " */
+	int status;			   /* of the answers to writes; 0: success */
+	char completion[TD_TIME_TEXT_MAX]; /* of the last status */
 };
 
 static void on_request(struct peer *peer, const struct peer_request *request)
@@ -56,7 +58,9 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 		(void)td_buf_append_format(&test->story, "delete %s; ", name);
 	} else {
 		assert_string_equal(td_json_get_string(body, "metadata.resourceVersion"), "7");
-		assert_non_null(td_json_get_string(body, "status.completionTime"));
+		(void)td_strlcpy_utf8(test->completion, sizeof(test->completion),
+				      td_json_get_string(body, "status.completionTime"));
+		assert_string_not_equal(test->completion, "");
 		(void)td_buf_append_format(&test->story, "close %.*s %s %s; ", (int)strcspn(name, "/"), name,
 					   td_json_get_string(body, "status.reason"),
 					   td_json_get_string(body, "status.message"));
@@ -403,6 +407,39 @@ static void a_pod_that_has_ended_counts_as_gone(void **state)
 	}
 }
 
+static void a_finished_request_says_when_its_pod_has_gone(void **state)
+{
+#define ENDED(pod, phase, reason)                                                                                           \
+	"\"phase\":\"" phase "\",\"reason\":\"" reason "\",\"podUID\":\"u-" pod                                             \
+	"\",\"completionTime\":\"2020-01-01T00:01:00Z\""
+#define FINISHED(pod, phase, reason) DRAIN("r", "\"podName\":\"" pod "\"", ENDED(pod, phase, reason))
+	static const struct {
+		const char *drain, *done;
+	} cases[] = {
+		{FINISHED("new-0", "Drained", "ProvenEmpty"),
+		 "close r PodGone the pod was drained, and is gone. A new pod of its name needs a new DrainRequest; "},
+		{FINISHED("new-0", "Undrained", "TimedOut"),
+		 "close r PodGone this request ended as TimedOut, and its pod is gone. To see how the pod stopped: kubectl "
+		 "-n ns get drains; "},
+		{FINISHED("new-0", "Drained", "PodGone"), ""},
+		{FINISHED("new-0", "DryRun", "DryRun"), ""},
+		{FINISHED("new-0", "Failed", "Duplicate"), ""},
+		{FINISHED("ticdc-1", "Undrained", "TimedOut"), ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test = {.theirs = POD("new-0", "ticdc-drain")};
+
+		start(&test, "ticdc-0", cases[i].drain);
+		assert_done(&test, 30000, ""); /* only the cache has lost the pod */
+		test.theirs = NULL;
+		assert_done(&test, 10000, cases[i].done);
+		assert_string_equal(test.completion, cases[i].done[0] ? "2020-01-01T00:01:00Z" : "");
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -425,6 +462,7 @@ int main(void)
 		cmocka_unit_test(one_that_cannot_be_closed_keeps_the_others_from_nothing),
 		cmocka_unit_test(finished_request_goes_when_its_time_to_live_is_over),
 		cmocka_unit_test(a_pod_that_has_ended_counts_as_gone),
+		cmocka_unit_test(a_finished_request_says_when_its_pod_has_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

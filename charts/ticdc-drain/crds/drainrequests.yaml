@@ -95,6 +95,9 @@ spec:
             status:
               type: object
               description: Written only by the sidecars and the controller.
+              default: # it has no phase: with a phase, the request would seem to be taken up
+                reason: NoStatus
+                message: "no sidecar has taken this request up yet. If this lasts, check that its namespace has the pod and ticdc-drain: kubectl get sidecartemplates -A"
               properties:
                 phase: {type: string, enum: [Pending, Draining, Drained, Undrained, DryRun, Failed]}
                 reason: {type: string, description: The reason for the phase in one word.}
