@@ -24,7 +24,8 @@
 static int64_t needed_help_ms(const struct pod *pod, bool is_about_request)
 {
 	const struct truth *truth = truth_of(pod);
-	int64_t needed_ms = later(truth->impaired_ms, truth->asked_ms);
+	/* A helper can answer a request for help before the next tick has observed it. */
+	int64_t needed_ms = truth->is_asking ? sim_now_ms() : later(truth->impaired_ms, truth->asked_ms);
 
 	return is_about_request ? later(needed_ms, truth->stale_ms) : needed_ms;
 }
