@@ -300,21 +300,3 @@ struct td_controller *td_controller_new(const struct td_context *context, const 
 	};
 	return controller;
 }
-
-struct td_controller *td_controller_free(struct td_controller *controller)
-{
-	td_queue_cancel(&controller->actions.call);
-	td_queue_cancel(&controller->status.call);
-	td_queue_cancel(&controller->alarm.call);
-	td_queue_cancel(&controller->previewer.call);
-	td_events_done(&controller->events);
-	td_observer_done(&controller->observer);
-	td_dry_run_free(controller->dry_run);
-	td_ticdc_probe_free(controller->probe);
-	td_prechecks_free(controller->prechecks);
-	if (controller->templates)
-		td_informer_free(controller->templates);
-	td_queue_done(&controller->queue);
-	free(controller);
-	return NULL;
-}

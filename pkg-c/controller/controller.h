@@ -26,7 +26,6 @@ struct td_controller;
  * controller tests whether the API server accepts that token. */
 struct td_controller *td_controller_new(const struct td_context *context, const char *made_with,
 					const char *token_file);
-struct td_controller *td_controller_free(struct td_controller *controller);
 
 /* Queues a reconcile. Call it when a pod or a DrainRequest has changed. */
 void td_controller_enqueue(struct td_controller *controller);

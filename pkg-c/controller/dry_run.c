@@ -292,12 +292,3 @@ struct td_dry_run *td_dry_run_new(struct td_queue *queue)
 	run->created_wall_ms = td_loop_wall_ms(queue->context->loop);
 	return run;
 }
-
-struct td_dry_run *td_dry_run_free(struct td_dry_run *run)
-{
-	td_ticdc_cancel(run->ticdc_call);
-	if (run->sidecar_call)
-		td_http_cancel(run->sidecar_call);
-	free(run);
-	return NULL;
-}

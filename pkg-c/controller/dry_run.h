@@ -14,7 +14,6 @@ struct td_dry_run;
 
 /* The dry run queues a reconcile after each result. */
 struct td_dry_run *td_dry_run_new(struct td_queue *queue);
-struct td_dry_run *td_dry_run_free(struct td_dry_run *run);
 
 struct td_dry_run_scope {
 	/* The pod whose TiCDC is tested, or NULL if no pod is healthy. */

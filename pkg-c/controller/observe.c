@@ -583,10 +583,3 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
 	observe_progress(observer, clock->now_ms);
 	snapshot->watch_is_stale = has_silent_watch(observer) || snapshot->checks.watch_lags;
 }
-
-void td_observer_done(struct td_observer *observer)
-{
-	td_history_done(&observer->history);
-	free(observer->objects);
-	free(observer->pods);
-}

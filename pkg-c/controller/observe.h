@@ -54,6 +54,4 @@ void td_observe(struct td_observer *observer, const struct td_kube_object *templ
  * TiCDC's new architecture a capture holds it from the start of its drain until it has stopped. */
 const struct td_kube_object *td_find_drained_pod(const struct td_context *context);
 
-void td_observer_done(struct td_observer *observer);
-
 #endif

@@ -670,16 +670,3 @@ struct td_ticdc_probe *td_ticdc_probe_new(struct td_queue *queue)
 	probe->timeout = td_timer_new(queue->context->loop, finish_survey, probe);
 	return probe;
 }
-
-struct td_ticdc_probe *td_ticdc_probe_free(struct td_ticdc_probe *probe)
-{
-	td_ticdc_cancel(probe->captures_call);
-	td_ticdc_cancel(probe->changefeeds_call);
-	td_ticdc_cancel(probe->load_call);
-	survey_done(&probe->running);
-	survey_done(&probe->last);
-	td_checkpoints_done(&probe->checkpoints);
-	td_timer_free(probe->timeout);
-	free(probe);
-	return NULL;
-}

@@ -16,7 +16,6 @@ struct td_ticdc_probe;
 /* Creates the probe, which sends the controller's requests to TiCDC. The probe queues a reconcile
  * after each result. */
 struct td_ticdc_probe *td_ticdc_probe_new(struct td_queue *queue);
-struct td_ticdc_probe *td_ticdc_probe_free(struct td_ticdc_probe *probe);
 
 /* What one pod's TiCDC process responded in the last survey (round of status requests). */
 struct td_process {

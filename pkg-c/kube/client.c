@@ -1,8 +1,8 @@
 /* Turns a td_kube_request into one HTTP request, and its response into a JSON tree or an error.
  * There are no retries, rate limits or redirects at this level.
  *
- * A call is freed before its done callback runs, so the callback may start or cancel other calls,
- * and may free the client. */
+ * A call is freed before its done callback runs, so the callback may start or cancel other calls.
+ */
 #include "kube/client.h"
 
 #include "base/buf.h"
@@ -32,6 +32,7 @@ struct td_kube_client {
 	struct td_http_client *http;
 	const struct td_kube_config *config;
 	const char *user_agent;
+	/* The calls in flight. The client owns them, since a caller need not keep its handle. */
 	LIST_HEAD(kube_calls, td_kube_call) calls;
 };
 
@@ -83,16 +84,6 @@ struct td_kube_call *td_kube_cancel(struct td_kube_call *call)
 	td_http_cancel(call->http);
 	LIST_REMOVE(call, link);
 	free(call);
-	return NULL;
-}
-
-struct td_kube_client *td_kube_client_free(struct td_kube_client *client)
-{
-	if (!client)
-		return NULL;
-	while (!LIST_EMPTY(&client->calls))
-		td_kube_cancel(LIST_FIRST(&client->calls));
-	free(client);
 	return NULL;
 }
 

@@ -31,9 +31,6 @@ struct td_kube_client *td_kube_client_new(struct td_http_client *http,
 					  const struct td_kube_config *config,
 					  const char *user_agent);
 
-/* Cancels all calls without running their callbacks, and frees the client. Returns NULL. */
-struct td_kube_client *td_kube_client_free(struct td_kube_client *client);
-
 enum td_kube_verb {
 	TD_KUBE_GET,
 	TD_KUBE_LIST,

@@ -10,15 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-void td_kube_config_done(struct td_kube_config *config)
-{
-	free(config->server);
-	free(config->ca_file);
-	free(config->token_file);
-	free(config->namespace_file);
-	*config = (struct td_kube_config){0};
-}
-
 static bool is_ipv6_address(const char *host)
 {
 	return strchr(host, ':') != NULL;

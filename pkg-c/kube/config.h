@@ -21,8 +21,7 @@ struct td_kube_config {
 /* Builds the configuration from KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT.
  *
  * `folder` is where the kubelet mounts the ServiceAccount's files, which need not exist yet.
- * `namespace_` holds the pod's namespace or "", and must outlive *ret. Call td_kube_config_done()
- * afterwards, even after an error. */
+ * `namespace_` holds the pod's namespace or "", and must outlive *ret. */
 enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder,
 				       char namespace_[TD_NAMESPACE_MAX], struct td_error *err);
 
@@ -30,8 +29,6 @@ enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *f
  * is well-formed. An error names the file that is at fault. */
 enum td_error_code td_kube_config_check_service_account(struct td_kube_config *config,
 							struct td_error *err);
-
-void td_kube_config_done(struct td_kube_config *config);
 
 /* Returns the header "Authorization: Bearer TOKEN", or NULL with *err set if the token is
  * malformed. Free the header with td_secret_free(). */

@@ -44,17 +44,6 @@ struct td_informer {
 
 static void advance(void *userdata);
 
-struct td_informer *td_informer_free(struct td_informer *informer)
-{
-	td_kube_cancel(informer->call);
-	td_timer_free(informer->timer);
-	td_framer_done(&informer->framer);
-	td_store_done(&informer->store);
-	td_store_done(&informer->pending_list);
-	free(informer);
-	return NULL;
-}
-
 /* ---- list items and watch events ---- */
 
 /* True if two versions of an object have the same uid and the same cached fields. Either may be

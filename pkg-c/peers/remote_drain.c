@@ -662,17 +662,6 @@ struct td_remote_drain *td_remote_drain_new(const struct td_context *context,
 	return remote;
 }
 
-struct td_remote_drain *td_remote_drain_free(struct td_remote_drain *remote)
-{
-	for (struct entry *entry = LIST_FIRST(&remote->entries), *next; entry; entry = next) {
-		next = LIST_NEXT(entry, link);
-		remove_entry(entry);
-	}
-	td_timer_free(remote->timer);
-	free(remote);
-	return NULL;
-}
-
 void td_remote_drain_enqueue(struct td_remote_drain *remote)
 {
 	td_timer_arm(remote->timer, 0);

@@ -30,7 +30,6 @@ struct td_remote_drain_options {
 
 struct td_remote_drain *td_remote_drain_new(const struct td_context *context,
 					    const struct td_remote_drain_options *options);
-struct td_remote_drain *td_remote_drain_free(struct td_remote_drain *remote);
 
 /* Schedules a reconcile. Call this function when a pod or a DrainRequest has changed. */
 void td_remote_drain_enqueue(struct td_remote_drain *remote);

@@ -486,14 +486,6 @@ struct td_request_gc *td_request_gc_new(const struct td_context *context)
 	return gc;
 }
 
-struct td_request_gc *td_request_gc_free(struct td_request_gc *gc)
-{
-	td_kube_cancel(gc->call);
-	td_timer_free(gc->timer);
-	free(gc);
-	return NULL;
-}
-
 void td_request_gc_enqueue(struct td_request_gc *gc)
 {
 	gc->changed = true;

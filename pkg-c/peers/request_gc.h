@@ -13,7 +13,6 @@
 struct td_request_gc;
 
 struct td_request_gc *td_request_gc_new(const struct td_context *context);
-struct td_request_gc *td_request_gc_free(struct td_request_gc *gc);
 
 /* Schedules a reconcile. Call this function when a pod or a DrainRequest has changed. */
 void td_request_gc_enqueue(struct td_request_gc *gc);

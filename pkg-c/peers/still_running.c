@@ -256,17 +256,6 @@ struct td_still_running *td_still_running_new(const struct td_context *context)
 	return watch;
 }
 
-struct td_still_running *td_still_running_free(struct td_still_running *watch)
-{
-	for (struct lingering_pod *entry = LIST_FIRST(&watch->pods), *next; entry; entry = next) {
-		next = LIST_NEXT(entry, link);
-		remove_entry(entry);
-	}
-	td_timer_free(watch->timer);
-	free(watch);
-	return NULL;
-}
-
 void td_still_running_enqueue(struct td_still_running *watch)
 {
 	td_timer_arm(watch->timer, 0);

@@ -14,7 +14,6 @@
 struct td_still_running;
 
 struct td_still_running *td_still_running_new(const struct td_context *context);
-struct td_still_running *td_still_running_free(struct td_still_running *watch);
 
 /* Schedules a reconcile. Call this function when a pod or a DrainRequest has changed. */
 void td_still_running_enqueue(struct td_still_running *watch);

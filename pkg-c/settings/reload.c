@@ -130,16 +130,6 @@ struct td_settings_file *td_settings_file_new(const struct td_settings_file_opti
 	return file;
 }
 
-struct td_settings_file *td_settings_file_free(struct td_settings_file *file)
-{
-	if (!file)
-		return NULL;
-	td_file_watch_free(file->watch);
-	td_timer_free(file->timer);
-	free(file);
-	return NULL;
-}
-
 bool td_settings_file_is_valid(const struct td_settings_file *file)
 {
 	return file->is_valid;

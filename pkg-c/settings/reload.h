@@ -46,9 +46,6 @@ struct td_settings_file_options {
 /* Checks the settings file in the event loop's next iteration, and again after each change. */
 struct td_settings_file *td_settings_file_new(const struct td_settings_file_options *options);
 
-/* Frees `file`, which may be NULL. Always returns NULL. */
-struct td_settings_file *td_settings_file_free(struct td_settings_file *file);
-
 /* True unless the file's current content was rejected. */
 bool td_settings_file_is_valid(const struct td_settings_file *file);
 

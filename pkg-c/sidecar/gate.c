@@ -184,20 +184,6 @@ bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err)
 	return true;
 }
 
-struct td_gate *td_gate_free(struct td_gate *gate)
-{
-	if (!gate)
-		return NULL;
-	while (gate->waiters) {
-		td_http_stream_abort(gate->waiters->exchange);
-		remove_waiter(gate->waiters);
-	}
-	td_http_server_free(gate->server);
-	td_timer_free(gate->timer);
-	free(gate);
-	return NULL;
-}
-
 int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook)
 {
 	return gate->since_ms[hook];

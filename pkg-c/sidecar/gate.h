@@ -6,8 +6,8 @@
  *
  * The response streams a line of progress every 2 s. To "release" a hook, the gate ends every open
  * response for that hook's path. The hook then exits, and its container may stop. A hook that
- * arrives later waits again. If the gate shuts down first, it aborts the connections, so that the
- * hook retries.
+ * arrives later waits again. If the daemon ends first, the connection breaks, and the hook
+ * retries.
  *
  * A hook sends the header "Pod: NAMESPACE/NAME". On the host network a hook can reach another pod's
  * gate, so the gate rejects a wrong name. On the pod network this cannot happen, and the name is
@@ -34,9 +34,6 @@ struct td_gate *td_gate_new(struct td_loop *loop, const char *namespace_, const 
 /* Starts to listen for the HTTP requests of the preStop hooks. Returns false and sets *err on
  * failure, for example if the port is in use. The caller may then try again. */
 bool td_gate_listen(struct td_gate *gate, int port, struct td_error *err);
-
-/* Aborts the waiting preStop hooks and frees their server. Accepts NULL, and returns NULL. */
-struct td_gate *td_gate_free(struct td_gate *gate);
 
 /* Returns when this preStop hook began to wait at the server, or INT64_MAX if it is not waiting. */
 int64_t td_gate_waiting_since_ms(const struct td_gate *gate, enum td_hook hook);

@@ -200,12 +200,3 @@ struct td_local_drain *td_local_drain_new(const struct td_local_drain_options *o
 	drain->target = td_target_new(options->context, options->process, on_target_changed, drain);
 	return drain;
 }
-
-struct td_local_drain *td_local_drain_free(struct td_local_drain *drain)
-{
-	td_ticdc_cancel(drain->restart.call);
-	td_target_free(drain->target);
-	td_timer_free(drain->timer);
-	free(drain);
-	return NULL;
-}

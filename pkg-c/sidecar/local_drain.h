@@ -23,7 +23,6 @@ struct td_local_drain_options {
 };
 
 struct td_local_drain *td_local_drain_new(const struct td_local_drain_options *options);
-struct td_local_drain *td_local_drain_free(struct td_local_drain *drain);
 
 /* Schedules a reconcile. Call this function when a pod or a DrainRequest has changed, or a preStop
  * hook has connected or disconnected. */

@@ -567,15 +567,6 @@ struct td_readiness *td_readiness_new(const struct td_context *context, bool *wa
 	return readiness;
 }
 
-struct td_readiness *td_readiness_free(struct td_readiness *readiness)
-{
-	td_kube_cancel(readiness->kube_call);
-	td_ticdc_cancel(readiness->ticdc_call);
-	td_timer_free(readiness->timer);
-	free(readiness);
-	return NULL;
-}
-
 const char *td_readiness_not_ready_reason(const struct td_readiness *readiness)
 {
 	return readiness->has_been_ready ? NULL : readiness->missing;

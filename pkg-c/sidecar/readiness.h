@@ -16,7 +16,6 @@ struct td_readiness;
  * survives a crash of this process. */
 struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
 				      enum td_family *family);
-struct td_readiness *td_readiness_free(struct td_readiness *readiness);
 
 /* Returns what is missing and what to do about it, or NULL if the pod is ready. */
 const char *td_readiness_not_ready_reason(const struct td_readiness *readiness);

@@ -1,8 +1,5 @@
 /* Sends HTTP requests to TiCDC, with timeouts and size limits. It does not interpret responses. A
- * "call" is a sequence of requests with one result.
- *
- * A call is unlinked from its client before its callback runs, because the callback may free the
- * client. */
+ * "call" is a sequence of requests with one result. */
 #include "ticdc/call.h"
 
 #include "base/buf.h"
@@ -37,7 +34,6 @@ void *td_ticdc_call_new(struct td_ticdc_client *client, const struct td_ticdc_en
 	call->deliver = deliver;
 	call->release = release;
 	td_ticdc_route_init(&call->route, endpoint, client->name_index);
-	LIST_INSERT_HEAD(&client->calls, call, link);
 	return call;
 }
 
@@ -53,7 +49,6 @@ static void free_call(struct td_ticdc_call *call)
 void td_ticdc_call_abort(struct td_ticdc_call *call)
 {
 	td_http_cancel(call->http);
-	LIST_REMOVE(call, link);
 	free_call(call);
 }
 
@@ -100,7 +95,6 @@ static void on_response(const struct td_http_response *response, const struct td
 		return;
 	if (err.code != TD_OK)
 		complete_error(call, &err);
-	LIST_REMOVE(call, link);
 	call->deliver(call, &err);
 	free_call(call);
 }

@@ -15,15 +15,12 @@
 #include "ticdc/route.h"
 #include "ticdc/types.h"
 
-#include <sys/queue.h>
-
 struct td_ticdc_client {
 	struct td_http_client *http;
 	struct td_ticdc_options options;
 	/* Which of the candidate server names (route.h) last passed the check of TiCDC's
 	 * certificate. The next call tries that name first. */
 	unsigned name_index;
-	LIST_HEAD(ticdc_calls, td_ticdc_call) calls;
 };
 
 typedef void (*td_ticdc_step_fn)(struct td_ticdc_call *call,
@@ -38,7 +35,6 @@ struct td_ticdc_call {
 
 	/* Only call.c uses the members from here on. */
 	struct td_ticdc_client *client;
-	LIST_ENTRY(td_ticdc_call) link;
 	struct td_ticdc_route route;
 	/* A copy of the current request, for sending it again to a fallback port or TLS name. The
 	 * placeholders in the path are filled in. The path is NULL if the request is invalid. */

@@ -1,4 +1,4 @@
-/* The client's lifetime, and the calls that consist of a single request. */
+/* The client, and the calls that consist of a single request. */
 #include "ticdc/client.h"
 
 #include "base/json.h"
@@ -19,16 +19,6 @@ struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http,
 
 	*client = (struct td_ticdc_client){.http = http, .options = *options};
 	return client;
-}
-
-struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client)
-{
-	if (!client)
-		return NULL;
-	while (!LIST_EMPTY(&client->calls))
-		td_ticdc_cancel(LIST_FIRST(&client->calls));
-	free(client);
-	return NULL;
 }
 
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)

@@ -2,8 +2,8 @@
  *
  * Each operation is an asynchronous call that ends once, with a value or with an error. Starting a
  * call never fails. Its `done` callback runs in a later iteration of the event loop. By then the
- * handle is invalid, and `done` may start and cancel calls, or free the client. The value is
- * borrowed while `done` runs.
+ * handle is invalid, and `done` may start and cancel calls. The value is borrowed
+ * while `done` runs.
  *
  * The client fails closed. There is a value only if the status code, the content type and every
  * field that is used are as documented. After an error the value is NULL, -1 or UNKNOWN, never 0,
@@ -20,9 +20,6 @@
 /* The strings of the options are borrowed, and must outlive the client. */
 struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http,
 					    const struct td_ticdc_options *options);
-
-/* Cancels all calls without their callbacks. Accepts NULL, and returns NULL. */
-struct td_ticdc_client *td_ticdc_client_free(struct td_ticdc_client *client);
 
 /* Cancels a call without its callback. Accepts NULL, and returns NULL. */
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call);

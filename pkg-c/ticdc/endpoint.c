@@ -4,6 +4,7 @@
 #include "base/text.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port)
 {

@@ -4,8 +4,6 @@
 
 #include "coordinator/types.h"
 
-#include <string.h>
-
 /* The buffer size for a pod's DNS name, HOSTNAME.SUBDOMAIN.NAMESPACE: three DNS labels, two dots
  * and the NUL. */
 #define TD_POD_HOST_MAX 192
@@ -50,12 +48,5 @@ uint16_t td_ticdc_address_port(const char *address);
 
 /* Replaces the port in "host:port". */
 void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port);
-
-/* True if this error text says that TiCDC's certificate is not valid for the requested name.
- * libcurl has the same error code for a wrong name and a wrong CA, so the text is matched. */
-static inline bool td_ticdc_is_wrong_name(const char *error)
-{
-	return strstr(error, "subject name") != NULL;
-}
 
 #endif

@@ -55,7 +55,7 @@ static inline void caches_start(struct caches *caches)
 static inline void caches_stop(struct caches *caches)
 {
 	informers_stop(&caches->informers);
-	td_informer_free(caches->templates);
+	KEEP_UNTIL_EXIT(caches->templates);
 	peer_stop(&caches->peer);
 }
 

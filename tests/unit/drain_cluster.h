@@ -206,7 +206,7 @@ static inline const char *cluster_run(struct cluster *cluster, int64_t ms)
 static inline void cluster_stop(struct cluster *cluster)
 {
 	informers_stop(&cluster->informers);
-	td_ticdc_client_free(cluster->context.ticdc);
+	KEEP_UNTIL_EXIT(cluster->context.ticdc);
 	peer_stop(&cluster->peer);
 	td_buf_done(&cluster->writes);
 	json_decref(cluster->pods);

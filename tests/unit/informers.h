@@ -61,8 +61,8 @@ static inline void informers_start(struct informers *informers, struct td_contex
 
 static inline void informers_stop(struct informers *informers)
 {
-	td_informer_free(informers->pods);
-	td_informer_free(informers->drains);
+	KEEP_UNTIL_EXIT(informers->pods);
+	KEEP_UNTIL_EXIT(informers->drains);
 }
 
 #endif

@@ -4,6 +4,8 @@
 #ifndef KUBE_PEER_H
 #define KUBE_PEER_H
 
+#include "base_test.h"
+
 #include "base/buf.h"
 #include "kube/client.h"
 
@@ -248,7 +250,7 @@ static inline void peer_start(struct peer *peer, peer_fn handler, void *test)
 
 static inline void peer_stop(struct peer *peer)
 {
-	peer->client = td_kube_client_free(peer->client);
+	KEEP_UNTIL_EXIT(peer->client);
 	peer->http = td_http_client_free(peer->http);
 	for (int i = 0; i < STREAMS; i++)
 		if (peer->streams[i] && !evhttp_request_get_connection(peer->streams[i]))

@@ -31,8 +31,8 @@ static bool is_protection_lost_in_look(const char *pod)
 	alarm.templates = caches.templates;
 	clock = td_loop_clock(caches.peer.loop);
 	td_alarm_assess(&alarm, &template, &snapshot, &clock);
-	td_events_done(&events);
-	td_queue_done(&queue);
+	KEEP_UNTIL_EXIT(events);
+	KEEP_UNTIL_EXIT(queue);
 	caches_stop(&caches);
 	return alarm.is_lost;
 }

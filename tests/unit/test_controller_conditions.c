@@ -428,7 +428,7 @@ static void whether_the_owner_creates_a_new_pod(void **state)
 
 		td_condition_pod_recreated(&condition, &cache, &filter, pod);
 		assert_condition(i, &condition, &cases[i].recreated);
-		td_workload_cache_done(&cache);
+		KEEP_UNTIL_EXIT(cache);
 		json_decref(pod);
 	}
 }
@@ -583,7 +583,7 @@ static void whether_the_pods_are_found(void **state)
 
 		td_condition_pods_found(&condition, &input);
 		assert_condition(i, &condition, &cases[i].found);
-		td_workload_cache_done(&cache);
+		KEEP_UNTIL_EXIT(cache);
 		json_decref(pod);
 	}
 }

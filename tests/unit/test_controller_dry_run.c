@@ -106,8 +106,8 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
-	td_dry_run_free(test.run);
-	td_queue_done(&test.queue);
+	KEEP_UNTIL_EXIT(test.run);
+	KEEP_UNTIL_EXIT(test.queue);
 	caches_stop(&test.caches);
 	return 0;
 }

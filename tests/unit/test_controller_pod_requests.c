@@ -56,7 +56,7 @@ static void a_replacement_is_the_pod_that_the_owner_would_create(void **state)
 	cache.lists[TD_WORKLOAD_STATEFULSETS] = parse(statefulsets);
 	assert_json(td_replacement_pod_new(old, &cache, &filter), FROM_TEMPLATE("ticdc-1"));
 	assert_json(td_replacement_pod_new(NULL, &cache, &filter), FROM_TEMPLATE("ticdc"));
-	td_workload_cache_done(&cache);
+	KEEP_UNTIL_EXIT(cache);
 	json_decref(old);
 }
 
@@ -81,7 +81,7 @@ static void the_pod_of_a_group_is_guessed_if_none_exists(void **state)
 		    "'spec': {'priorityClassName': 'high', 'containers': [{'name': 'ticdc', "
 		    "'image': 'registry:5000/ticdc:v8', 'resources': {'limits': {'cpu': '4'}}, 'securityContext': {}}]}}");
 	assert_null(td_replacement_pod_new(NULL, &cache, &(struct td_workload_filter){"cluster-id=7", "ticdc"}));
-	td_workload_cache_done(&cache);
+	KEEP_UNTIL_EXIT(cache);
 }
 
 static void a_control_differs_in_one_thing(void **state)

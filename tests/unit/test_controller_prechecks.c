@@ -79,8 +79,8 @@ static void a_refused_token_is_tried_again_when_it_has_been_renewed(void **state
 	test.accepts_token = true;
 	assert_string_equal(token_reason_after_reconcile(&test), "Authorized");
 
-	td_prechecks_free(test.prechecks);
-	td_queue_done(&test.queue);
+	KEEP_UNTIL_EXIT(test.prechecks);
+	KEEP_UNTIL_EXIT(test.queue);
 	caches_stop(&test.caches);
 	assert_int_equal(unlink(path), 0);
 }

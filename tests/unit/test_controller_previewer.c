@@ -94,7 +94,7 @@ static void start(struct test *test)
 
 static void stop(struct test *test)
 {
-	td_controller_free(test->controller);
+	KEEP_UNTIL_EXIT(test->controller);
 	informers_stop(&test->informers);
 	td_buf_done(&test->story);
 	peer_stop(&test->peer);

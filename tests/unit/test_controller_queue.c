@@ -56,7 +56,7 @@ static void run(struct test *test, int64_t ms)
 	td_queue_add(&test->queue);
 	peer_run_for(&test->peer, ms);
 	td_queue_cancel(&test->call);
-	td_queue_done(&test->queue);
+	KEEP_UNTIL_EXIT(test->queue);
 	peer_stop(&test->peer);
 }
 

@@ -81,8 +81,8 @@ static void start(struct test *test)
 
 static void stop(struct test *test)
 {
-	td_events_done(&test->events);
-	td_queue_done(&test->queue);
+	KEEP_UNTIL_EXIT(test->events);
+	KEEP_UNTIL_EXIT(test->queue);
 	peer_stop(&test->peer);
 }
 

@@ -89,8 +89,8 @@ static struct td_ticdc_probe *start_probe(struct caches *caches, struct td_queue
 
 static void stop_probe(struct td_ticdc_probe *probe, struct caches *caches, struct td_queue *queue)
 {
-	td_ticdc_probe_free(probe);
-	td_queue_done(queue);
+	KEEP_UNTIL_EXIT(probe);
+	KEEP_UNTIL_EXIT(*queue);
 	caches_stop(caches);
 }
 

@@ -41,7 +41,7 @@ static struct td_workloads summarize(const char *selector, const char *statefuls
 	struct td_workloads workloads;
 
 	td_workloads_summarize(&workloads, &cache, &filter);
-	td_workload_cache_done(&cache);
+	KEEP_UNTIL_EXIT(cache);
 	workloads.first = NULL;
 	return workloads;
 }
@@ -139,7 +139,7 @@ static void other_workloads_are_not_kept(void **state)
 		td_workloads_keep(cache.lists[0], TD_WORKLOAD_STATEFULSETS, page == 50 ? own : others, &filter);
 	assert_int_equal(json_array_size(cache.lists[0]), 2);
 	assert_string_equal(td_json_get_string(td_workloads_suggest_labels(&cache, "ticdc"), "app"), "cdc");
-	td_workload_cache_done(&cache);
+	KEEP_UNTIL_EXIT(cache);
 	json_decref(others);
 	json_decref(own);
 }
@@ -154,7 +154,7 @@ static void the_cluster_is_known_while_the_pods_are_missing(void **state)
 	(void)state;
 	assert_string_equal(td_workloads_cluster_name(&cache, &filter, NULL), "basic");
 	assert_string_equal(td_workloads_cluster_name(&cache, &filter, pod), "of-the-pod");
-	td_workload_cache_done(&cache);
+	KEEP_UNTIL_EXIT(cache);
 	json_decref(pod);
 }
 
@@ -202,7 +202,7 @@ static void a_replacement_is_made_from_the_owners_current_template(void **state)
 		assert_null(td_workloads_owner(&unread, pod));
 		json_decref(pod);
 	}
-	td_workload_cache_done(&cache);
+	KEEP_UNTIL_EXIT(cache);
 }
 
 static void a_group_is_guessed_to_have_a_label_only_where_none_is_known_to(void **state)
@@ -227,7 +227,7 @@ static void a_workload_that_opts_out_is_the_last_choice(void **state)
 	td_workloads_summarize(&workloads, &cache, &filter);
 	assert_int_equal(workloads.replicas, 3);
 	assert_string_equal(td_json_get_string(workloads.first, "metadata.name"), "b");
-	td_workload_cache_done(&cache);
+	KEEP_UNTIL_EXIT(cache);
 }
 
 int main(void)

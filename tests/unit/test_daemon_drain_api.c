@@ -74,7 +74,7 @@ static void stop(struct test *test)
 {
 	json_decref(test->answer);
 	td_http_server_free(test->server);
-	td_ticdc_client_free(test->ticdc);
+	KEEP_UNTIL_EXIT(test->ticdc);
 	peer_stop(&test->peer);
 }
 

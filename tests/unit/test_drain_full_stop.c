@@ -88,16 +88,17 @@ static void a_successor_is_due_when_its_owner_could_create_it(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct td_full_stop stop = {0};
-		struct test test = {0};
 
-		peer_start(&test.peer, on_request, &test);
 		for (size_t j = 0; j < COUNT(cases[i].caches) && cases[i].caches[j]; j++) {
-			struct td_informer *pods = cache_of(&test, cases[i].caches[j]);
+			struct test test = {0};
+			struct td_informer *pods;
 
+			peer_start(&test.peer, on_request, &test);
+			pods = cache_of(&test, cases[i].caches[j]);
 			td_full_stop_observe(&stop, pods);
-			td_informer_free(pods);
+			KEEP_UNTIL_EXIT(pods);
+			peer_stop(&test.peer);
 		}
-		peer_stop(&test.peer);
 		if (stop.is_on != cases[i].is_on || stop.is_successor_due != cases[i].is_due)
 			fail_msg("case %zu: on %d, due %d", i, stop.is_on, stop.is_successor_due);
 	}
@@ -114,7 +115,7 @@ static bool is_confirmed(json_t *list, bool watch_fails, int64_t quiet_ms)
 	pods = cache_of(&test, "a-1 a-2");
 	peer_run_for(&test.peer, quiet_ms);
 	result = td_full_stop_is_confirmed(&(struct td_context){.pods = pods}, list);
-	td_informer_free(pods);
+	KEEP_UNTIL_EXIT(pods);
 	peer_stop(&test.peer);
 	json_decref(list);
 	return result;

@@ -160,7 +160,7 @@ static enum verdict probe(const struct row *row, const char *lists)
 
 	td_strv_done(&started);
 	informers_stop(&informers);
-	td_ticdc_client_free(context.ticdc);
+	KEEP_UNTIL_EXIT(context.ticdc);
 	peer_stop(&test.peer);
 	if (test.probe.alive)
 		return ALIVE;

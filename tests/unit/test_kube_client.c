@@ -356,7 +356,7 @@ static void stop_all(void *userdata)
 	td_loop_stop(peer->loop);
 }
 
-static void client_calls_nobody_after_cancel_or_free(void **state)
+static void cancelled_calls_stay_silent(void **state)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &pods, .namespace_ = "ns", .name = "a"};
 	struct peer peer;
@@ -373,35 +373,12 @@ static void client_calls_nobody_after_cancel_or_free(void **state)
 	}
 	td_kube_cancel(calls[1]);
 	td_kube_cancel(calls[0]);
-	peer.client = td_kube_client_free(peer.client);
+	td_kube_cancel(calls[2]);
 	timer = td_timer_new(peer.loop, stop_all, &peer);
 	td_timer_arm(timer, 20);
 	peer_run(&peer);
 	td_timer_free(timer);
 	assert_int_equal(result.calls, 0);
-	peer_stop(&peer);
-}
-
-static void done_and_free(json_t *object, const struct td_error *err, void *userdata)
-{
-	struct peer *peer = userdata;
-
-	assert_int_equal(err->code, TD_OK);
-	assert_non_null(object);
-	peer->client = td_kube_client_free(peer->client);
-	td_loop_stop(peer->loop);
-}
-
-static void client_may_be_freed_by_an_answer(void **state)
-{
-	const struct td_kube_request request = {.verb = TD_KUBE_GET, .resource = &pods, .namespace_ = "ns", .name = "a"};
-	struct peer peer;
-
-	(void)state;
-	peer_start(&peer, answer_object, NULL);
-	assert_non_null(td_kube_start(peer.client, &request, done_and_free, &peer));
-	assert_non_null(td_kube_start(peer.client, &request, done_and_free, &peer));
-	peer_run(&peer);
 	peer_stop(&peer);
 }
 
@@ -544,8 +521,7 @@ int main(void)
 		cmocka_unit_test(client_tells_refused_broken_and_silent_apart),
 		cmocka_unit_test(client_keeps_the_deadline_of_a_silent_server),
 		cmocka_unit_test(client_keeps_the_limits_of_bodies),
-		cmocka_unit_test(client_calls_nobody_after_cancel_or_free),
-		cmocka_unit_test(client_may_be_freed_by_an_answer),
+		cmocka_unit_test(cancelled_calls_stay_silent),
 		cmocka_unit_test(token_may_be_long_but_not_endless),
 		cmocka_unit_test(client_uses_the_new_token_after_a_401),
 		cmocka_unit_test(client_speaks_for_somebody_else_with_his_token_alone),

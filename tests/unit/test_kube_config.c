@@ -69,7 +69,7 @@ static void config_is_read_off_the_environment(void **state)
 		assert_string_equal(config.namespace_, "tidb");
 		assert_string_equal(config.token_file, path_of("token"));
 		assert_string_equal(config.ca_file, path_of("ca.crt"));
-		td_kube_config_done(&config);
+		KEEP_UNTIL_EXIT(config);
 	}
 }
 
@@ -105,7 +105,7 @@ static void account_is_found_when_all_its_files_are_there(void **state)
 	assert_int_equal(td_kube_config_check_service_account(&config, &err), TD_OK); /* it is known by now */
 	assert_string_equal(config.namespace_, "tidb");
 	assert_string_equal(name, "tidb");
-	td_kube_config_done(&config);
+	KEEP_UNTIL_EXIT(config);
 }
 
 int main(void)

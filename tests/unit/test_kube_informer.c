@@ -148,7 +148,7 @@ static void start(struct test *test, const struct step *steps, const char *until
 
 static void stop(struct test *test)
 {
-	test->informer = td_informer_free(test->informer);
+	KEEP_UNTIL_EXIT(test->informer);
 	td_buf_done(&test->told);
 	peer_stop(&test->peer);
 }

@@ -58,7 +58,7 @@ static void start(struct test *test, const char *pods, const char *drains)
 
 static void stop(struct test *test)
 {
-	td_remote_drain_free(test->remote);
+	KEEP_UNTIL_EXIT(test->remote);
 	cluster_stop(&test->cluster);
 	close_sidecar_port(test);
 }

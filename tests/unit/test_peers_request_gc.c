@@ -94,7 +94,7 @@ static void start(struct test *test, const char *pod, const char *drains)
 
 static void stop(struct test *test)
 {
-	td_request_gc_free(test->housekeeping);
+	KEEP_UNTIL_EXIT(test->housekeeping);
 	informers_stop(&test->informers);
 	td_buf_done(&test->story);
 	peer_stop(&test->peer);

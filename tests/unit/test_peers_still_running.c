@@ -29,7 +29,7 @@ static void start(struct test *test, const char *pods, const char *drains)
 
 static void stop(struct test *test)
 {
-	td_still_running_free(test->watch);
+	KEEP_UNTIL_EXIT(test->watch);
 	cluster_stop(&test->cluster);
 }
 

@@ -68,11 +68,20 @@ static void on_refused(const struct td_error *err, void *userdata)
 	(void)snprintf(test->refusal, sizeof(test->refusal), "%s", err->text);
 }
 
+/* Ends the previous daemon with its loop, and returns the loop of the next. */
+static struct td_loop *new_loop(struct test *test)
+{
+	KEEP_UNTIL_EXIT(test->file);
+	td_loop_free(test->loop);
+	test->loop = td_loop_new();
+	return test->loop;
+}
+
 /* A daemon starts; returns its log level. */
 static const char *start(struct test *test)
 {
 	static char level[16];
-	const struct td_settings_file_options options = {.loop = test->loop,
+	const struct td_settings_file_options options = {.loop = new_loop(test),
 							 .config = &test->options,
 							 .in_use = &test->in_use,
 							 .changed = on_changed,
@@ -80,7 +89,6 @@ static const char *start(struct test *test)
 							 .userdata = test};
 	struct td_config config;
 
-	td_settings_file_free(test->file);
 	td_settings_load(&config, &test->options, &test->in_use);
 	(void)snprintf(level, sizeof(level), "%s", config.log_level);
 	td_config_done(&config);
@@ -126,7 +134,7 @@ static void run(void (*body)(struct test *test))
 	test.loop = td_loop_new();
 	assert_non_null(test.loop);
 	body(&test);
-	td_settings_file_free(test.file);
+	KEEP_UNTIL_EXIT(test.file);
 	td_loop_free(test.loop);
 	td_config_done(&test.options);
 	(void)snprintf(command, sizeof(command), "rm -rf %s", test.folder);

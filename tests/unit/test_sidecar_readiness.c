@@ -163,9 +163,9 @@ static void start(struct test *test)
 
 static void stop(struct test *test)
 {
-	td_readiness_free(test->ready);
+	KEEP_UNTIL_EXIT(test->ready);
 	informers_stop(&test->informers);
-	td_ticdc_client_free(test->ticdc);
+	KEEP_UNTIL_EXIT(test->ticdc);
 	peer_stop(&test->peer);
 }
 

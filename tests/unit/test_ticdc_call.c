@@ -224,35 +224,13 @@ static void cancelled_calls_stay_silent(void **state)
 
 	peer->rules = status_rules;
 	td_ticdc_cancel(start(peer, STATUS));
-	assert_non_null(start(peer, LOAD));
-	assert_non_null(td_ticdc_get_status(peer->client, &(struct td_ticdc_endpoint){.name = "bad"}, on_status,
-					    peer)); /* waits in its timer */
-	assert_non_null(start(peer, TABLES));
-	peer->client = td_ticdc_client_free(peer->client);
+	td_ticdc_cancel(start(peer, LOAD));
+	td_ticdc_cancel(start(peer, TABLES));
+	/* This call waits in its timer. */
+	td_ticdc_cancel(td_ticdc_get_status(peer->client, &(struct td_ticdc_endpoint){.name = "bad"}, on_status, peer));
 	event_base_once(td_loop_event_base(peer->loop), -1, EV_TIMEOUT, stop, peer->loop, &soon);
 	peer_run(peer);
 	assert_int_equal(peer->ended, 0);
-}
-
-static void free_client(const struct td_response *answer, const struct td_error *err, void *userdata)
-{
-	struct peer *peer = userdata;
-
-	peer->client = td_ticdc_client_free(peer->client);
-	on_status(answer, err, userdata);
-}
-
-static void the_client_may_be_freed_by_whoever_hears(void **state)
-{
-	struct peer *peer = *state;
-
-	peer->rules = status_rules;
-	assert_non_null(
-		td_ticdc_get_status(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, free_client, peer));
-	assert_non_null(start(peer, LOAD));
-	peer_run(peer);
-	assert_int_equal(peer->ended, 1);
-	assert_string_equal(peer->got, ID " 0");
 }
 
 /* ---- credentials ---- */
@@ -300,7 +278,7 @@ static void the_user_may_come_by_a_file_too(void **state)
 
 	(void)close(mkstemp(path));
 	write_file(path, "root\n");
-	td_ticdc_client_free(peer->client);
+	KEEP_UNTIL_EXIT(peer->client);
 	peer->client = td_ticdc_client_new(peer->http, &(struct td_ticdc_options){.user_file = path, .password_file = path});
 	(void)ask(peer, DRAIN, NULL);
 	assert_string_equal(peer->authorization, "Basic cm9vdDpyb290");
@@ -331,7 +309,6 @@ int main(void)
 		peer_test(names_cannot_become_other_requests),
 		peer_test(requests_that_cannot_be_made_fail_later),
 		peer_test(cancelled_calls_stay_silent),
-		peer_test(the_client_may_be_freed_by_whoever_hears),
 		peer_test(credentials_go_with_changes_and_are_read_each_time),
 		peer_test(the_user_may_come_by_a_file_too),
 		peer_test(a_user_may_have_no_password),

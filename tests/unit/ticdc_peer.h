@@ -112,7 +112,7 @@ static inline void on_request(struct evhttp_request *request, void *userdata)
 
 static inline void peer_client(struct peer *peer, const char *user, const char *password_file)
 {
-	td_ticdc_client_free(peer->client);
+	KEEP_UNTIL_EXIT(peer->client);
 	peer->client =
 		td_ticdc_client_new(peer->http, &(struct td_ticdc_options){.user = user, .password_file = password_file});
 	assert_non_null(peer->client);
@@ -143,7 +143,7 @@ static inline int peer_teardown(void **state)
 {
 	struct peer *peer = *state;
 
-	td_ticdc_client_free(peer->client);
+	KEEP_UNTIL_EXIT(peer->client);
 	td_http_client_free(peer->http);
 	evhttp_free(peer->server);
 	td_loop_free(peer->loop);

@@ -29,9 +29,10 @@ struct api_link {
 	const char *stale_plural;   /* only the watches of this kind; NULL: all */
 };
 
-/* Free it with td_kube_client_free. Requests that were sent still arrive. `owner` is the world's,
+/* Free it with api_client_free. Requests that were sent still arrive. `owner` is the world's,
  * and comes back in each api_request. name is for the trace, and is copied. */
 struct td_kube_client *api_client_new(struct td_loop *loop, const char *name, const struct api_link *link, void *owner);
+struct td_kube_client *api_client_free(struct td_kube_client *client);
 
 /* True if the server has accepted its watch of this kind, and has not ended it. */
 bool api_client_is_watching(const struct td_kube_client *client, const char *plural);

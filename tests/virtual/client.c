@@ -99,7 +99,7 @@ struct td_kube_client *api_client_new(struct td_loop *loop, const char *name, co
 	return client;
 }
 
-struct td_kube_client *td_kube_client_free(struct td_kube_client *client)
+struct td_kube_client *api_client_free(struct td_kube_client *client)
 {
 	for (struct td_kube_call *call = LIST_FIRST(&calls), *next; call; call = next) {
 		next = LIST_NEXT(call, entry);

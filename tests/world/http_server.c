@@ -197,11 +197,6 @@ void td_http_stream_end(struct td_http_exchange *exchange)
 		exchange->on_end(exchange->daemon->pod, exchange->line);
 }
 
-void td_http_stream_abort(struct td_http_exchange *exchange)
-{
-	exchange->state = EXCHANGE_FAILED;
-}
-
 /* ---- what only the drain API and the unit tests call ---- */
 
 struct td_http_server *td_http_server_free(struct td_http_server *server)

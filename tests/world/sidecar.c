@@ -71,7 +71,7 @@ void sidecar_kill_daemon(struct pod *pod)
 		return;
 	pod->daemon->is_dead = true;
 	sim_kill(pod->daemon->loop);
-	pod->daemon->kube = td_kube_client_free(pod->daemon->kube);
+	pod->daemon->kube = api_client_free(pod->daemon->kube);
 	pod->daemon = NULL;
 	pod->daemon_due_ms = sim_now_ms() + RESTART_MS;
 }

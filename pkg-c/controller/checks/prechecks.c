@@ -259,17 +259,3 @@ struct td_prechecks *td_prechecks_new(struct td_queue *queue, const struct td_in
 	}
 	return prechecks;
 }
-
-struct td_prechecks *td_prechecks_free(struct td_prechecks *prechecks)
-{
-	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++) {
-		td_queue_cancel(&prechecks->checks[id].call);
-		json_decref(prechecks->checks[id].answer.kept);
-		json_decref(prechecks->checks[id].incoming.kept);
-	}
-	json_decref(prechecks->pod);
-	json_decref(prechecks->sent_pod);
-	json_decref(prechecks->answered_pod);
-	free(prechecks);
-	return NULL;
-}

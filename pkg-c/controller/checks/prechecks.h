@@ -17,7 +17,6 @@ struct td_prechecks;
  * path of that token, or "" if it is not mounted. All arguments are borrowed. */
 struct td_prechecks *td_prechecks_new(struct td_queue *queue, const struct td_informer *templates,
 				      const char *token_file);
-struct td_prechecks *td_prechecks_free(struct td_prechecks *prechecks);
 
 /* A reconcile calls td_prechecks_set_template(), td_prechecks_report() and td_prechecks_run(), in
  * this order. */

@@ -164,14 +164,6 @@ void td_workloads_keep(json_t *kept, enum td_workload_kind kind, const json_t *p
 	}
 }
 
-void td_workload_cache_done(struct td_workload_cache *cache)
-{
-	for (size_t kind = 0; kind < TD_WORKLOAD_KIND_COUNT; kind++)
-		json_decref(cache->lists[kind]);
-	json_decref(cache->cluster);
-	*cache = (struct td_workload_cache){0};
-}
-
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container)
 {
 	const json_t *workload =

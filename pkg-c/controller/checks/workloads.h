@@ -28,8 +28,7 @@ struct td_workload_filter {
 	const char *container;
 };
 
-/* The workloads that were read from the API server. The struct starts zeroed.
- * td_workload_cache_done() frees the JSON, so do not call it if the JSON is borrowed. */
+/* The workloads that were read from the API server. The struct starts zeroed. */
 struct td_workload_cache {
 	/* The listed workloads, as one JSON array for each kind. An entry is NULL if that kind
 	 * could not be listed. */
@@ -38,7 +37,6 @@ struct td_workload_cache {
 	 * read. */
 	json_t *cluster;
 };
-void td_workload_cache_done(struct td_workload_cache *cache);
 
 /* Filters one page of a LIST of workloads, and appends the matches to the array `kept`.
  *

@@ -39,11 +39,6 @@ void td_queue_init(struct td_queue *queue, const struct td_context *context,
 	};
 }
 
-void td_queue_done(struct td_queue *queue)
-{
-	queue->timer = td_timer_free(queue->timer);
-}
-
 void td_queue_add(struct td_queue *queue)
 {
 	td_timer_arm(queue->timer, 0);

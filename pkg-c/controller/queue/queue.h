@@ -41,7 +41,6 @@ struct td_queue_call {
  * The callback can also ask for its next call by setting clock->wake_ms. */
 void td_queue_init(struct td_queue *queue, const struct td_context *context,
 		   void (*reconcile)(struct td_clock *clock, void *userdata), void *userdata);
-void td_queue_done(struct td_queue *queue);
 
 /* Asks for a reconcile as soon as the rate limit allows it. */
 void td_queue_add(struct td_queue *queue);

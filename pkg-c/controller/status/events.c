@@ -82,10 +82,3 @@ void td_events_flush(struct td_event_recorder *recorder, struct td_clock *clock)
 	request.body = json_incref(recorder->pending[0].body);
 	td_queue_send(recorder->queue, &recorder->call, &request, on_response, recorder);
 }
-
-void td_events_done(struct td_event_recorder *recorder)
-{
-	td_queue_cancel(&recorder->call);
-	while (recorder->count)
-		drop_oldest(recorder);
-}

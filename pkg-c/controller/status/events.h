@@ -36,6 +36,4 @@ void td_events_warn_once(struct td_event_recorder *recorder,
 /* Sends the next pending Event, if it is due. */
 void td_events_flush(struct td_event_recorder *recorder, struct td_clock *clock);
 
-void td_events_done(struct td_event_recorder *recorder);
-
 #endif
