@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """No files of pkg-c/ call each other in a circle: by the symbols that their object files define and need.
+No modules (a C file with its header) include each other in a circle, either.
 
 usage: circles.py BUILD"""
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -16,13 +18,24 @@ for line in subprocess.run(["nm", "--print-file-name", *objects], check=True, ca
         defined[symbol] = path
 calls = {path: {defined[symbol] for symbol in symbols if symbol in defined} - {path} for path, symbols in needed.items()}
 
-# What calls nothing that is left goes, again and again: the rest are circles, and what calls them.
-while bottom := [path for path in calls if not calls[path] & calls.keys()]:
-    for path in bottom:
-        del calls[path]
-while top := [path for path in calls if not any(path in others for others in calls.values())]:
-    for path in top:
-        del calls[path]
-for path, others in sorted(calls.items()):
-    print(f"circle: {path.stem} calls {', '.join(sorted(other.stem for other in others & calls.keys()))}")
-sys.exit(bool(calls))
+sources, includes = pathlib.Path(__file__).resolve().parents[2] / "pkg-c", {}
+# In these folders, the parts of a module include its header for the types, and the module includes theirs.
+EXEMPT = ("api", "coordinator", "net", "settings")
+for path in sources.rglob("*.[ch]"):
+    if path.parent.name in EXEMPT:
+        continue
+    module = path.relative_to(sources).with_suffix("")
+    headers = map(pathlib.Path, re.findall(r'(?m)^#include "(.*)\.h"', path.read_text()))
+    includes.setdefault(module, set()).update(set(headers) - {module})
+
+for verb, uses in ("calls", calls), ("includes", includes):
+    # What uses nothing that is left goes, again and again: the rest are circles, and what uses them.
+    while bottom := [path for path in uses if not uses[path] & uses.keys()]:
+        for path in bottom:
+            del uses[path]
+    while top := [path for path in uses if not any(path in others for others in uses.values())]:
+        for path in top:
+            del uses[path]
+    for path, others in sorted(uses.items()):
+        print(f"circle: {path.stem} {verb} {', '.join(sorted(other.stem for other in others & uses.keys()))}")
+sys.exit(bool(calls or includes))
