@@ -101,6 +101,19 @@ class Links(unittest.TestCase):
         self.assertEqual([str(page) for page in pages(TREE) if "startScriptVersion" in page.read_text()], [])
 
 
+class Architecture(unittest.TestCase):
+    def test_files_exist(self):
+        named = re.findall(r"`(\w+/[\w/]+\.[ch])`", read("docs", "ARCHITECTURE.md"))
+        self.assertIn("moves/drain_scheduler.c", named)
+        self.assertEqual([name for name in named if not (TREE / "pkg-c" / name).exists()], [])
+
+    def test_each_part_names_a_test_that_exists(self):
+        rows = re.findall(r"(?m)^\| \*\*.*\| `(\w+)` \|$", read("docs", "ARCHITECTURE.md"))
+        source = "".join(path.read_text() for path in (TREE / "tests" / "unit").glob("test_*.c"))
+        self.assertEqual(len(rows), 10)
+        self.assertEqual([name for name in rows if f"static void {name}(void **" not in source], [])
+
+
 class Reference(unittest.TestCase):
     maxDiff = None
 

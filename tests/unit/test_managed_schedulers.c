@@ -2,6 +2,7 @@
 #include "base_test.h"
 
 #include "managed/balance_scheduler.h"
+#include "managed/basic_scheduler.h"
 
 #include "../simulation/random.h"
 
@@ -40,9 +41,34 @@ static void an_empty_capture_gets_its_share(void **state)
 	}
 }
 
+static void a_maintainer_is_absent_if_two_checks_miss_it(void **state)
+{
+	struct td_basic_scheduler scheduler = {0};
+	struct td_strv running = {0};
+	struct td_strv maintained = {0};
+
+	(void)state;
+	td_strv_add(&running, (const char *const[]){"default/lost", "default/moving"}, 2);
+	td_basic_scheduler_check(&scheduler, &running, &maintained);
+	assert_int_equal(scheduler.missing.count, 2);
+	assert_int_equal(scheduler.absent.count, 0);
+
+	td_strv_add(&maintained, (const char *const[]){"default/moving"}, 1);
+	td_basic_scheduler_check(&scheduler, &running, &maintained);
+	assert_int_equal(scheduler.absent.count, 1);
+	assert_string_equal(scheduler.absent.at[0], "default/lost");
+
+	td_strv_done(&maintained); /* "moving" moves again */
+	td_basic_scheduler_check(&scheduler, &running, &maintained);
+	assert_int_equal(scheduler.absent.count, 1);
+	td_basic_scheduler_done(&scheduler);
+	td_strv_done(&running);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_maintainer_is_absent_if_two_checks_miss_it),
 		cmocka_unit_test(an_empty_capture_gets_its_share),
 	};
 
