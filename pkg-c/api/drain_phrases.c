@@ -42,8 +42,8 @@ bool td_drain_holds_work(const struct td_core *core)
 
 bool td_drain_is_refused(const struct td_core *core)
 {
-	bool has_coordinator = core->peers.coordinator[0] &&
-			       core->polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX;
+	bool has_coordinator =
+		core->peers.coordinator[0] && !core->polls[TD_REQUEST_CAPTURES].failing_ms;
 	/* How long requests may fail before another pod is asked to take over. No pod can drain
 	 * without a TiCDC coordinator, so allow time for an election. */
 	int64_t span_ms = TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
@@ -91,7 +91,7 @@ bool td_drain_waits_for_restart(const struct td_core *core)
 {
 	/* A terminating pod of the new architecture frees the slot itself. */
 	bool can_go_ahead = core->family != TD_FAMILY_CLASSIC && core->desired.pod_terminating &&
-			    core->no_destination_ms == INT64_MAX;
+			    !core->no_destination_ms;
 
 	if (can_go_ahead || core->family == TD_FAMILY_MANAGED || core->peers.has_draining)
 		return false;

@@ -103,7 +103,7 @@ void td_drain_describe_identifying(const struct td_core *core, const char *pod,
 {
 	bool is_wanted = core->desired.requested || core->desired.pod_terminating;
 
-	if (core->no_destination_ms != INT64_MAX) {
+	if (core->no_destination_ms) {
 		describe_no_destination(core, pod, ret);
 	} else if (ret->wants_help) {
 		set_message(ret,

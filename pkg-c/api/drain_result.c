@@ -118,7 +118,7 @@ static void append_returned_tables(const struct td_core *core, struct td_drain_s
 static void append_causes(const struct td_core *core, const char *const *changefeeds,
 			  struct td_drain_status *ret)
 {
-	if (core->unmovable_ms != INT64_MAX)
+	if (core->unmovable_ms)
 		append_changefeeds(changefeeds, ret);
 	append_returned_tables(core, ret);
 	if (core->hand_off.is_skipped)
@@ -154,7 +154,7 @@ static void describe_unmovable(const struct td_core *core, const char *pod,
 	set_message(ret, "%s %s: TiCDC cannot move the remaining work. %s", pod,
 		    undrained_verdict(core), format_unmoved(core, work));
 	append_causes(core, changefeeds, ret);
-	if (core->unmovable_ms == INT64_MAX || !changefeeds[0])
+	if (!core->unmovable_ms || !changefeeds[0])
 		set_message(ret, "%s. See TiCDC's log for the cause", ret->message);
 }
 
@@ -273,7 +273,7 @@ void td_drain_describe_no_other_capture(const struct td_core *core, const char *
 	}
 	if (td_core_successor_is_overdue(core)) {
 		cause = " (all TiCDC pods are terminating, and no new pod has come)";
-	} else if (core->peer_loss.since_ms != INT64_MAX) {
+	} else if (core->peer_loss.since_ms) {
 		cause = " (the other captures do not respond)";
 		advice = ". Check the other TiCDC pods now";
 	}

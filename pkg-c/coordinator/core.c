@@ -45,8 +45,7 @@ static void set_clock(struct td_core *core, int64_t now_ms)
  * capture is already draining, also keeps its initial amount of work. */
 static void forget_responses(struct td_core *core)
 {
-	for (int i = 0; i < TD_REQUEST_COUNT; i++)
-		core->polls[i] = (struct td_poll){.sent_ms = INT64_MIN, .failing_ms = INT64_MAX};
+	memset(core->polls, 0, sizeof(core->polls));
 	core->via_peer = false;
 	core->counts = (struct td_work_counts){0};
 	core->shares_data = true;
@@ -63,21 +62,21 @@ static void forget_responses(struct td_core *core)
 	core->gain_ms = 0;
 	if (core->hand_off.desired_since_ms != core->desired.since_ms)
 		core->hand_off = (struct td_hand_off){.desired_since_ms = core->desired.since_ms};
-	core->first_zero_ms = INT64_MAX;
+	core->first_zero_ms = 0;
 	/* Restart the timer for the next probe of the other captures. If they are unreachable, a
 	 * new drain does not change that, so keep peer_loss.since_ms. */
 	core->peer_loss.seen_ms = core->clock.now_ms;
-	core->moved_ms = INT64_MIN;
+	core->moved_ms = 0;
 	core->resigns = 0;
 	core->pace = (struct td_drain_pace){0};
-	core->unregistered_ms = INT64_MAX;
-	core->no_destination_ms = INT64_MAX;
-	core->no_successor_ms = INT64_MAX;
-	core->no_coordinator_ms = INT64_MAX;
-	core->zero_ms = INT64_MAX;
-	core->blocked_ms = INT64_MAX;
-	core->unmovable_ms = INT64_MAX;
-	core->incompatible_ms = INT64_MAX;
+	core->unregistered_ms = 0;
+	core->no_destination_ms = 0;
+	core->no_successor_ms = 0;
+	core->no_coordinator_ms = 0;
+	core->zero_ms = 0;
+	core->blocked_ms = 0;
+	core->unmovable_ms = 0;
+	core->incompatible_ms = 0;
 	td_proof_reset(core);
 }
 
@@ -86,9 +85,9 @@ static void forget_responses(struct td_core *core)
 static void forget_process(struct td_core *core)
 {
 	core->status = (struct td_capture_status){.id = ""};
-	core->responded_ms = INT64_MIN;
-	core->refused_ms = INT64_MIN;
-	core->proof_ms = INT64_MIN;
+	core->responded_ms = 0;
+	core->refused_ms = 0;
+	core->proof_ms = 0;
 	core->desired.requested = false;
 	forget_responses(core);
 	td_peer_loss_reset(core);
@@ -98,16 +97,16 @@ static void forget_process(struct td_core *core)
 
 void td_core_init(struct td_core *core, const struct td_core_snapshot *snapshot, int64_t now_ms)
 {
-	*core = (struct td_core){.clock.now_ms = now_ms, .peer_gone_ms = INT64_MIN};
+	*core = (struct td_core){.clock.now_ms = now_ms};
 	forget_process(core);
 	if (!snapshot)
 		return;
 	memcpy(core->status.id, snapshot->capture, sizeof(core->status.id));
 	core->status.liveness = snapshot->is_marked ? TD_DRAINING : TD_ALIVE;
-	core->responded_ms = snapshot->responded_ms ? snapshot->responded_ms : INT64_MIN;
+	core->responded_ms = snapshot->responded_ms;
 	core->initial = snapshot->initial;
 	core->initial_known = snapshot->is_marked;
-	if (snapshot->has_lost_peers)
+	if (snapshot->peer_loss.since_ms)
 		core->peer_loss = snapshot->peer_loss;
 	/* If the sidecar restarted while it was moving tables one by one, treat that round of moves
 	 * as complete. Which tables it has moved was not saved, so resuming would move some
@@ -121,11 +120,9 @@ void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret)
 	*ret = (struct td_core_snapshot){.is_marked = core->initial_known &&
 						      core->status.liveness > TD_ALIVE};
 	memcpy(ret->capture, core->status.id, sizeof(ret->capture));
-	if (core->responded_ms != INT64_MIN)
-		ret->responded_ms = core->responded_ms;
+	ret->responded_ms = core->responded_ms;
 	if (ret->is_marked)
 		ret->initial = core->initial;
-	ret->has_lost_peers = core->peer_loss.since_ms != INT64_MAX;
 	ret->peer_loss = core->peer_loss;
 	ret->hand_off = core->hand_off;
 }
@@ -180,7 +177,7 @@ static bool awaits_registration(const struct td_core *core)
 {
 	if (core->state != TD_STATE_IDENTIFYING || core->desired.pod_terminating)
 		return false;
-	return core->unregistered_ms != INT64_MAX && !td_work_counts_nonzero(&core->counts);
+	return core->unregistered_ms && !td_work_counts_nonzero(&core->counts);
 }
 
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms)
@@ -202,12 +199,12 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 		 * pods still run their captures. */
 		core->peers.has_terminating = desired->peers_terminating;
 	if (!desired->successor_is_due)
-		core->no_successor_ms = INT64_MAX;
+		core->no_successor_ms = 0;
 	if (old->endpoint_is_guess && !desired->endpoint_is_guess) {
 		/* TiCDC's real port and TLS name are now known. Forget the earlier failures, which
 		 * may have come from a wrong guess. */
-		core->polls[TD_REQUEST_STATUS].failing_ms = INT64_MAX;
-		core->refused_ms = INT64_MIN;
+		core->polls[TD_REQUEST_STATUS].failing_ms = 0;
+		core->refused_ms = 0;
 	}
 	core->desired = *desired;
 	if (restarts) {
@@ -218,15 +215,14 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 
 /* ---- responses ---- */
 
-/* Keeps *since_ms at the time when `holds` became true, or at INT64_MAX while it is false. A long
+/* Keeps *since_ms at the time when `holds` became true, or at 0 while it is false. A long
  * gap between responses resets *since_ms to now, because `holds` may have been false in the gap. */
 static void track_since(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
 			bool holds)
 {
 	if (!holds)
-		*since_ms = INT64_MAX;
-	else if (*since_ms == INT64_MAX ||
-		 core->clock.now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
+		*since_ms = 0;
+	else if (!*since_ms || core->clock.now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
 		*since_ms = core->clock.now_ms;
 }
 
@@ -234,10 +230,10 @@ static void track_since(const struct td_core *core, enum td_request_kind kind, i
 static void note_progress(struct td_core *core)
 {
 	core->progress_ms = core->clock.now_ms;
-	core->unmovable_ms = INT64_MAX;
+	core->unmovable_ms = 0;
 	/* Before the drain has begun, work leaves only by chance, as for TiCDC's balancer. */
 	if (core->state == TD_STATE_MOVING)
-		core->incompatible_ms = INT64_MAX;
+		core->incompatible_ms = 0;
 }
 
 /* True if work should be leaving the capture. That also holds after a timeout, which does not end
@@ -257,7 +253,7 @@ static void store_counts(struct td_core *core, const struct td_work_counts *coun
 		note_progress(core);
 	if (has_less || !expects_moves(core) || !core->work_left_ms)
 		core->work_left_ms = core->clock.now_ms;
-	if (core->state == TD_STATE_HANDING_OFF && core->moved_ms != INT64_MIN &&
+	if (core->state == TD_STATE_HANDING_OFF && core->moved_ms &&
 	    counts->dispatchers > core->counts.dispatchers) {
 		core->hand_off.returned += counts->dispatchers - core->counts.dispatchers;
 		core->hand_off.returned_ms = core->clock.now_ms;
@@ -292,7 +288,7 @@ static void store_peers(struct td_core *core, const struct td_peers *listed)
 		/* A newly elected TiCDC coordinator knows nothing of this drain, so forget what the
 		 * old coordinator has reported. */
 		core->has_slot = false;
-		core->first_zero_ms = INT64_MAX;
+		core->first_zero_ms = 0;
 	}
 	td_marks_carry_over(core, &next);
 	*peers = next;
@@ -314,7 +310,7 @@ static void store_peers(struct td_core *core, const struct td_peers *listed)
  * count as progress. */
 static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 {
-	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms != INT64_MAX &&
+	return core->family == TD_FAMILY_UNKNOWN && core->zero_ms &&
 	       remaining == (core->remaining ? 0 : 10);
 }
 
@@ -342,10 +338,10 @@ static bool is_progress(const struct td_core *core, int64_t remaining)
 
 static void store_remaining(struct td_core *core, int64_t remaining)
 {
-	core->incompatible_ms = INT64_MAX;
+	core->incompatible_ms = 0;
 	if (remaining != 0)
-		core->first_zero_ms = INT64_MAX;
-	else if (core->first_zero_ms == INT64_MAX)
+		core->first_zero_ms = 0;
+	else if (!core->first_zero_ms)
 		core->first_zero_ms = core->clock.now_ms;
 	if (may_be_call_counter(core, remaining)) {
 		core->remaining = remaining;
@@ -357,13 +353,13 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	else if (remaining > core->remaining)
 		/* The count has risen, so TiCDC may now be moving the tables that the sidecar
 		 * failed to move. Stop treating them as unmovable. */
-		core->unmovable_ms = INT64_MAX;
+		core->unmovable_ms = 0;
 	core->remaining = remaining;
 	core->has_slot = core->has_slot || remaining > 1;
 	/* Only a coordinator can answer the drain request, so TiCDC has one. The exception is
 	 * TD_FAMILY_MANAGED, where the sidecar itself produces the answer. */
 	if (core->family != TD_FAMILY_MANAGED)
-		core->no_coordinator_ms = INT64_MAX;
+		core->no_coordinator_ms = 0;
 	track_since(core, TD_REQUEST_DRAIN, &core->zero_ms, remaining == 0);
 	track_since(core, TD_REQUEST_DRAIN, &core->blocked_ms, is_slot_taken(core));
 }
@@ -388,7 +384,7 @@ static void store_network(struct td_core *core, bool connected)
 {
 	struct td_poll *status = &core->polls[TD_REQUEST_STATUS];
 
-	if (!connected && status->failing_ms != INT64_MAX)
+	if (!connected && status->failing_ms)
 		status->failing_ms = core->clock.now_ms;
 }
 
@@ -408,7 +404,7 @@ static void store_response(struct td_core *core, const struct td_response *respo
 		break;
 	case TD_REQUEST_COUNTS:
 		core->status = response->status;
-		core->polls[TD_REQUEST_STATUS].failing_ms = INT64_MAX;
+		core->polls[TD_REQUEST_STATUS].failing_ms = 0;
 		store_counts(core, &response->counts);
 		break;
 	case TD_REQUEST_SHARING:
@@ -463,11 +459,11 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 
 	(void)td_strlcpy_utf8(core->last_error, sizeof(core->last_error), error);
 	core->last_cause = cause;
-	if (poll->failing_ms == INT64_MAX || core->clock.now_ms - poll->failed_ms >= TD_STALE_MS)
+	if (!poll->failing_ms || core->clock.now_ms - poll->failed_ms >= TD_STALE_MS)
 		poll->failing_ms = core->clock.now_ms;
 	poll->failed_ms = core->clock.now_ms;
 	if (kind == TD_REQUEST_DRAIN)
-		core->first_zero_ms = INT64_MAX;
+		core->first_zero_ms = 0;
 	poll->strikes += strikes;
 	if (poll->strikes < STRIKES_MAX || may_take_long(kind))
 		return;
@@ -481,7 +477,7 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 {
 	poll->strikes = 0;
 	core->via_peer = false;
-	if (core->no_coordinator_ms == INT64_MAX)
+	if (!core->no_coordinator_ms)
 		core->no_coordinator_ms = core->clock.now_ms;
 }
 
@@ -493,8 +489,7 @@ static void record_incompatible_versions(struct td_core *core)
 
 	if (core->state != TD_STATE_ASKING && core->state != TD_STATE_MOVING)
 		return;
-	if (core->incompatible_ms == INT64_MAX ||
-	    now_ms - core->last_incompatible_ms >= TD_STALE_MS)
+	if (!core->incompatible_ms || now_ms - core->last_incompatible_ms >= TD_STALE_MS)
 		core->incompatible_ms = now_ms;
 	core->last_incompatible_ms = now_ms;
 }
@@ -550,7 +545,7 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 			td_core_become(core, TD_STATE_IDENTIFYING);
 		return;
 	}
-	poll->failing_ms = INT64_MAX;
+	poll->failing_ms = 0;
 	poll->strikes = 0;
 	poll->fresh_ms = poll->sent_ms;
 	poll->fresh_event = poll->sent_event;
@@ -569,7 +564,7 @@ static void time_out_first_attempts(struct td_core *core)
 {
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		struct td_poll *poll = &core->polls[i];
-		bool is_first_attempt = poll->in_flight && poll->failing_ms == INT64_MAX;
+		bool is_first_attempt = poll->in_flight && !poll->failing_ms;
 
 		if (!is_first_attempt || may_take_long((enum td_request_kind)i))
 			continue;

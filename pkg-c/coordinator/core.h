@@ -19,7 +19,9 @@
  *  - TiCDC's responses are forgotten when TiCDC restarts or a new drain begins.
  *  - The same inputs give the same requests.
  *
- * Times are milliseconds on the caller's monotonic clock. */
+ * Times are milliseconds on the caller's monotonic clock, which must be past 0. A time of 0 means
+ * "never": the event has not happened, or the condition does not hold. So a zeroed struct has no
+ * history. td_elapsed() and td_has_lasted() in polling.h do the arithmetic on such times. */
 #ifndef TD_COORDINATOR_CORE_H
 #define TD_COORDINATOR_CORE_H
 
@@ -272,7 +274,7 @@ struct td_peer_loss {
 	int64_t seen_ms;
 	/* When the last probe found another capture alive, or 0 if it found none. */
 	int64_t alive_ms;
-	/* Since when no other capture has been reachable, or INT64_MAX if any is reachable. */
+	/* Since when no other capture has been reachable, or 0 if any is reachable. */
 	int64_t since_ms;
 	/* When the sidecar last tried to contact the other captures and found none alive. */
 	int64_t probed_ms;
@@ -336,7 +338,7 @@ struct td_poll {
 	/* The current state wants this request to be sent now. */
 	bool wanted;
 	bool in_flight;
-	/* When the request was last sent, or INT64_MIN if it was never sent. */
+	/* When the request was last sent, or 0 if it was never sent. */
 	int64_t sent_ms;
 	/* The sequence number of the request that was sent last. The core resets it to 0 when that
 	 * request becomes outdated, and then ignores the response. */
@@ -347,7 +349,7 @@ struct td_poll {
 	uint64_t fresh_event;
 	/* When the last successful response arrived. */
 	int64_t received_ms;
-	/* Since when the requests fail, or INT64_MAX if the last request did not fail. */
+	/* Since when the requests fail, or 0 if the last request did not fail. */
 	int64_t failing_ms;
 	/* When a request last failed. */
 	int64_t failed_ms;
@@ -391,11 +393,9 @@ struct td_core {
 	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from
 	 * the local process. It is assumed to be on until the setting has been read. */
 	bool shares_data;
-	/* The send time of the last request that the TiCDC process answered, or INT64_MIN for
-	 * never. */
+	/* The send time of the last request that the TiCDC process answered, or 0 for never. */
 	int64_t responded_ms;
-	/* The send time of the last request that got "connection refused", or INT64_MIN for
-	 * never. */
+	/* The send time of the last request that got "connection refused", or 0 for never. */
 	int64_t refused_ms;
 
 	/* ---- the last responses of TiCDC's coordinator ---- */
@@ -423,7 +423,7 @@ struct td_core {
 	/* When the capture's metrics last showed that work had left, or were last read while TiCDC
 	 * was not moving this capture's work. 0 before the first read. */
 	int64_t work_left_ms;
-	/* When another terminating pod last disappeared, or INT64_MIN for never. */
+	/* When another terminating pod last disappeared, or 0 for never. */
 	int64_t peer_gone_ms;
 	/* When another terminating pod was last seen draining while the local pod was not the most
 	 * urgent, or 0 for never. */
@@ -436,7 +436,7 @@ struct td_core {
 	 * when it was first read. Without two marks, the last count. gain_ms is 0 before any. */
 	uint32_t fewest_tables;
 	int64_t gain_ms;
-	/* When TiCDC last accepted the move of a single table, or INT64_MIN for never. */
+	/* When TiCDC last accepted the move of a single table, or 0 for never. */
 	int64_t moved_ms;
 	/* How many times this drain has asked TiCDC's coordinator to resign. */
 	unsigned resigns;
@@ -444,7 +444,7 @@ struct td_core {
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
 
-	/* ---- since when each condition has been true, or INT64_MAX while it is false ---- */
+	/* ---- since when each condition has been true, or 0 while it is false ---- */
 
 	/* Since when the local capture has been missing from TiCDC's list of captures. */
 	int64_t unregistered_ms;
@@ -467,8 +467,8 @@ struct td_core {
 
 	/* ---- the evidence that the capture is empty (see proof.h) ---- */
 
-	/* Since when the capture's metrics have shown no work, or INT64_MAX if they show work or
-	 * have yet to be read. */
+	/* Since when the capture's metrics have shown no work, or 0 if they show work or have yet
+	 * to be read. */
 	int64_t empty_ms;
 	/* True if the metric counts.brokers has fallen since the capture became empty. That shows
 	 * that TiCDC has refreshed the metric. */
@@ -476,10 +476,10 @@ struct td_core {
 	/* The sequence number at which the metrics had shown no work for long enough, or 0 until
 	 * then. Only drain requests sent after that point can confirm that the capture is empty. */
 	uint64_t settled_event;
-	/* When TiCDC's current unbroken run of "0 remaining" responses began, or INT64_MAX if there
-	 * is none. An error or a new coordinator ends the run. */
+	/* When TiCDC's current unbroken run of "0 remaining" responses began, or 0 if there is
+	 * none. An error or a new coordinator ends the run. */
 	int64_t first_zero_ms;
-	/* When the capture was last verified to be empty, or INT64_MIN for never. */
+	/* When the capture was last verified to be empty, or 0 for never. */
 	int64_t proof_ms;
 };
 
@@ -493,8 +493,7 @@ struct td_core_snapshot {
 	 * set. */
 	bool is_marked;
 	struct td_work_counts initial;
-	/* True if no other capture was reachable. If false, `peer_loss` is ignored. */
-	bool has_lost_peers;
+	/* It is ignored if another capture was reachable. */
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
 };
@@ -523,7 +522,7 @@ void td_core_handle_response(struct td_core *core, const struct td_response *res
 			     int64_t now_ms);
 
 /* Returns when td_core_next_request() must be called again even if nothing else happens, or
- * INT64_MAX for never. */
+ * INT64_MAX if nothing is scheduled, as in base/clock.h. */
 int64_t td_core_wake_ms(const struct td_core *core);
 
 /* True if the capture's metrics showed no work when they were last read. That alone does not prove

@@ -18,7 +18,7 @@ bool td_core_wants_drain(const struct td_core *core)
 
 bool td_core_has_stopped_listening(const struct td_core *core)
 {
-	return core->refused_ms > core->responded_ms &&
+	return core->responded_ms && core->refused_ms > core->responded_ms &&
 	       core->responded_ms >= core->desired.since_ms;
 }
 
@@ -29,7 +29,7 @@ static bool has_nothing_left_to_move(struct td_core *core)
 	/* Return false while tables remain that cannot be moved. move_leftovers() in states.c
 	 * handles that case. */
 	return td_observed_for(core, TD_REQUEST_DRAIN, core->zero_ms, GIVE_UP_MS) &&
-	       core->unmovable_ms == INT64_MAX && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
+	       !core->unmovable_ms && td_elapsed(core, core->moved_ms, OWN_MOVE_MS);
 }
 
 /* True if TiCDC has never responded, and the sidecar only guesses its port or TLS name. TiCDC may
@@ -76,7 +76,8 @@ static bool is_process_down(const struct td_core *core)
 
 bool td_core_successor_is_overdue(const struct td_core *core)
 {
-	return core->polls[TD_REQUEST_PODS].fresh_ms - core->no_successor_ms >= OVERDUE_MS;
+	return td_has_lasted(core->no_successor_ms, core->polls[TD_REQUEST_PODS].fresh_ms,
+			     OVERDUE_MS);
 }
 
 /* True if all pods stop for good, so that a drain would only move the work to a pod that stops,
@@ -108,7 +109,7 @@ static bool has_nowhere_to_go(struct td_core *core)
 
 bool td_core_has_incompatible_versions(const struct td_core *core)
 {
-	return core->last_incompatible_ms - core->incompatible_ms >= (int64_t)INCOMPATIBLE_MS;
+	return td_has_lasted(core->incompatible_ms, core->last_incompatible_ms, INCOMPATIBLE_MS);
 }
 
 bool td_exits_check(struct td_core *core)

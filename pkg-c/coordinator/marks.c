@@ -48,7 +48,7 @@ static bool has_waited_for_others(const struct td_core *core)
 	int64_t wait_ms = MARK_MS + (int64_t)core->peers.ahead * HEAD_START_MS;
 
 	return !core->peers.has_contender ||
-	       td_observed_for(core, TD_REQUEST_CAPTURES, core->any_mark_ms, wait_ms);
+	       td_unseen_for(core, TD_REQUEST_CAPTURES, core->any_mark_ms, wait_ms);
 }
 
 static bool may_mark(const struct td_core *core)
@@ -72,7 +72,7 @@ void td_marks_guard_drain_request(struct td_core *core)
 	drain->wanted = false;
 	/* Beside a mark no request will follow to show whether earlier failures last. */
 	if (core->peers.has_marked)
-		drain->failing_ms = INT64_MAX;
+		drain->failing_ms = 0;
 	td_poll_every(core, TD_REQUEST_CAPTURES,
 		      core->peers.has_marked ? RETRY_MS : POLL_MEDIUM_MS);
 }
@@ -110,7 +110,7 @@ static bool gains_nothing(const struct td_core *core)
 	/* A pod that stops takes its mark with it, so each later pod waits for that. */
 	int64_t patience_ms = STANDSTILL_MS + (int64_t)core->peers.ahead * GIVE_UP_MS;
 
-	return td_observed_for(core, TD_REQUEST_COUNTS, core->gain_ms, patience_ms);
+	return td_unseen_for(core, TD_REQUEST_COUNTS, core->gain_ms, patience_ms);
 }
 
 int64_t td_marks_move_interval_ms(const struct td_core *core)

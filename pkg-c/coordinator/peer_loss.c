@@ -25,7 +25,7 @@
 void td_peer_loss_reset(struct td_core *core)
 {
 	core->peer_loss.seen_ms = core->clock.now_ms;
-	core->peer_loss.since_ms = INT64_MAX;
+	core->peer_loss.since_ms = 0;
 }
 
 /* True if the local capture must restart before it can become TiCDC's coordinator. TiCDC never
@@ -49,7 +49,7 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 	bool waits_for_newcomer = probe->starting && !needs_restart(core);
 	/* If even the capture being drained is unreachable, the fault may be in this sidecar's
 	 * network, and the other captures may be alive. */
-	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX;
+	bool is_cut_off = core->polls[TD_REQUEST_STATUS].failing_ms;
 	bool has_gap = core->clock.now_ms - loss->probed_ms >= TD_STALE_MS;
 
 	loss->alive_ms = probe->alive ? core->clock.now_ms : 0;
@@ -57,7 +57,7 @@ static void observe_probe(struct td_core *core, const struct td_peer_probe *prob
 		td_peer_loss_reset(core);
 		return;
 	}
-	if (loss->since_ms == INT64_MAX || has_gap)
+	if (!loss->since_ms || has_gap)
 		*loss = (struct td_peer_loss){.since_ms = core->clock.now_ms,
 					      .least_work = total(&core->counts)};
 	loss->probed_ms = core->clock.now_ms;
@@ -124,7 +124,7 @@ bool td_peer_loss_has_live_peer(struct td_core *core)
  * probed. */
 static bool has_lasted(const struct td_core *core, int64_t since_ms, int64_t span_ms)
 {
-	return core->polls[TD_REQUEST_PEERS].fresh_ms - since_ms >= span_ms;
+	return td_has_lasted(since_ms, core->polls[TD_REQUEST_PEERS].fresh_ms, span_ms);
 }
 
 static bool has_lasted_long_enough(const struct td_core *core)
@@ -146,10 +146,9 @@ static bool has_lasted_long_enough(const struct td_core *core)
 bool td_peer_loss_is_confirmed(struct td_core *core)
 {
 	const struct td_peer_loss *loss = &core->peer_loss;
-	bool ticdc_has_no_peer =
-		core->no_destination_ms != INT64_MAX || core->no_coordinator_ms != INT64_MAX;
+	bool ticdc_has_no_peer = core->no_destination_ms || core->no_coordinator_ms;
 
-	if (loss->since_ms == INT64_MAX) {
+	if (!loss->since_ms) {
 		if (ticdc_has_no_peer || td_elapsed(core, loss->seen_ms, QUIET_MS))
 			td_poll_every(core, TD_REQUEST_PEERS, QUIET_MS);
 		return false;

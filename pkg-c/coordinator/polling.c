@@ -12,7 +12,12 @@ void td_core_become(struct td_core *core, enum td_core_state state)
 
 bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms)
 {
-	return from_ms == INT64_MIN || td_clock_reached_or_wake(&core->clock, from_ms + span_ms);
+	return !from_ms || td_clock_reached_or_wake(&core->clock, from_ms + span_ms);
+}
+
+bool td_has_lasted(int64_t since_ms, int64_t until_ms, int64_t span_ms)
+{
+	return since_ms && until_ms - since_ms >= span_ms;
 }
 
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms)
@@ -41,23 +46,28 @@ bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind)
 	       core->clock.now_ms - poll->received_ms < TD_STALE_MS;
 }
 
-bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
-		     int64_t span_ms)
+bool td_unseen_for(const struct td_core *core, enum td_request_kind kind, int64_t seen_ms,
+		   int64_t span_ms)
 {
 	const struct td_poll *poll = &core->polls[kind];
+	int64_t since_ms = td_max_ms(seen_ms, core->entered_ms);
 
-	if (since_ms < core->entered_ms)
-		since_ms = core->entered_ms;
 	return poll->fresh_ms - since_ms >= span_ms &&
 	       core->clock.now_ms - poll->received_ms < TD_STALE_MS;
 }
 
+bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
+		     int64_t span_ms)
+{
+	return since_ms && td_unseen_for(core, kind, since_ms, span_ms);
+}
+
 bool td_core_failing_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms)
 {
-	return core->polls[kind].failed_ms - core->polls[kind].failing_ms >= span_ms;
+	return td_has_lasted(core->polls[kind].failing_ms, core->polls[kind].failed_ms, span_ms);
 }
 
 bool td_core_is_failing(const struct td_core *core, enum td_request_kind kind)
 {
-	return core->polls[kind].failing_ms != INT64_MAX;
+	return core->polls[kind].failing_ms;
 }

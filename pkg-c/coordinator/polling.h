@@ -29,11 +29,15 @@ void td_poll_once_after(struct td_core *core, enum td_request_kind kind, uint64_
 /* Schedules the request when the state begins, and then at intervals of every_ms. */
 void td_poll_now_and_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms);
 
-/* True if span_ms have passed since from_ms, or if from_ms is INT64_MIN ("never"). If not, this
+/* True if span_ms have passed since from_ms, or if from_ms is 0 ("never"). If not, this
  * arranges for the state machine to run again when they have passed.
  *
  * Use td_observed_for() instead to test how long a condition in TiCDC has lasted. */
 bool td_elapsed(struct td_core *core, int64_t from_ms, int64_t span_ms);
+
+/* True if a condition that has held since since_ms had lasted span_ms at until_ms. False if
+ * since_ms is 0, so that the condition does not hold. */
+bool td_has_lasted(int64_t since_ms, int64_t until_ms, int64_t span_ms);
 
 /* True if a request of this kind was sent in the current state and has recently succeeded. */
 bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
@@ -42,9 +46,13 @@ bool td_core_is_fresh(const struct td_core *core, enum td_request_kind kind);
  * no remaining work for 30 s".
  *
  * The span starts at since_ms or at the last change of core->state, whichever is later. It ends at
- * the last successful poll, which must be recent. */
+ * the last successful poll, which must be recent. False if since_ms is 0. */
 bool td_observed_for(const struct td_core *core, enum td_request_kind kind, int64_t since_ms,
 		     int64_t span_ms);
+
+/* Like td_observed_for(), for the absence of an event that was last seen at seen_ms, or never. */
+bool td_unseen_for(const struct td_core *core, enum td_request_kind kind, int64_t seen_ms,
+		   int64_t span_ms);
 
 /* True if the last request of this kind has failed. */
 bool td_core_is_failing(const struct td_core *core, enum td_request_kind kind);

@@ -25,14 +25,14 @@ bool td_work_counts_nonzero(const struct td_work_counts *counts)
 
 void td_proof_reset(struct td_core *core)
 {
-	core->empty_ms = INT64_MAX;
+	core->empty_ms = 0;
 	core->broker_fell = false;
 	core->settled_event = 0;
 }
 
 static bool has_been_empty_for(const struct td_core *core, int64_t span_ms)
 {
-	return core->polls[TD_REQUEST_COUNTS].fresh_ms - core->empty_ms >= span_ms;
+	return td_has_lasted(core->empty_ms, core->polls[TD_REQUEST_COUNTS].fresh_ms, span_ms);
 }
 
 bool td_proof_by_duration(const struct td_core *core)
@@ -63,7 +63,7 @@ static bool is_settled(const struct td_core *core, bool is_first)
 void td_proof_add_sample(struct td_core *core, const struct td_work_counts *counts)
 {
 	uint32_t brokers_before = core->counts.brokers;
-	bool is_first = core->empty_ms == INT64_MAX || counts->brokers > brokers_before;
+	bool is_first = !core->empty_ms || counts->brokers > brokers_before;
 
 	core->counts = *counts;
 	if (is_first || td_work_counts_nonzero(counts))
@@ -96,7 +96,7 @@ static bool is_reported_drained(const struct td_core *core)
  * unless that capture is Draining or Stopping. */
 static bool may_be_getting_work(const struct td_core *core)
 {
-	if (core->status.liveness > TD_ALIVE || core->first_zero_ms == INT64_MAX)
+	if (core->status.liveness > TD_ALIVE || !core->first_zero_ms)
 		return false;
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms - core->first_zero_ms < PLACING_MS;
 }
@@ -160,7 +160,7 @@ bool td_proof_by_pause_is_possible(struct td_core *core)
 	const struct td_poll *list = &core->polls[TD_REQUEST_CHANGEFEEDS];
 	/* Tables that the sidecar has moved may come back, even if the list lacks their changefeed:
 	 * it covers only one keyspace. */
-	bool has_work = td_work_counts_nonzero(&core->counts) || core->moved_ms != INT64_MIN;
+	bool has_work = td_work_counts_nonzero(&core->counts) || core->moved_ms;
 
 	if (!may_be_undrainable(core) || has_work)
 		return false;

@@ -88,7 +88,7 @@ static bool check_destination(struct td_core *core)
 		span_ms = NEWCOMER_MS;
 		if (!is_marked(core) && td_turn_waited_until_ms(core) > since_ms)
 			since_ms = td_turn_waited_until_ms(core);
-	} else if (since_ms < core->peer_gone_ms + SUCCESSOR_MS) {
+	} else if (core->peer_gone_ms && since_ms < core->peer_gone_ms + SUCCESSOR_MS) {
 		since_ms = core->peer_gone_ms + SUCCESSOR_MS;
 	}
 	if (core->desired.namespace_terminating ||
@@ -477,7 +477,7 @@ static void drained(struct td_core *core)
  */
 static void end_hand_off(struct td_core *core)
 {
-	if (core->peer_loss.since_ms != INT64_MAX)
+	if (core->peer_loss.since_ms)
 		td_core_become(core, TD_STATE_NOWHERE_TO_GO);
 	else if (!td_proof_by_pause_is_possible(core))
 		td_core_become(core, TD_STATE_UNDRAINABLE);

@@ -9,8 +9,7 @@
  * response. */
 static bool awaits_first_proof(const struct td_core *core)
 {
-	if (core->state != TD_STATE_PROVING || core->proof_ms != INT64_MIN ||
-	    core->peers.has_draining)
+	if (core->state != TD_STATE_PROVING || core->proof_ms || core->peers.has_draining)
 		return false;
 	return core->clock.now_ms - core->entered_ms < FIRST_PROOF_MS;
 }
@@ -78,7 +77,7 @@ bool td_turn_may_resign(struct td_core *core)
 	if (td_core_request_waits(core))
 		return false;
 	return !core->peers.has_terminating || leads_full_stop(core) ||
-	       td_observed_for(core, TD_REQUEST_CAPTURES, core->peer_marked_ms, SLOT_FREE_MS) ||
+	       td_unseen_for(core, TD_REQUEST_CAPTURES, core->peer_marked_ms, SLOT_FREE_MS) ||
 	       is_short_of_time(core);
 }
 

@@ -331,7 +331,7 @@ static bool exceeds_budget(struct td_driver *driver, const struct td_request *re
 	size_t round_cost = (size_t)driver->core.counts.dispatchers * TD_COST_FORWARDED +
 			    driver->changefeeds.count * (size_t)TD_COST_LISTING;
 
-	if (request->round != 1 || driver->core.moved_ms != INT64_MIN)
+	if (request->round != 1 || driver->core.moved_ms)
 		return false;
 	return !td_budget_covers(budget_of(driver), 2 * round_cost,
 				 td_loop_now_ms(driver->context->loop));

@@ -62,7 +62,7 @@ static bool has_begun(const struct td_core *core)
  * A resumed drain begins with a remembered status. */
 static bool responds(const struct td_core *core)
 {
-	return core->responded_ms >= core->desired.since_ms &&
+	return core->responded_ms && core->responded_ms >= core->desired.since_ms &&
 	       !td_core_failing_for(core, TD_REQUEST_STATUS, 0);
 }
 

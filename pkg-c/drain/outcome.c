@@ -151,7 +151,7 @@ static bool is_blocked(const struct td_core *core, const struct td_drain_status 
 	if (status->phase != TD_PHASE_PENDING)
 		return false;
 	return status->wants_help || strcmp(status->reason, "WaitingForSlot") == 0 ||
-	       core->no_destination_ms != INT64_MAX;
+	       core->no_destination_ms;
 }
 
 /* Keeps the phase Drained while the capture is verified again, as it is when its preStop hook
@@ -219,8 +219,11 @@ static int64_t last_chance_of_work_wall_ms(const struct td_outcome_input *input)
 	const struct td_core *core = input->core;
 	int64_t last_ms = input->port_closed_ms ? input->port_closed_ms : input->now_ms;
 
-	if (core->state == TD_STATE_GONE)
-		last_ms = td_min_ms(last_ms, td_min_ms(core->unregistered_ms, core->entered_ms));
+	if (core->state == TD_STATE_GONE) {
+		last_ms = td_min_ms(last_ms, core->entered_ms);
+		if (core->unregistered_ms)
+			last_ms = td_min_ms(last_ms, core->unregistered_ms);
+	}
 	return input->wall_ms - (input->now_ms - last_ms);
 }
 

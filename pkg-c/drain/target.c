@@ -216,7 +216,7 @@ static bool kubelet_reports_down(const struct td_target *target, int64_t now_ms)
 
 	if (!pod->deletion_deadline_wall_ms || !pod->is_down)
 		return false;
-	if (responded_ms == INT64_MIN)
+	if (!responded_ms)
 		return true;
 	/* A container that has never run has no exit time. Use the start of the termination. */
 	if (!pod->ended_wall_ms)
@@ -537,8 +537,7 @@ static const struct td_kube_object *find_duplicate(const struct td_target *targe
 		return NULL;
 	/* While TiCDC may be restarting, do not reject a second DrainRequest for this pod as a
 	 * duplicate. It may be meant for the new TiCDC process. */
-	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX ||
-	    target->pod.is_down)
+	if (!core->status.id[0] || core->polls[TD_REQUEST_STATUS].failing_ms || target->pod.is_down)
 		return NULL;
 	(void)choose_request(target, &other);
 	return other;

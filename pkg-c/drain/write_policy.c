@@ -123,13 +123,13 @@ enum td_access td_access_of(const struct td_core *core, const struct td_drain_st
 {
 	const struct td_poll *drain_call = &core->polls[TD_REQUEST_DRAIN];
 	bool has_counts = core->polls[TD_REQUEST_COUNTS].fresh_ms != 0;
-	bool is_failing = drain_call->failing_ms != INT64_MAX;
+	bool is_failing = drain_call->failing_ms;
 
 	if (status->wants_help)
 		return TD_ACCESS_REFUSED;
 	if (core->state == TD_STATE_IDLE)
 		return TD_ACCESS_UNKNOWN;
-	if (core->state == TD_STATE_IDENTIFYING && core->no_destination_ms == INT64_MAX)
+	if (core->state == TD_STATE_IDENTIFYING && !core->no_destination_ms)
 		return now_ms - core->entered_ms < FIRST_CONTACT_MS ? TD_ACCESS_UNKNOWN
 								    : TD_ACCESS_UNPROVEN;
 	if (core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED)

@@ -452,7 +452,7 @@ static bool pin_process(struct entry *entry)
 	const char *capture = core->status.id;
 
 	/* A request that fails may mean that the pod has gone, and its IP is free. */
-	if (core->polls[TD_REQUEST_STATUS].failing_ms != INT64_MAX)
+	if (core->polls[TD_REQUEST_STATUS].failing_ms)
 		help->ip_trusted_until_ms = INT64_MIN;
 	if (strcmp(capture, help->capture) == 0)
 		return true;

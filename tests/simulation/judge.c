@@ -222,7 +222,7 @@ void judge_resignation(struct world *w, struct pod *pod)
 		w->complaint = "a coordinator resigns although no peer responds";
 	if (t->target != NOBODY && other < w->pods + w->pod_count && other != pod && other->leave_ms < w->now_ms - 4000 &&
 	    t->captures[t->target].liveness && w->now_ms - t->target_ms > 4000 && !w->has_old_news && !pod->deadline_ms &&
-	    pod->core.state == TD_STATE_MOVING_OWNERSHIP && pod->core.polls[TD_REQUEST_CAPTURES].failing_ms == INT64_MAX)
+	    pod->core.state == TD_STATE_MOVING_OWNERSHIP && !pod->core.polls[TD_REQUEST_CAPTURES].failing_ms)
 		w->complaint = "a running drain is broken off, or a drained pod may be refilled";
 }
 

@@ -567,7 +567,7 @@ static void begin_fault(struct world *w, const struct fault *f)
 			     w->now_ms); /* or its whole container was killed */
 		memset(pod->calls, 0, sizeof(pod->calls));
 		pod->full_stop = (struct full_stop){0};
-		if (f->question % 2 == 0 || !memory.has_lost_peers)
+		if (f->question % 2 == 0 || !memory.peer_loss.since_ms)
 			pod->alone_ms = NEVER; /* what it has not seen or kept, it must find out again */
 	} else if (f->kind == FAULT_LOSS) {
 		begin_loss(w, f);

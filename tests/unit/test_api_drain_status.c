@@ -11,23 +11,14 @@
 
 static const char *const nobody[] = {NULL};
 
-/* Nothing that is "since when" is so. */
 static struct td_core core_in(enum td_core_state state)
 {
 	struct td_core core = {.state = state,
 			       .initial_known = true,
 			       .initial = {.maintainers = 1, .dispatchers = 40},
 			       .counts = {.maintainers = 0, .dispatchers = 3},
-			       .last_error = "no answer in 3 s",
-			       .peer_loss.since_ms = INT64_MAX,
-			       .no_destination_ms = INT64_MAX,
-			       .no_successor_ms = INT64_MAX,
-			       .blocked_ms = INT64_MAX,
-			       .unmovable_ms = INT64_MAX,
-			       .incompatible_ms = INT64_MAX};
+			       .last_error = "no answer in 3 s"};
 
-	for (int i = 0; i < TD_REQUEST_COUNT; i++)
-		core.polls[i].failing_ms = INT64_MAX;
 	return core;
 }
 
@@ -71,7 +62,7 @@ static void messages_fit_with_the_longest_names(void **state)
 		struct td_core core = core_in((enum td_core_state)i);
 
 		core.desired.requested = true;
-		core.no_destination_ms = 0;
+		core.no_destination_ms = 1;
 		core.counts = core.initial = (struct td_work_counts){UINT32_MAX, UINT32_MAX, 0, 0};
 		(void)strcpy(core.peers.slot_pod, LONG_POD);
 		core.peers.slot_pod_stays = true;
@@ -131,19 +122,19 @@ static void the_pod_that_is_in_the_way_is_named(void **state)
 	assert_says(&core,
 		    "the drain of ticdc-1 waits for ticdc-0, which was drained but has not restarted. TiCDC drains one "
 		    "capture at a time, and counts that pod as draining until it restarts");
-	core.polls[TD_REQUEST_DRAIN].failing_ms = 0;
-	core.polls[TD_REQUEST_DRAIN].failed_ms = 4999; /* as while its coordinator changes */
+	core.polls[TD_REQUEST_DRAIN].failing_ms = 1000;
+	core.polls[TD_REQUEST_DRAIN].failed_ms = 5999; /* as while its coordinator changes */
 	assert_says(&core,
 		    "the drain of ticdc-1 waits for ticdc-0, which was drained but has not restarted. TiCDC drains one "
 		    "capture at a time, and counts that pod as draining until it restarts");
-	core.polls[TD_REQUEST_DRAIN].failed_ms = 5000;
+	core.polls[TD_REQUEST_DRAIN].failed_ms = 6000;
 	assert_says(&core, "TiCDC has not begun the drain of ticdc-1, because the sidecar's calls to TiCDC fail. The "
 			   "sidecar keeps trying. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. The "
 			   "last error: no answer in 3 s");
 
 	core = core_in(TD_STATE_IDENTIFYING);
 	assert_says(&core, "preparing the drain of ticdc-1: reading the state of its TiCDC");
-	core.no_destination_ms = 0;
+	core.no_destination_ms = 1;
 	assert_says(&core, "the drain of ticdc-1 waits for another TiCDC capture that can take its work. If this lasts, "
 			   "check that the other TiCDC pods are Ready");
 	(void)strcpy(core.peers.slot_pod, "ticdc-0");
@@ -515,7 +506,7 @@ static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
 	(void)state;
 	td_drain_status_compute(&core, POD, two, 0, &summary);
 	assert_null(strstr(summary.message, "orders")); /* they can be moved */
-	core.unmovable_ms = 0;
+	core.unmovable_ms = 1;
 	td_drain_status_compute(&core, POD, two, 0, &summary);
 	assert_non_null(strstr(summary.message, "cannot move (check them with cdc cli changefeed query): orders, bills"));
 

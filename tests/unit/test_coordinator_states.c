@@ -807,9 +807,10 @@ static void what_was_said_long_ago_does_not_last(void **state)
 
 	(void)state;
 	core.polls[TD_REQUEST_DRAIN] = (struct td_poll){.fresh_ms = 20000, .received_ms = 20000};
-	assert_true(td_observed_for(&core, TD_REQUEST_DRAIN, 0, 15000));
+	assert_true(td_observed_for(&core, TD_REQUEST_DRAIN, 1, 15000));
+	assert_false(td_observed_for(&core, TD_REQUEST_DRAIN, 0, 15000)); /* it was never said */
 	core.clock.now_ms += TD_STALE_MS;
-	assert_false(td_observed_for(&core, TD_REQUEST_DRAIN, 0, 15000));
+	assert_false(td_observed_for(&core, TD_REQUEST_DRAIN, 1, 15000));
 }
 
 /* ---- Moving ---- */

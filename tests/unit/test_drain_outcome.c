@@ -20,14 +20,9 @@ static void start(struct test *test, enum td_core_state state)
 	*test = (struct test){.core = {.state = state,
 				       .status.id = "c-1",
 				       .desired = {.pod_terminating = true, .since_ms = 30000},
-				       .entered_ms = 80000,
-				       .unregistered_ms = INT64_MAX,
-				       .no_destination_ms = INT64_MAX,
-				       .unmovable_ms = INT64_MAX},
+				       .entered_ms = 80000},
 			      .ending = {.is_terminating = true, .grace_ms = 600000},
 			      .pod.grace_ms = 600000};
-	for (int i = 0; i < TD_REQUEST_COUNT; i++)
-		test->core.polls[i].failing_ms = INT64_MAX;
 	test->input = (struct td_outcome_input){.core = &test->core,
 						.termination = &test->ending,
 						.pod_name = "ticdc-1",

@@ -182,11 +182,11 @@ static void access_follows_from_what_ticdc_has_answered(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_core core = {.state = cases[i].state, .no_destination_ms = INT64_MAX};
+		struct td_core core = {.state = cases[i].state};
 
 		core.polls[TD_REQUEST_COUNTS].fresh_ms = cases[i].has_answers;
 		core.polls[TD_REQUEST_DRAIN].fresh_ms = cases[i].has_answers;
-		core.polls[TD_REQUEST_DRAIN].failing_ms = cases[i].drain_call_fails ? 0 : INT64_MAX;
+		core.polls[TD_REQUEST_DRAIN].failing_ms = cases[i].drain_call_fails;
 		assert_int_equal(td_access_of(&core, &(struct td_drain_status){0}, cases[i].age_ms), cases[i].access);
 		assert_int_equal(td_access_of(&core, &(struct td_drain_status){.wants_help = true}, 0), TD_ACCESS_REFUSED);
 	}
@@ -202,7 +202,6 @@ static void a_helper_stays_until_ticdc_has_accepted_a_drain_call_of_the_pods_own
 
 	(void)state;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
-	core.polls[TD_REQUEST_DRAIN].failing_ms = INT64_MAX;
 	input.access = td_access_of(&core, &(struct td_drain_status){0}, 60000);
 	assert_int_equal(td_write_decide(&input), TD_WRITE_NOTHING);
 	core.polls[TD_REQUEST_DRAIN].fresh_ms = 60000;

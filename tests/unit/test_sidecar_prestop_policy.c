@@ -16,8 +16,7 @@ struct test {
 
 static void start(struct test *test, bool is_terminating, enum td_core_state state)
 {
-	*test = (struct test){.core = {.state = state, .status.id = "c-1", .proof_ms = INT64_MIN / 2},
-			      .ending.is_terminating = is_terminating};
+	*test = (struct test){.core = {.state = state, .status.id = "c-1"}, .ending.is_terminating = is_terminating};
 	test->input = (struct td_prestop_input){
 		.core = &test->core, .termination = &test->ending, .waiting_since_ms = {INT64_MAX, INT64_MAX}};
 }
