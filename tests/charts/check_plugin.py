@@ -441,6 +441,21 @@ class Check(Managed):
         self.tell(("PodAdmitted", "False", "no: never"), ("PodsFound", "False", "no: never"), ("Stalled", "True", "the rollout is blocked at ticdc-1: no: never"))
         self.assertEqual(self.run_plugin("check", way=1).stdout.count("WRONG  "), 1)
 
+    def test_a_cure_is_printed_once(self):
+        """Without the system chart several checks fail, each with its own error."""
+        self.install()
+        lacks = "the controller lacks a permission. Upgrade the system chart, or install it. Then apply the release again. The error: "
+        self.tell(("PodAdmitted", "False", lacks + "create: 403"), ("EvictionAllowed", "False", lacks + "evict: 403"),
+                  ("SidecarsAuthorized", "False", "no token. Apply the release again"), ("Stalled", "True", lacks + "create: 403"))
+        said = self.run_plugin("check").stdout
+        self.assertEqual([said.count(words) for words in ("WRONG  ", "lacks a permission", "helm upgrade ")], [2, 1, 2], said)
+
+    def test_an_undrainable_ticdc_is_wrong_although_the_release_is_ready(self):
+        self.install()
+        self.tell(("Drainable", "False", "it cannot be drained. Upgrade TiCDC"), ("Ready", "True", "x"), ("Stalled", "False", "x"))
+        done = self.run_plugin("check")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[0]), (1, "WRONG  it cannot be drained. Upgrade TiCDC"), done)
+
     def test_silence_is_no_success(self):
         """The release's own pod runs, and writes no status."""
         self.install()
