@@ -14,8 +14,6 @@
 #define WAIT_FIRST_MS 1000
 #define WAIT_MAX_MS 10000
 
-#define RETRIED ". It tries again. If this lasts, see what to do: kubectl get sidecartemplates -A"
-
 bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock)
 {
 	if (td_queue_is_busy(&actions->call))
@@ -32,15 +30,6 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		[TD_ACTION_DELETE_REQUEST] = "drained_again",
 		[TD_ACTION_EVICT] = "evicted",
 	};
-	static const char *const failures[] = {
-		[TD_ACTION_UPDATE_IMAGE] =
-			"the controller could not update the sidecar's image in this pod" RETRIED,
-		[TD_ACTION_DRAIN] =
-			"the controller could not create the DrainRequest for this pod" RETRIED,
-		[TD_ACTION_DELETE_REQUEST] = "to drain this pod again, the controller must delete "
-					     "the pod's old DrainRequest, but could not" RETRIED,
-		[TD_ACTION_EVICT] = "the controller could not evict this pod" RETRIED,
-	};
 	struct td_actions *actions = userdata;
 	struct td_pod_history *history =
 		td_history_find(&actions->observer->history, actions->pod_uid);
@@ -52,7 +41,10 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		td_log(TD_LOG_INFO, "rollout_step", "pod", actions->pod_name, "step", step, NULL);
 	else
 		td_log(TD_LOG_WARN, "rollout_step_failed", "pod", actions->pod_name, "step", step,
-		       "error", err->text, "message", failures[actions->action], NULL);
+		       "error", err->text, "message",
+		       "the controller tries this step again. If it keeps failing, see what to do: "
+		       "kubectl get sidecartemplates -A",
+		       NULL);
 	if (history)
 		td_history_record_action(history, actions->action, err, now_ms);
 	td_prechecks_action_ended(actions->observer->prechecks, now_ms);

@@ -103,10 +103,9 @@ static struct td_witness describe_witness(const struct td_controller *controller
 static void report_denial(struct td_controller *controller, const struct td_error *denial)
 {
 	static const char advice[] =
-		"the API server denies the controller access to the SidecarTemplate, so no "
-		"rollout can run. "
-		"Install the system chart (ticdc-drain-system) if it is missing, or else upgrade "
-		"it. Then apply the release again (with Helm, or your GitOps tool)";
+		"the API server denies the controller access to the SidecarTemplate, so no rollout "
+		"can run. Install the system chart (ticdc-drain-system), or upgrade it. Then apply "
+		"the release again (with Helm, or your GitOps tool)";
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (denial && !controller->denial_is_reported) {
@@ -128,13 +127,11 @@ static void report_abandoned_drain(struct td_controller *controller, bool templa
 	char message[TD_PLAN_MESSAGE_MAX];
 
 	if (pod && !controller->abandoned_drain_is_reported) {
-		td_snprintf_utf8(
-			message, sizeof(message),
-			"the SidecarTemplate was deleted, so the rollout has stopped and will not "
-			"replace %s. That pod's drain has begun, so it gets no work until it "
-			"restarts. To follow the drain: kubectl get drains. When it "
-			"shows Drained, restart the pod: kubectl delete pod %s",
-			pod->name, pod->name);
+		td_snprintf_utf8(message, sizeof(message),
+				 "the SidecarTemplate was deleted during the drain of %s, which "
+				 "gets no work until it restarts. When its DrainRequest shows "
+				 "Drained, restart it: kubectl delete pod %s",
+				 pod->name, pod->name);
 		td_events_record(&controller->events, NULL, "Warning", "RolloutNotPossible",
 				 message);
 	}

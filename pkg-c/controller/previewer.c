@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "controller/objects/cure.h"
 #include "controller/objects/pod_info.h"
 
 #include <stdio.h>
@@ -63,9 +64,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	(void)userdata;
 	if (err->code != TD_OK && err->http_status != 409 && err->http_status != 404)
 		td_log(TD_LOG_WARN, "preflight", "error", err->text, "message",
-		       "the controller could not create or delete the DrainRequest of a dry run, "
-		       "and tries again. If the error is 403, check the Helm release's Role and "
-		       "RoleBinding",
+		       "the controller could not renew the DrainRequest of a dry run, and tries "
+		       "again. " TD_CHECK_ROLE,
 		       NULL);
 }
 
@@ -109,11 +109,10 @@ static void warn_of_missing_sidecar(struct td_previewer *previewer,
 			continue;
 		(void)td_strlcpy_utf8(previewer->warned_uid, sizeof(previewer->warned_uid),
 				      pod->uid);
-		td_events_record(
-			previewer->events, &subject, "Warning", "NoSidecar",
-			"Other TiCDC pods have a drain sidecar, but this pod has none, so it would "
-			"stop undrained. To drain and replace it, and any other pod without the "
-			"current sidecar: kubectl ticdc-drain rollout");
+		td_events_record(previewer->events, &subject, "Warning", "NoSidecar",
+				 "Unlike other TiCDC pods, this pod has no sidecar, so it would "
+				 "stop undrained. To drain and replace all such pods: kubectl "
+				 "ticdc-drain rollout");
 		return;
 	}
 }

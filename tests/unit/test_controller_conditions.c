@@ -157,7 +157,7 @@ static void a_dry_run_that_fails(void **state)
 		{.error = "400 unsigned image",
 		 .control = TD_CONTROL_OPTED_OUT,
 		 .control_response = OPTS_OUT,
-		 .admitted = IS(FALSE, "Refused", "change the cluster's rule. The error: 400 unsigned",
+		 .admitted = IS(FALSE, "Refused", "what the error names. The error: 400 unsigned",
 				.cause = TD_CAUSE_SIDECAR_REFUSED)},
 		{.error = "400 unsigned image",
 		 .control = TD_CONTROL_OPTED_OUT,
@@ -221,7 +221,7 @@ static void a_dry_run_that_succeeds(void **state)
 		{.response = INJECTED("a/x.c", MODE("AllPods")), .admitted = IS(FALSE, "OtherSidecar", "")},
 		{.response = INJECTED("a/b.c", ""), .admitted = IS(FALSE, "TooOld", "", .cause = TD_CAUSE_TOO_OLD)},
 		{.response = BARE, .removes = true, .admitted = IS(TRUE, "Admitted", "")},
-		{.response = MATCHING, .removes = true, .admitted = IS(FALSE, "OtherSidecar", "still adds")},
+		{.response = MATCHING, .removes = true, .admitted = IS(FALSE, "OtherSidecar", "still get a sidecar")},
 		{.response = OPTS_OUT,
 		 .request = OPTS_OUT,
 		 .old_pod = OPTS_OUT,
@@ -261,7 +261,7 @@ static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
 		 .control = TD_CONTROL_DEFAULT_LABEL,
 		 .control_response = BARE,
 		 .has_webhook = true,
-		 .admitted = NO_SIDECAR("webhook runs in this namespace, db, and skips its own")},
+		 .admitted = NO_SIDECAR("webhook skips its own namespace, db")},
 		/* An admission policy serves every namespace. */
 		{.response = MATCHING, .has_webhook = true, .admitted = IS(TRUE, "Admitted", "")},
 		{.response = BARE, .request = LABELLED("ticdc"), .admitted = NO_SIDECAR("not installed or does not answer")},
@@ -272,7 +272,7 @@ static void a_new_pod_without_a_sidecar_has_one_cause(void **state)
 		{.response = BARE,
 		 .request = LABELLED("cdc"),
 		 .selector = "app.kubernetes.io/component=cdc",
-		 .admitted = NO_SIDECAR("is installed and Ready. If it is, its admission webhook does not cover")},
+		 .admitted = NO_SIDECAR("is missing, or does not cover")},
 		{.response = OTHER_CONTAINERS,
 		 .request = OTHER_CONTAINERS,
 		 .control = TD_CONTROL_DEFAULT_LABEL,
@@ -301,7 +301,7 @@ static void a_replacement_that_also_changes_ticdc(void **state)
 		{RUNS("v2"), POD("", "{'name': 'ticdc', 'image': 'v2', 'securityContext': {'runAsUser': 7}}"), "{}",
 		 IS(FALSE, "NewImage",
 		    "to v2. The replacement would also change the Unix user of TiCDC's container from the image's default "
-		    "to user 7. A rollout would go ahead anyway. If you do not want that change, run no rollout "
+		    "to user 7. To avoid that change, run no rollout "
 		    "(docs/operations.md#stop-the-rollout)")},
 		{RUNS("v1"), RUNS("mirror/v1"), REVISION("r2"), IS(FALSE, "NewRevision", "pending change")},
 		{RUNS("v1"), NULL, REVISION("r2"), IS(FALSE, "NewRevision", "new pod would run v1")},
@@ -442,8 +442,9 @@ static void whether_a_pod_may_be_evicted(void **state)
 		{NULL, IS(TRUE, "Allowed", "forbids the eviction of a TiCDC pod")},
 		{BUDGET, IS(FALSE, "Refused", "kubectl edit poddisruptionbudgets")},
 		{TWO_BUDGETS, IS(FALSE, "Refused", "kubectl get poddisruptionbudgets")},
-		{WEBHOOK_FAILS, IS(FALSE, "WebhookFails", "validatingwebhookconfigurations")},
-		{NO_RIGHT, IS(FALSE, "NoRight", "")},
+		{WEBHOOK_FAILS, IS(FALSE, "WebhookFails", "Repair that webhook")},
+		{NO_RIGHT, IS(FALSE, "NoRight", "Upgrade the system chart")},
+		{NO_RIGHT, IS(FALSE, "NoRight", "Then apply the release again")},
 	};
 
 	(void)state;
@@ -463,7 +464,7 @@ static void whether_the_sidecars_token_works(void **state)
 		struct expected authorized;
 	} cases[] = {
 		{"s", NULL, IS(TRUE, "Authorized", "")},
-		{"s", "401", IS(FALSE, "NotValid", "First: kubectl delete secret s. Then apply the release again")},
+		{"s", "401", IS(FALSE, "NotValid", "first: kubectl delete secret s. Then apply the release again")},
 		{"--all", "401", IS(FALSE, "NotValid", "kubectl delete secret NAME")},
 		{"s", "403", IS(FALSE, "NoRight", "release")},
 		{"s", "503", IS(UNKNOWN, "NotKnown", "")},

@@ -37,12 +37,11 @@ static void only_a_version_below_the_charts_is_named(void **state)
 static void the_cure_pins_no_tag(void **state)
 {
 	(void)state;
-	assert_string_equal(
-		message_for("r/d:0.4.0", "0.5.0"),
-		"done. Note: the chart is 0.5.0, but the value image.tag keeps the image at 0.4.0. "
-		"If that is intended, do nothing. If not, clear image.tag to use "
-		"the chart's version. Run: helm upgrade drain \"${CHART:-oci://$REGISTRY/charts/ticdc-drain}\" --version "
-		"0.5.0 -n db --reset-then-reuse-values --set-string 'image.tag='");
+	assert_string_equal(message_for("r/d:0.4.0", "0.5.0"),
+			    "done. Note: the chart is 0.5.0, but the value image.tag keeps the image at 0.4.0. "
+			    "Unless that is intended, clear image.tag. "
+			    "Run: helm upgrade drain \"${CHART:-oci://$REGISTRY/charts/ticdc-drain}\" --version "
+			    "0.5.0 -n db --reset-then-reuse-values --set-string 'image.tag='");
 }
 
 int main(void)

@@ -242,7 +242,7 @@ static void only_a_pod_that_is_empty_now_is_evicted(void **state)
 {
 	static const struct example examples[] = {
 		{"a pod is drained first", ALL, "bare | bare", "", "Draining", DRAIN, "ticdc-1 is being drained"},
-		{"a drain takes its time", ALL, "bare | bare draining", "", "Draining", WAIT, "kubectl get drain request"},
+		{"a drain takes its time", ALL, "bare | bare draining", "", "Draining", WAIT, "kubectl get drains"},
 		{"a status alone is no proof", ALL, "bare | bare drained", "", "Draining", WAIT, ""},
 		{"TiCDC confirms it", ALL, "bare | bare drained empty", "", "Replacing", EVICT, "ticdc-1 is empty"},
 		{"an old read is repeated", ALL, "bare | bare drained empty read-long-ago", "", "Replacing", WAIT, ""},
@@ -308,7 +308,7 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"not by an old survey", ALL, "node-lost | bare marked draining", "headless old-survey", "Replacing", WAIT, ""},
 		{"not if the pod can be elected", ALL, "node-lost | bare draining", "headless", "Draining", WAIT, ""},
 		{"not against a budget", ALL, "node-lost | bare marked draining", "headless budget", "Refused!", WAIT, "no coordinator"},
-		{"not without a successor", ALL, "node-lost | bare marked draining", "headless quota", "Refused!", WAIT, "quota"},
+		{"not without a successor", ALL, "node-lost | bare marked draining", "headless quota", "Refused!", WAIT, "cannot be replaced: quota"},
 	};
 
 	(void)state;
@@ -335,7 +335,7 @@ static void one_pod_is_disrupted_at_a_time(void **state)
 		{"a doubt about values awaits the survey", ALL, "bare | bare", "doubt unsurveyed", "Checking", WAIT,
 		 "checking the TiCDC pods"},
 		{"a doubt that outlasts it names its cause", ALL, "bare | bare", "doubt", "Checking", WAIT,
-		 "several TiDB clusters. The error: HTTP 500"},
+		 "TiCDC responds. The error: HTTP 500"},
 		{"the watches are silent", ALL, "old | old", "blind", "Checking", WAIT, "watches"},
 		{"the lowest broken pod is first", ALL, "old crashes | old crashes | old", "", "Draining", DRAIN, "ticdc-0"},
 		{"but no running TiCDC while a pod is missing", ALL, "old crashes", "missing", "WaitingForPod", WAIT, "delete pod ticdc-0"},
@@ -379,13 +379,13 @@ static void the_status_is_true_now(void **state)
 		{"a pod with other TLS is never next", ALL, "bare | bare other-tls", "", "Draining", DRAIN, "ticdc-0"},
 		{"nor the subject of the checks", LOOK, "- | bare other-tls", "no-webhook", "Refused!", WAIT, "blocked at ticdc-0"},
 		{"but its sidecar can be removed", REMOVE, "- | old other-tls", "", "Draining", DRAIN, "ticdc-1"},
-		{"a pod opts out", ALL, "opted-out | -", "", "Complete+", WAIT, "ticdc-0, which opts out"},
+		{"a pod opts out", ALL, "opted-out | -", "", "Complete+", WAIT, "opts ticdc-0 out"},
 		{"the release has come first", ALL, "", "", "NoPods+", WAIT, ""},
 		{"which has to be seen", ALL, "", "unchecked", "Checking", WAIT, ""},
 		{"a wrong selector", ALL, "", "strays", "NoPods!", WAIT, "app=ticdc"},
 		{"a selector that misses sidecars", ALL, "- | -", "strays", "Refused!", WAIT, "podSelector"},
 		{"which are not removed then", REMOVE, "- | -", "strays", "NotRemoved!", WAIT, "podSelector"},
-		{"a look", LOOK, "bare | bare | old-image | -", "", "Looking+", WAIT, "into 3 of 4 pods"},
+		{"a look", LOOK, "bare | bare | old-image | -", "", "Looking+", WAIT, "AllPods"},
 		{"waits for the dry runs", LOOK, "bare unseen | bare", "", "Checking", WAIT, ""},
 		{"and for TiCDC", LOOK, "bare | bare", "unsurveyed", "Checking", WAIT, ""},
 		{"names what is in the way", LOOK, "bare | bare", "no-token", "Refused!", WAIT, "no-token"},
@@ -418,14 +418,14 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"also with an older spec", NEW, "old old-image | -", "", "NewImage", IMAGE, ""},
 		{"else AllPods replaces the pod", ALL, "old-image image-refused | -", "", "Draining", DRAIN, ""},
 		{"unless a client would change the new pod, too", ALL, "old-image image-refused image-changed | -", "", "Refused!", WAIT, "from outside"},
-		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "replaces the pod. The error: a policy"},
+		{"and NewPods leaves it", NEW, "old-image image-refused | -", "", "OnlyNewPods+", WAIT, "AllPods. The error: a policy"},
 		{"and names the client", NEW, "old-image image-refused image-changed | -", "", "OnlyNewPods+", WAIT, "then delete the pod. The error"},
 		{"a blocked drain stalls, and opens nothing", ALL, "bare | bare draining", "blocked", "Draining!", WAIT, "default/orders"},
 		{"also while it is tried again", ALL, "bare | bare marked failed retry-due", "blocked", "Draining!", DELETE, "--grace-period=5"},
 		{"with a new request", REMOVE, "old | old marked asked", "blocked", "Draining!", DRAIN, "makes no progress"},
 		{"changefeeds must move", ALL, "bare | -", "stuck", "WaitingForPod", WAIT, ""},
 		{"and are named", ALL, "bare | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
-		{"also after the last pod", ALL, "- | -", "stuck", "WaitingForPod", WAIT, "no pod is left"},
+		{"also after the last pod", ALL, "- | -", "stuck", "WaitingForPod", WAIT, "checkpoints"},
 		{"which is not Complete without them", ALL, "- | -", "stuck for-long", "NoProgress!", WAIT, "default/orders"},
 		{"nor for a part of the pods", ALL, "bare excluded | -", "only stuck", "WaitingForPod", WAIT, ""},
 		{"Remove does not wait for them", REMOVE, "old | -", "stuck for-long", "Draining", DRAIN, ""},
@@ -463,6 +463,50 @@ static void wrong_values_cost_no_healthy_pod(void **state)
 }
 
 /* clang-format on */
+
+/* kubectl pads each column to its header or its value, and adds three spaces. */
+static void a_healthy_table_fits_a_terminal(void **state)
+{
+	static const char other_columns[] = "ticdc-drain   AllPods   PODS   UP-TO-DATE      ";
+	static const enum td_situation emergency = TD_SITUATION_EVICTING_FOR_COORDINATOR;
+	static const struct example examples[] = {
+		{.mode = ALL, .pods = "old | -", .surroundings = ""},
+		{.mode = ALL, .pods = "just-now | opted-out", .surroundings = "only replaced missing"},
+		{.mode = REMOVE, .pods = "old | -", .surroundings = "blind"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(examples) * TD_SITUATION_COUNT; i++) {
+		struct world world;
+		const struct td_plan plan = {.situation = (enum td_situation)(i / COUNT(examples)), .pod = world.pods};
+		char message[TD_PLAN_MESSAGE_MAX];
+		const char *note;
+		size_t columns;
+
+		if (td_situation_health(plan.situation) == TD_HEALTH_STALLED || plan.situation == emergency)
+			continue;
+		make_world(&examples[i % COUNT(examples)], &world);
+		td_plan_message(&world.snapshot, &plan, message);
+		note = strstr(message, ". Note: ");
+		columns = strlen(other_columns) + strlen(td_situation_reason(plan.situation));
+		columns += note ? (size_t)(note - message) : strlen(message);
+		if (strstr(message, "kubectl "))
+			columns += strlen("-n tidb-cluster ");
+		if (columns > 130)
+			fail_msg("%zu columns: %s", columns, message);
+	}
+}
+
+static void a_look_that_costs_sidecars_says_only_that(void **state)
+{
+	const struct td_condition protection = {.status = TD_STATUS_FALSE, .message = "2 pods will lose their sidecar"};
+	struct td_snapshot snapshot = {.checks.conditions[TD_CONDITION_NEW_PODS_PROTECTED] = &protection};
+	char message[TD_PLAN_MESSAGE_MAX];
+
+	(void)state;
+	td_plan_message(&snapshot, &(struct td_plan){.situation = TD_SITUATION_LOOKING}, message);
+	assert_string_equal(message, protection.message);
+}
 
 static void pods_that_leave_or_are_being_replaced_are_not_up_to_date(void **state)
 {
@@ -530,6 +574,8 @@ int main(void)
 		cmocka_unit_test(the_status_is_true_now),
 		cmocka_unit_test(a_rollout_that_does_not_help_stops_and_goes_on),
 		cmocka_unit_test(wrong_values_cost_no_healthy_pod),
+		cmocka_unit_test(a_healthy_table_fits_a_terminal),
+		cmocka_unit_test(a_look_that_costs_sidecars_says_only_that),
 		cmocka_unit_test(pods_that_leave_or_are_being_replaced_are_not_up_to_date),
 		cmocka_unit_test(the_advice_for_an_outdated_template_says_what_its_command_does),
 		cmocka_unit_test(every_situation_has_a_reason_and_a_message_with_known_placeholders),

@@ -29,12 +29,10 @@ static void describe_webhook_failure(struct td_condition *ret, const char *actio
 
 	if (quote)
 		(void)sscanf(quote, "webhook \"%253[^\"]", name);
-	td_condition_set(
-		ret, TD_STATUS_FALSE, TD_REASON_WEBHOOK_FAILS,
-		"the admission webhook %s fails, so the API server cannot %s. Repair that webhook, "
-		"which is not part of ticdc-drain. It is defined in one of the cluster's "
-		"mutatingwebhookconfigurations or validatingwebhookconfigurations. The error: %s",
-		td_message_argument(name, "in the error"), action, err->text);
+	td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_WEBHOOK_FAILS,
+			 "the admission webhook %s fails, so the API server cannot %s. Repair that "
+			 "webhook, which is not part of ticdc-drain. The error: %s",
+			 td_message_argument(name, "in the error"), action, err->text);
 }
 
 void td_condition_from_error(struct td_condition *ret, const char *action,
@@ -42,23 +40,20 @@ void td_condition_from_error(struct td_condition *ret, const char *action,
 {
 	if (td_error_is_rejection(err))
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-				 "the API server would refuse to %s. Fix the cause that the error "
-				 "names, and the controller checks again. The error: %s",
+				 "the API server would refuse to %s. Fix what the error names. The "
+				 "error: %s",
 				 action, err->text);
 	else if (td_error_lacks_permission(err))
-		td_condition_set(
-			ret, TD_STATUS_FALSE, TD_REASON_NO_RIGHT,
-			"the controller lacks a permission that it needs to %s. Upgrade the system "
-			"chart (ticdc-drain-system), or install it if it is gone. Then apply the "
-			"release again (with Helm, or your GitOps tool). The error: %s",
-			action, err->text);
+		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_NO_RIGHT,
+				 "the controller lacks a permission. Upgrade the system chart "
+				 "(ticdc-drain-system), or install it. Then apply the release "
+				 "again. The error: %s",
+				 err->text);
 	else if (td_error_is_webhook_failure(err))
 		describe_webhook_failure(ret, action, err);
 	else
 		td_condition_set(ret, TD_STATUS_FALSE, TD_REASON_REQUEST_FAILS,
-				 "the controller cannot check whether it is possible to %s, "
-				 "because its request keeps failing. The controller keeps trying. "
-				 "If this lasts, check the API server's health. The error: %s",
+				 "the dry run to %s keeps failing. " TD_CHECK_API_SERVER "%s",
 				 action, err->text);
 }
 
@@ -70,8 +65,8 @@ static void describe_paused(struct td_condition *ret, const json_t *cluster, con
 	td_condition_set(ret, TD_STATUS_FALSE, "Paused",
 			 "TiDB Operator creates no new pods while their Cluster is %s.", state);
 	td_cure_command(ret,
-			"Someone may have done that on purpose, so ask first. To resume it: "
-			"kubectl patch clusters.core.pingcap.com",
+			"That may be on purpose, so ask first. To resume it: kubectl patch "
+			"clusters.core.pingcap.com",
 			td_json_get_string(cluster, "metadata.name"), patch);
 	ret->cause = TD_CAUSE_PAUSED;
 }
@@ -91,18 +86,14 @@ void td_condition_pod_recreated(struct td_condition *ret, const struct td_worklo
 				"--type=merge -p '{\"spec\":{\"suspendAction\":null}}'");
 	else if (pod && !td_pod_owner_reference(pod))
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOwner",
-				 "the pod has no owner, such as a StatefulSet, so nothing would "
-				 "recreate it. Drain it with a DrainRequest. Delete and recreate "
-				 "the pod yourself once it is drained");
+				 "the pod has no owner, so nothing would recreate it. Drain it "
+				 "with a DrainRequest, and then replace it yourself");
 	else if (workloads.replicas < 0)
 		td_condition_set(
 			ret, TD_STATUS_UNKNOWN, "NotKnown",
-			"the controller cannot tell whether a deleted TiCDC pod is "
-			"recreated. Either the pods have no StatefulSet, Deployment or TiCDCGroup, "
-			"or the controller lacks permission to list those. The rollout goes on "
-			"anyway. Check yourself that something recreates the pods (their "
-			"ownerReferences). If nothing does, stop the rollout "
-			"(docs/operations.md#stop-the-rollout)");
+			"the controller sees no StatefulSet, Deployment or TiCDCGroup that "
+			"recreates the pods, and goes on anyway. If nothing recreates them, stop "
+			"the rollout (docs/operations.md#stop-the-rollout)");
 	else
 		td_condition_set(ret, TD_STATUS_TRUE, "Owned",
 				 "the pods' owner recreates each deleted pod%s",
@@ -157,8 +148,8 @@ static void describe_budget_refusal(struct td_condition *ret, const struct td_er
 	td_condition_set(ret, TD_STATUS_FALSE, "Refused",
 			 "a PodDisruptionBudget forbids the eviction of a TiCDC pod. %s%s", text,
 			 has_full_stop ? "" : ".");
-	td_cure(ret, "An eviction needs a pod to spare, so lower the budget's minAvailable or "
-		     "raise its maxUnavailable: kubectl edit poddisruptionbudgets");
+	td_cure(ret, "Lower its minAvailable or raise its maxUnavailable: kubectl edit "
+		     "poddisruptionbudgets");
 }
 
 void td_condition_eviction_allowed(struct td_condition *ret, const struct td_error *err)
@@ -172,8 +163,7 @@ void td_condition_eviction_allowed(struct td_condition *ret, const struct td_err
 		td_condition_set(
 			ret, TD_STATUS_FALSE, "Refused",
 			"a TiCDC pod cannot be evicted, because more than one PodDisruptionBudget "
-			"selects it. Change the budgets so that only one selects the pod. To list "
-			"them: kubectl get poddisruptionbudgets");
+			"selects it. Let only one select it: kubectl get poddisruptionbudgets");
 	} else {
 		td_condition_from_error(ret, "evict a TiCDC pod", err);
 	}
@@ -185,28 +175,24 @@ void td_condition_peers_found(struct td_condition *ret, const json_t *service,
 	const char *name = td_json_get_string_or(service, "metadata.name", "");
 
 	if (!service && err->http_status == 404) {
-		td_condition_set(
-			ret, TD_STATUS_UNKNOWN, "NotKnown",
-			"the Service for the pods' DNS names does not exist. Create it if TiCDC "
-			"advertises those names (see its --advertise-addr). If TiCDC advertises IP "
-			"addresses, you do not need the Service. The error: %s",
-			err->text);
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
+				 "the Service for the pods' DNS names does not exist. Create it if "
+				 "TiCDC advertises those names (--advertise-addr). The error: %s",
+				 err->text);
 	} else if (!service) {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 				 "the Service for the pods' DNS names could not be checked. If "
-				 "TiCDC advertises those names, check yourself that the Service "
-				 "has publishNotReadyAddresses: true. The error: %s",
+				 "TiCDC advertises those names, it needs publishNotReadyAddresses: "
+				 "true. The error: %s",
 				 err->text);
 	} else if (json_is_true(td_json_get_path(service, "spec.publishNotReadyAddresses"))) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Published",
-				 "the Service is set up correctly: the other captures can find a "
-				 "new TiCDC pod before it is Ready");
+				 "the other captures can find a new TiCDC pod before it is Ready");
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "Hidden",
-			"the Service %s hides each new TiCDC pod from the other TiCDC pods "
-			"until it is Ready. To publish such pods:",
-			name);
+		td_condition_set(ret, TD_STATUS_FALSE, "Hidden",
+				 "the Service %s hides a new TiCDC pod from the others until it is "
+				 "Ready. To publish it:",
+				 name);
 		td_cure_command(ret, "kubectl patch service", name,
 				"-p '{\"spec\":{\"publishNotReadyAddresses\":true}}'");
 	}
@@ -216,33 +202,26 @@ void td_condition_sidecars_authorized(struct td_condition *ret, const char *secr
 				      const struct td_error *err)
 {
 	if (!err) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoToken",
-			"the sidecars have no token for the Kubernetes API. Apply the release "
-			"again (with Helm, or your GitOps tool), which creates the Secret %s with "
-			"a token",
-			secret);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoToken",
+				 "the sidecars have no token for the Kubernetes API. Apply the "
+				 "release again, which creates the Secret %s",
+				 secret);
 	} else if (err->code == TD_OK) {
 		td_condition_set(ret, TD_STATUS_TRUE, "Authorized", "the sidecars' token works");
 	} else if (err->http_status == 403) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoRight",
-				 "the sidecars' ServiceAccount lacks a permission in the "
-				 "Kubernetes API. Apply the release again (with Helm, or your "
-				 "GitOps tool), which "
-				 "restores its Role. The error: %s",
+				 "the sidecars' ServiceAccount lacks a permission. Apply the "
+				 "release again, which restores its Role. The error: %s",
 				 err->text);
 	} else if (err->http_status == 401) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NotValid",
-			"the sidecars' token for the Kubernetes API is no longer valid. Renew it "
-			"in two steps. First: kubectl delete secret %s. Then apply the release "
-			"again (with Helm, or your GitOps tool), which creates a new token",
-			td_name_for_command(secret));
+		td_condition_set(ret, TD_STATUS_FALSE, "NotValid",
+				 "the sidecars' token is no longer valid. To renew it, first: "
+				 "kubectl delete secret %s. Then apply the release again",
+				 td_name_for_command(secret));
 	} else {
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the sidecars' token for the Kubernetes API could not be checked. "
-				 "The controller tries again. If this lasts, check the API "
-				 "server's health. The error: %s",
+				 "the sidecars' token could not be checked. " TD_CHECK_API_SERVER
+				 "%s",
 				 err->text);
 	}
 }
@@ -342,12 +321,11 @@ static void describe_no_answer(struct td_condition *ret, const struct td_pods_fo
 		td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer", "%s. %s. The error: %s",
 				 advice->fact, advice->cure, error);
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NoAnswer",
-			"no TiCDC answers at port %u of the pods. Check that TiCDC runs, and read "
-			"its start options. If it uses another port (--addr), set the Helm value "
-			"ticdc.port. If it requires TLS, set ticdc.tls.secretName%s%s",
-			port, label, error);
+		td_condition_set(ret, TD_STATUS_FALSE, "NoAnswer",
+				 "no TiCDC answers at port %u of the pods. If TiCDC runs with "
+				 "another port (--addr), set the Helm value ticdc.port. If it "
+				 "requires TLS, set ticdc.tls.secretName%s%s",
+				 port, label, error);
 		suggest_port(ret, input);
 	}
 	ret->cause = TD_CAUSE_NO_ANSWER;
@@ -373,8 +351,7 @@ static void suggest_second_replica(struct td_condition *condition,
 				td_json_get_string(workloads->first, "metadata.name"),
 				"--type=merge -p '{\"spec\":{\"replicas\":2}}'");
 	else
-		td_cure(condition, "set the replicas of its owner to 2 (its StatefulSet, "
-				   "Deployment, TidbCluster or TiCDCGroup)");
+		td_cure(condition, "set the replicas of its owner to 2");
 }
 
 static void describe_only_one_pod(struct td_condition *ret, const struct td_pods_found_input *input)
@@ -401,20 +378,17 @@ void td_condition_pods_found(struct td_condition *ret, const struct td_pods_foun
 		describe_only_one_pod(ret, input);
 	} else if (input->has_one_capture) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoOtherCapture",
-				 "only one TiCDC pod takes work, so a drain has no other pod to "
-				 "move the work to. First look for drained pods: kubectl get "
-				 "drains. If a pod is Drained and has not restarted since, delete "
-				 "that pod, so that it takes work again. If there is none, check "
-				 "that TiCDC runs in the other pods");
+				 "only one TiCDC pod takes work, so a drain has nowhere to move "
+				 "it. Check that TiCDC runs in the others, and delete any pod that "
+				 "is still Drained: kubectl get drains");
 		ret->cause = TD_CAUSE_NO_OTHER_CAPTURE;
 	} else if (find_other_port(input) && td_pod_find_sidecar(input->pod)) {
 		/* Warn although the pods look healthy. If ticdc.port has just been set to a wrong
 		 * port, running sidecars still use the old one, and only new pods fail. */
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "OtherPort",
 				 "the sidecar looks for TiCDC at port %u, which TiCDC's container "
-				 "does not declare. If TiCDC listens there (see its --addr), do "
-				 "nothing. Otherwise set the Helm value ticdc.port to TiCDC's "
-				 "port, or new pods do not become Ready",
+				 "does not declare. Unless TiCDC listens there (--addr), set the "
+				 "Helm value ticdc.port, or new pods do not become Ready",
 				 tried_port(input));
 		suggest_port(ret, input);
 	} else if (input->several_clusters) {

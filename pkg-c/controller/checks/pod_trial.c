@@ -60,18 +60,16 @@ static void judge_full_quota(struct td_condition *ret, const struct td_pod_trial
 
 	if (quota) {
 		td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-				 "the new pod would exceed the quota %s (a ResourceQuota), even "
-				 "after the old pod is gone. Raise %s in that quota:",
+				 "the new pod would exceed the quota %s, even after the old pod is "
+				 "gone. Raise %s in that quota:",
 				 name, td_quota_exceeded_resource(quota, trial->old_pod, pod));
 		td_cure_command(ret, "kubectl edit resourcequota", name, "");
 		if (!trial->usage_is_uncertain && !find_exceeded_quota(trial, trial->request))
 			ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 	} else {
-		td_condition_set(
-			ret, TD_STATUS_UNKNOWN, "QuotaFull",
-			"the controller cannot test in advance whether a new pod gets the sidecar, "
-			"because a ResourceQuota has no room for that pod while the old pod "
-			"exists. The rollout can continue, and no action is needed");
+		td_condition_set(ret, TD_STATUS_UNKNOWN, "QuotaFull",
+				 "a new pod cannot be tested, because a ResourceQuota has no room "
+				 "for it beside the old pod. The rollout can continue");
 	}
 	json_decref(pod);
 }
@@ -110,12 +108,11 @@ static void describe_refused_sidecar(struct td_condition *ret, const struct td_e
 	struct td_condition fix = {0};
 
 	suggest_resources(&fix, err);
-	td_condition_set(ret, TD_STATUS_FALSE, "Refused",
-			 "the API server refuses a new pod because of its sidecar. Set %s%s. Only "
-			 "if you cannot, change the cluster's rule. The error: %s",
-			 fix.set[0] ? "the Helm values "
-				    : "Helm values that correct what the error names",
-			 fix.set, err->text);
+	td_condition_set(
+		ret, TD_STATUS_FALSE, "Refused",
+		"the API server refuses a new pod because of its sidecar. Set %s%s. The error: %s",
+		fix.set[0] ? "the Helm values " : "Helm values that correct what the error names",
+		fix.set, err->text);
 	ret->cause = TD_CAUSE_SIDECAR_REFUSED;
 }
 
@@ -133,6 +130,8 @@ static void judge_failure(struct td_condition *ret, const struct td_pod_trial *t
 }
 
 /* ---- PodAdmitted: the dry run has succeeded ---- */
+
+#define NO_SIDECAR "new pods get no sidecar, because ticdc-drain's admission webhook "
 
 static bool has_default_label(const json_t *pod)
 {
@@ -162,15 +161,12 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 {
 	if (is_in_kube_system(trial->response)) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "ticdc-drain's admission webhook skips the namespace kube-system, "
-				 "so a new pod gets no sidecar.");
-		td_cure(ret, "Run TiCDC in another namespace. Or, on Kubernetes 1.36 or later, set "
-			     "the Helm value admission=policies in the system chart "
-			     "ticdc-drain-system, which then needs no webhook");
+				 NO_SIDECAR "skips the namespace kube-system.");
+		td_cure(ret, "Run TiCDC in another namespace or, from Kubernetes 1.36 on, set "
+			     "admission=policies in the system chart");
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "ticdc-drain's admission webhook runs in this namespace, %s, and "
-				 "skips its own namespace, so a new pod gets no sidecar.",
+				 NO_SIDECAR "skips its own namespace, %s.",
 				 td_json_get_string_or(trial->response, "metadata.namespace", ""));
 		td_cure(ret, "Move the system chart ticdc-drain-system to a namespace of its own "
 			     "(docs/system-chart.md)");
@@ -180,9 +176,8 @@ static void describe_left_out_namespace(struct td_condition *ret, const struct t
 static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_trial *trial)
 {
 	static const char add_to_pods[] =
-		"To cover such pods, add these labels to the Helm value \"pods\" of the system "
-		"chart ticdc-drain-system. The command is in docs/system-chart.md, under \"Which "
-		"pods it is asked about\"";
+		"Add these labels to the system chart's Helm value \"pods\" (docs/system-chart.md, "
+		"\"Which pods it is asked about\")";
 	bool default_label_works = td_pod_find_sidecar(trial->control_response) != NULL;
 	bool default_label_was_tried = has_default_label(trial->request) || trial->control_response;
 
@@ -192,25 +187,22 @@ static void describe_no_sidecar(struct td_condition *ret, const struct td_pod_tr
 	}
 	if (default_label_works) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "new pods get no sidecar, because ticdc-drain's admission webhook "
-				 "does not cover pods with the labels %s.",
+				 NO_SIDECAR "does not cover pods with the labels %s.",
 				 trial->selector);
 		td_cure(ret, add_to_pods);
 	} else if (trial->namespace_has_webhook || is_in_kube_system(trial->response)) {
 		describe_left_out_namespace(ret, trial);
 	} else if (default_label_was_tried) {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "new pods get no sidecar, because ticdc-drain's admission webhook "
-				 "is not installed or does not answer.");
-		td_cure(ret, "Install the system chart ticdc-drain-system if it is missing. "
-			     "Otherwise check that its webhook's pods are Ready and reachable "
-			     "(docs/system-chart.md). To list them: kubectl get pods -A -l "
-			     "app.kubernetes.io/name=" TD_WEBHOOK_NAME);
+				 NO_SIDECAR "is not installed or does not answer.");
+		td_cure(ret, "Install the system chart ticdc-drain-system, or check that its "
+			     "webhook's pods are Ready and reachable (docs/system-chart.md): "
+			     "kubectl get pods -A -l app.kubernetes.io/name=" TD_WEBHOOK_NAME);
 	} else {
 		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecar",
-				 "new pods get no sidecar. First check that the system chart "
-				 "ticdc-drain-system is installed and Ready. If it is, its "
-				 "admission webhook does not cover pods with the labels %s.",
+				 NO_SIDECAR
+				 "is missing, or does not cover pods with the labels %s. First "
+				 "check that the system chart is installed and Ready.",
 				 trial->selector);
 		td_cure(ret, add_to_pods);
 	}
@@ -230,9 +222,8 @@ static void describe_opted_out(struct td_condition *ret, const struct td_pod_tri
 		"a new pod gets no sidecar, because its pod template has %s",
 		td_pod_opts_out(trial->request)
 			? "the annotation " TD_INJECT
-			  ": \"false\". If you want the pod to be drained, remove that annotation"
-			: "a restartPolicy other than Always. If you want the pod to be drained, "
-			  "set its restartPolicy to Always");
+			  ": \"false\". To have it drained, remove that annotation"
+			: "a restartPolicy other than Always. To have it drained, set Always");
 	ret->cause = TD_CAUSE_OPTED_OUT;
 }
 
@@ -270,14 +261,12 @@ static bool replaces_hook(const struct td_pod_trial *trial)
 
 static void describe_admitted(struct td_condition *ret, const struct td_pod_trial *trial)
 {
-	td_condition_set(
-		ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
-		replaces_hook(trial)
-			? ". In that pod, the sidecar's preStop hook replaces the hook that "
-			  "TiCDC's container has now. No action is needed, unless the old "
-			  "hook does more than drain TiCDC. If it does, put both commands into the "
-			  "Helm value ticdc.hook"
-			: "");
+	td_condition_set(ret, TD_STATUS_TRUE, "Admitted", "the API server would accept a new pod%s",
+			 replaces_hook(trial)
+				 ? ". The sidecar's preStop hook replaces the hook that TiCDC's "
+				   "container has now. If that does more than drain TiCDC, put "
+				   "both commands into the Helm value ticdc.hook"
+				 : "");
 }
 
 /* Computes PodAdmitted after the dry run has returned a pod with an injected sidecar. */
@@ -291,24 +280,22 @@ static void judge_injected_sidecar(struct td_condition *ret, const struct td_pod
 	/* The webhook or admission policy copies spec.rollout into the annotation
 	 * drain.ticdc.dev/rollout of a dry-run pod. Old versions do not. */
 	if (!mode) {
-		td_condition_set(ret, TD_STATUS_FALSE, "TooOld",
-				 "the system chart (ticdc-drain-system), which adds the sidecar to "
-				 "new pods, is too old for this release, or missing. Upgrade the "
-				 "system chart, or install it (docs/system-chart.md)");
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "TooOld",
+			"the system chart (ticdc-drain-system) is too old for this release, or "
+			"missing. Upgrade the system chart, or install it (docs/system-chart.md)");
 		ret->cause = TD_CAUSE_TOO_OLD;
 	} else if (!wants_sidecar(trial)) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "OtherSidecar",
-			"the API server still adds a sidecar to new pods, although the Helm value "
-			"sidecarTemplate.rollout is Remove. Check whether another SidecarTemplate "
-			"selects them: kubectl get sidecartemplates");
+		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
+				 "new pods still get a sidecar, although sidecarTemplate.rollout "
+				 "is Remove. Check whether another SidecarTemplate selects them: "
+				 "kubectl get sidecartemplates");
 	} else if (strcmp(made_with, template->made_with) != 0 ||
 		   strcmp(mode, td_rollout_mode_name(template->mode)) != 0) {
 		td_condition_set(ret, TD_STATUS_FALSE, "OtherSidecar",
 				 "new pods get a sidecar that does not match the SidecarTemplate. "
-				 "Check whether another SidecarTemplate selects the same pods: "
-				 "kubectl get sidecartemplates. If so, narrow podSelector until "
-				 "only one release selects them");
+				 "If another one selects them, narrow podSelector: kubectl get "
+				 "sidecartemplates");
 	} else {
 		describe_admitted(ret, trial);
 	}
@@ -461,8 +448,8 @@ void td_condition_ticdc_unchanged(struct td_condition *ret, const struct td_pod_
 		td_cure_values(ret, NO_SECCOMP);
 	}
 	if (ret->status == TD_STATUS_FALSE)
-		td_cure(ret, "A rollout would go ahead anyway. If you do not want that change, run "
-			     "no rollout (docs/operations.md#stop-the-rollout)");
+		td_cure(ret, "To avoid that change, run no rollout "
+			     "(docs/operations.md#stop-the-rollout)");
 }
 
 void td_condition_grace_period_kept(struct td_condition *ret, const struct td_pod_trial *trial)
@@ -479,11 +466,9 @@ void td_condition_grace_period_kept(struct td_condition *ret, const struct td_po
 		td_condition_set(ret, TD_STATUS_TRUE, "Kept",
 				 "a new pod has a grace period of %lld s", (long long)granted_s);
 	else
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "Shortened",
-			"a policy or a webhook cuts the grace period of a new pod from %lld s to "
-			"%lld s, and a drain that takes longer is cut short. Exempt TiCDC's pods "
-			"from that rule. Or, to accept the limit, set the Helm value "
-			"terminationGracePeriodSeconds to %lld",
-			wanted_s, (long long)granted_s, (long long)granted_s);
+		td_condition_set(ret, TD_STATUS_FALSE, "Shortened",
+				 "a policy or a webhook cuts the grace period of a new pod from "
+				 "%lld s to %lld s, and with it the drain. Exempt TiCDC's pods "
+				 "from that rule, or set terminationGracePeriodSeconds to %lld",
+				 wanted_s, (long long)granted_s, (long long)granted_s);
 }

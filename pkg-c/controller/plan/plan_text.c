@@ -1,8 +1,12 @@
 /* Maps each situation of the rollout to status.reason and status.message. Names of pods and
- * DrainRequests are DNS names, so they are safe in the shell commands that the messages suggest. */
+ * DrainRequests are DNS names, so they are safe in the shell commands that the messages suggest.
+ *
+ * A message gives the fact, and then one cure. While nothing is wrong it has at most about 70
+ * characters before any note, so that `kubectl get sidecartemplates` fits a terminal. */
 #include "controller/plan/plan.h"
 
 #include "base/text.h"
+#include "controller/objects/cure.h"
 #include "controller/plan/rules.h"
 
 #include <string.h>
@@ -42,6 +46,10 @@ struct facts {
 	td_snprintf_utf8((message) + strlen(message), TD_PLAN_MESSAGE_MAX - strlen(message),       \
 			 __VA_ARGS__)
 
+#define RESTART_ROLLOUT "set sidecarTemplate.rollout to Look, then back to %s"
+#define SET_ALL_PODS "set sidecarTemplate.rollout=AllPods"
+#define STOP_THE_TOOL "Stop the tool that changes it, which the pod's managedFields name"
+
 /* ---- messages about the SidecarTemplate and its selector ---- */
 
 static void describe_outdated_template(const struct facts *facts, char *message)
@@ -55,8 +63,8 @@ static void describe_outdated_template(const struct facts *facts, char *message)
 			"go on removing the sidecars: kubectl ticdc-drain rollout --remove",
 	};
 
-	append(message, "the rollout waits: this SidecarTemplate was created outside Helm, so it "
-			"lacks the Helm release's latest change. ");
+	append(message, "this SidecarTemplate was created outside Helm, and lacks the release's "
+			"latest change. ");
 	append(message, "To update it and %s", steps[facts->snapshot->mode]);
 }
 
@@ -72,26 +80,22 @@ static const char *drain_progress(const struct td_pod_snapshot *pod)
 	return is_drained(pod) ? "drained" : "being drained";
 }
 
-/* Appends a sentence that says why the pod cannot be replaced, and whether it is already drained.
- * If pod is NULL, the sentence is about new pods. */
+/* Appends the cause, after the pod that it holds up, if any. The kubectl plugin takes the text
+ * after the first colon for the message of a condition, and prints that only once. */
 static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
-	if (!pod)
-		append(message, "the controller has found a problem");
-	else if (is_drained(pod) || td_replacement_started(pod))
-		append(message,
-		       "the controller cannot replace %s, which is %s and gets no work. The cause",
-		       pod->name, drain_progress(pod));
-	else
-		append(message, "the rollout is blocked at %s", pod->name);
-	append(message, ": %s", cause);
+	if (pod && (is_drained(pod) || td_replacement_started(pod)))
+		append(message, "%s is %s and gets no work, but cannot be replaced: ", pod->name,
+		       drain_progress(pod));
+	else if (pod)
+		append(message, "the rollout is blocked at %s: ", pod->name);
+	append(message, "%s", cause);
 }
 
 static void describe_missing_capture_list(const struct td_snapshot *snapshot, char *message)
 {
-	append(message, "the rollout waits, because TiCDC has not listed its captures. Check that "
-			"TiCDC runs and responds. Also check that podSelector selects only one "
-			"TiCDC cluster, because the pods' labels name several TiDB clusters");
+	append(message, "the rollout waits for TiCDC's list of captures, because the pods' labels "
+			"name several TiDB clusters. Check that TiCDC responds");
 	if (snapshot->ticdc.captures_error[0])
 		append(message, ". The error: %s", snapshot->ticdc.captures_error);
 }
@@ -102,24 +106,19 @@ static void describe_checking(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *pod = facts->plan->pod;
 
 	if (snapshot->watch_is_stale)
-		append(message, "the controller's view of the pods is out of date. The rollout "
-				"continues when its watches have caught up");
+		append(message, "the controller waits for its watches to catch up");
 	else if (snapshot->values_are_in_doubt && snapshot->ticdc.surveyed)
 		describe_missing_capture_list(snapshot, message);
 	else if (pod)
 		append(message, "the controller is checking whether %s can be replaced", pod->name);
 	else
-		append(message, "the controller is checking the TiCDC pods, and whether a new pod "
-				"would be admitted");
+		append(message, "the controller is checking the TiCDC pods");
 	if (snapshot->checks.error[0])
-		append(message,
-		       ". A check could not finish, and is retried automatically. The error: %s",
-		       snapshot->checks.error);
+		append(message, ". A check is retried. The error: %s", snapshot->checks.error);
 }
 
 /* Appends the message for a failed precheck. A drained pod sits idle until it restarts, so the
- * message may suggest deleting it to restore capacity. That advice precedes the cause, because
- * kubectl truncates long messages. */
+ * cure may be to delete it. The check's own cure is then left to its condition. */
 static void describe_failed_check(const struct facts *facts, char *message)
 {
 	const struct td_snapshot *snapshot = facts->snapshot;
@@ -133,24 +132,19 @@ static void describe_failed_check(const struct facts *facts, char *message)
 
 	if (lacks_coordinator)
 		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
-	if (is_started && would_be_recreated) {
-		if (!lacks_coordinator)
-			append(message, "%s is %s and gets no work until it restarts. ", pod->name,
-			       drain_progress(pod));
-		append(message, "%s. Delete the pod yourself now: kubectl delete pod %s. ",
-		       is_budget ? "Its eviction is refused, but a deletion bypasses any "
-				   "PodDisruptionBudget"
-				 : "The controller cannot replace it",
-		       pod->name);
-		append(message, "Then fix what blocks the rollout: %s", plan->check->message);
-		return;
-	}
-	if (may_bypass)
+	if (is_started && would_be_recreated)
 		append(message,
-		       "the rollout is blocked at %s. That pod is not Ready, and %s. Or, if the "
-		       "pod does not recover, bypass the budget and replace it undrained: kubectl "
-		       "delete pod %s",
-		       pod->name, plan->check->message, pod->name);
+		       "%s is %s and gets no work until it restarts, but %s: kubectl delete pod %s",
+		       pod->name, drain_progress(pod),
+		       is_budget ? "its eviction is refused. Delete it now, which bypasses any "
+				   "disruption budget"
+				 : "a new pod would get no current sidecar. Delete it now anyway",
+		       pod->name);
+	else if (may_bypass)
+		append(message,
+		       "%s is not Ready, and its eviction is refused. If it does not recover, "
+		       "bypass the budget and replace it undrained: kubectl delete pod %s",
+		       pod->name, pod->name);
 	else
 		append_refusal(pod, plan->check->message, message);
 }
@@ -159,12 +153,8 @@ static void describe_failed_check(const struct facts *facts, char *message)
 
 static void describe_settling_pod(const struct facts *facts, char *message)
 {
-	append(message,
-	       "%s is Ready. The controller waits to see it stay Ready for %s. No action is needed",
-	       facts->pod->name,
-	       facts->pod->stable
-		       ? "the minReadySeconds set in the pod's StatefulSet or other owner"
-		       : "10 s");
+	append(message, "%s is Ready, and must stay so for %s", facts->pod->name,
+	       facts->pod->stable ? "its owner's minReadySeconds" : "10 s");
 }
 
 static void describe_stuck_pod(const struct facts *facts, char *message)
@@ -187,28 +177,27 @@ static void describe_missing_pod(const struct facts *facts, char *message)
 		snapshot->checks.conditions[TD_CONDITION_POD_RECREATED];
 	const struct td_pod_snapshot *next = td_plan_subject(snapshot);
 	bool owner_is_unknown = recreated && recreated->status == TD_STATUS_UNKNOWN;
+	bool awaits_repair = next && td_pod_is_broken(next) &&
+			     td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING;
 
 	append(message, "only %zu of %lld pods exist: ", snapshot->count,
 	       (long long)snapshot->expected);
-	if (plan->check) {
+	if (plan->check)
 		append(message, "%s", plan->check->message);
-		return;
-	}
-	append(message, "the rollout waits for a new pod. If none is created, look for the cause: "
-			"kubectl get events --field-selector type=Warning");
-	if (next && td_pod_is_broken(next) && td_pod_need(snapshot->mode, next) != TD_NEED_NOTHING)
+	else if (awaits_repair)
 		append(message,
-		       ". Another pod, %s, is not Ready, and a StatefulSet may be waiting for it. "
-		       "If that pod's events and log show that it will not recover, replace it: "
-		       "kubectl delete pod %s",
+		       "a StatefulSet may be waiting for %s, which is not Ready. If that pod will "
+		       "not recover, replace it: kubectl delete pod %s",
 		       next->name, next->name);
 	else if (owner_is_unknown && snapshot->replaced_pod[0])
-		append(message,
-		       ". If you have scaled in on purpose, restart the rollout: set "
-		       "sidecarTemplate.rollout to Look, then back to %s",
+		append(message, "if you have scaled in on purpose, " RESTART_ROLLOUT,
 		       td_rollout_mode_name(snapshot->mode));
 	else if (plan->situation == TD_SITUATION_POD_MISSING_OVERDUE)
-		append(message, ". If an operator creates the pods, check that it runs");
+		append(message,
+		       "no new pod is created. Look for the cause, such as an operator that "
+		       "is down: kubectl get events --field-selector type=Warning");
+	else
+		append(message, "the rollout waits for a new pod");
 }
 
 static void describe_replacement(const struct facts *facts, char *message)
@@ -218,9 +207,7 @@ static void describe_replacement(const struct facts *facts, char *message)
 	if (pod)
 		append(message, "%s is terminating, and will be replaced", pod->name);
 	else
-		append(message,
-		       "%s is being replaced: the rollout waits for the StatefulSet, or other "
-		       "owner, to create the new pod",
+		append(message, "%s is being replaced: the new pod does not exist yet",
 		       facts->snapshot->replaced_pod);
 }
 
@@ -233,48 +220,27 @@ static void describe_futile(const struct facts *facts, char *message)
 	bool has_given_up = snapshot->futile_replacements >= TD_REPLACEMENTS_MAX;
 
 	append(message,
-	       "the rollout has replaced %s, but the %s pod's sidecar still does not match the "
+	       "the rollout has replaced %s, but the new pod's sidecar still does not match the "
 	       "SidecarTemplate. ",
-	       pod->is_target ? pod->name : "a pod", pod->is_target ? "new" : "newest TiCDC");
+	       pod->is_target ? pod->name : "a pod");
 	if (has_given_up)
-		append(message, "The rollout has given up after %d attempts. ",
-		       TD_REPLACEMENTS_MAX);
+		append(message, "It has given up after %d attempts. ", TD_REPLACEMENTS_MAX);
 	else
-		append(message, "The rollout tries again after %s, and stops after %d attempts. ",
-		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s",
-		       TD_REPLACEMENTS_MAX);
-	append(message, "To find the cause, run: kubectl ticdc-drain check. If that passes, check "
-			"whether an admission policy or another Helm release changes new pods: "
-			"kubectl get sidecartemplates,mutatingwebhookconfigurations");
+		append(message, "It tries again after %s. ",
+		       snapshot->futile_replacements > 1 ? "10 minutes" : "30 s");
+	append(message, "Look for an admission policy or another Helm release that changes new "
+			"pods: kubectl get sidecartemplates,mutatingwebhookconfigurations");
 	if (has_given_up)
-		append(message,
-		       ". To retry after the fix, set sidecarTemplate.rollout to Look, then back "
-		       "to %s",
+		append(message, ". To retry, " RESTART_ROLLOUT,
 		       td_rollout_mode_name(snapshot->mode));
-}
-
-static void describe_awaited_progress(const struct facts *facts, char *message)
-{
-	if (facts->plan->pod)
-		append(message, "before it replaces %s, the rollout waits", facts->pod->name);
-	else
-		append(message, "no pod is left to replace. Before it ends, the rollout waits");
-	append(message, " to see that replication works (the changefeeds' checkpoints advance). No "
-			"action is needed yet");
 }
 
 static void describe_no_progress(const struct facts *facts, char *message)
 {
-	if (facts->plan->pod)
-		append(message, "the rollout is blocked at %s", facts->pod->name);
-	else
-		append(message, "the rollout is not complete");
 	append(message,
-	       ": these changefeeds have stopped replicating since the rollout began: %s. ",
+	       "these changefeeds have stopped replicating since the rollout began: %s. To let it "
+	       "continue, repair them, or pause those that may stay stopped",
 	       facts->snapshot->ticdc.progress.stuck.text);
-	append(message, "See their errors in TiCDC. Repair or pause them, and the rollout "
-			"continues. Pause only those that may stay stopped. To skip this check as "
-			"a last resort, set the value replicationWaitSeconds=0");
 }
 
 /* ---- messages about updating, draining or evicting a pod ---- */
@@ -285,22 +251,22 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
 	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
-	append(message, "Check the sink of each changefeed that stands still. Delete the pod only "
-			"if you cannot wait, because that stalls its work for a while. ");
-	append(message, "To replace the pod undrained: kubectl delete pod %s --grace-period=5",
+	append(message, "Check the sink of each changefeed that stands still. ");
+	append(message,
+	       "Only if you cannot wait, replace the pod undrained: kubectl delete pod %s "
+	       "--grace-period=5",
 	       facts->pod->name);
 }
 
 static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 {
 	append(message,
-	       "the rollout waits: %s was drained, but its TiCDC does not confirm that it is still "
-	       "empty (%s). ",
+	       "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ",
 	       facts->pod->name,
 	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
 	append(message,
-	       "Check that its TiCDC responds. To replace the pod anyway, which stalls any work "
-	       "that it still holds: kubectl delete pod %s",
+	       "Check that it responds. Only if you cannot wait, replace the pod with any work "
+	       "that it holds: kubectl delete pod %s",
 	       facts->pod->name);
 }
 
@@ -308,11 +274,8 @@ static void describe_refused_action(const struct facts *facts, char *message)
 {
 	const struct td_pod_snapshot *pod = facts->pod;
 
-	append_refusal(pod, "a request to the API server has failed", message);
-	append(message,
-	       ". The controller keeps trying. If this lasts, fix the permission, policy or outage "
-	       "that the error names. The error: %s",
-	       pod->action_error);
+	append_refusal(pod, "a request to the API server keeps failing", message);
+	append(message, ". Fix what the error names. The error: %s", pod->action_error);
 	if (td_pod_looks_empty(pod))
 		append(message,
 		       ". Only if you cannot wait, replace the empty pod now: kubectl delete pod "
@@ -331,16 +294,12 @@ static void append_opted_out(const struct td_snapshot *snapshot, char *message)
 		if (snapshot->pods[i].opted_out && count++ == 0)
 			first = snapshot->pods[i].name;
 	}
-	if (count == 1)
-		append(message,
-		       ". The rollout ignores %s, which opts out of the sidecar "
-		       "(annotation " TD_INJECT ")",
-		       first);
-	else if (count > 1)
-		append(message,
-		       ". The rollout ignores %s and %zu more, which opt out of the sidecar "
-		       "(annotation " TD_INJECT ")",
-		       first, count - 1);
+	if (count == 0)
+		return;
+	append(message, ". Note: the annotation " TD_INJECT " opts %s", first);
+	if (count > 1)
+		append(message, " and %zu more", count - 1);
+	append(message, " out of the sidecar");
 }
 
 /* Appends the message of this condition if it is False. */
@@ -355,29 +314,25 @@ static void append_warning(const struct td_snapshot *snapshot, enum td_condition
 
 static void describe_look(const struct facts *facts, char *message)
 {
-	static const enum td_condition_type warnings[] = {TD_CONDITION_NEW_PODS_PROTECTED,
-							  TD_CONDITION_TICDC_UNCHANGED,
-							  TD_CONDITION_GRACE_PERIOD_KEPT};
 	const struct td_snapshot *snapshot = facts->snapshot;
-	int64_t pods = td_count_pods(snapshot);
+	const struct td_condition *protection =
+		snapshot->checks.conditions[TD_CONDITION_NEW_PODS_PROTECTED];
 
-	append(message,
-	       "nothing is changed, because the Helm value sidecarTemplate.rollout is Look. To "
-	       "bring the sidecar into %lld of %lld pods, set that value to AllPods. Pods without "
-	       "a sidecar are then drained and replaced, one at a time",
-	       (long long)(pods - td_count_updated(snapshot)), (long long)pods);
+	if (protection && protection->status == TD_STATUS_FALSE)
+		append(message, "%s", protection->message);
+	else
+		append(message, "nothing is changed. To roll out, " SET_ALL_PODS);
 	append_opted_out(snapshot, message);
-	for (size_t i = 0; i < sizeof(warnings) / sizeof(warnings[0]); i++)
-		append_warning(snapshot, warnings[i], message);
+	append_warning(snapshot, TD_CONDITION_TICDC_UNCHANGED, message);
+	append_warning(snapshot, TD_CONDITION_GRACE_PERIOD_KEPT, message);
 }
 
 static void describe_kept_sidecar(const struct facts *facts, char *message)
 {
 	append(message, "%s still has the sidecar: ", facts->pod->name);
 	if (facts->pod->is_merged)
-		append(message, "its StatefulSet, or other owner, lists the sidecar in its pod "
-				"template. Remove the sidecar from that template "
-				"(docs/older-ways.md)");
+		append(message,
+		       "its owner's pod template lists it. Remove it there (docs/older-ways.md)");
 	else
 		append(message, "sidecarTemplate.rolloutOnly limits the rollout to other pods. "
 				"Clear that value");
@@ -386,16 +341,10 @@ static void describe_kept_sidecar(const struct facts *facts, char *message)
 static void describe_kept_image(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *pod, char *message)
 {
-	static const char stop_the_tool[] = "Look up in the pod's managedFields which tool changes "
-					    "the image. Stop that tool, and then delete the pod";
-	static const char lift_the_refusal[] =
-		"Remove the cause that the error names, or set sidecarTemplate.rollout to AllPods, "
-		"which replaces the pod";
-
-	append(message,
-	       "%s keeps an outdated sidecar image, because the controller's attempts to update it "
-	       "fail. Only new pods get the current image. %s",
-	       pod->name, pod->image_was_changed ? stop_the_tool : lift_the_refusal);
+	append(message, "%s keeps an outdated sidecar image, because the update fails. %s",
+	       pod->name,
+	       pod->image_was_changed ? STOP_THE_TOOL ", and then delete the pod"
+				      : "To replace the pod, " SET_ALL_PODS);
 	append_opted_out(snapshot, message);
 	append(message, ". The error: %s", pod->image_refusal);
 }
@@ -411,22 +360,17 @@ static void describe_only_new_pods(const struct facts *facts, char *message)
 		}
 	}
 	if (snapshot->only[0] && snapshot->mode != TD_ROLLOUT_NEW_PODS)
-		append(message,
-		       "the rollout is done, but only for the pods of %s, as set in the Helm value "
-		       "sidecarTemplate.rolloutOnly. Other pods change only when they are "
-		       "recreated. To roll them out, too, clear that value",
+		append(message, "sidecarTemplate.rolloutOnly limits the rollout to %s",
 		       snapshot->only);
 	else
-		append(message, "new pods get the current sidecar. To drain and replace the "
-				"running pods, too, set sidecarTemplate.rollout to AllPods");
+		append(message, "to replace the outdated pods, " SET_ALL_PODS);
 	append_opted_out(snapshot, message);
 }
 
 static void describe_complete(const struct facts *facts, char *message)
 {
 	if (facts->snapshot->mode == TD_ROLLOUT_REMOVE) {
-		append(message,
-		       "the removal is complete: no pod has the sidecar of this release any more");
+		append(message, "no pod has the sidecar of this release any more");
 		return;
 	}
 	append(message, "all pods match the SidecarTemplate");
@@ -436,9 +380,9 @@ static void describe_complete(const struct facts *facts, char *message)
 /* ---- the reason and the message of each situation ---- */
 
 static const char unselected_sidecars[] =
-	"some pods have this release's sidecar, but do not match its podSelector ($selector). Set "
-	"a podSelector that selects them, or give them a release of their own if they are another "
-	"TiCDC cluster. To see the pods' labels: kubectl get pods --show-labels";
+	"some pods have this release's sidecar, but do not match its podSelector ($selector). "
+	"Widen it, or give them their own release if they are another TiCDC cluster. To see their "
+	"labels: kubectl get pods --show-labels";
 
 static const struct {
 	const char *reason;
@@ -451,36 +395,26 @@ static const struct {
 } states[TD_SITUATION_COUNT] = {
 	[TD_SITUATION_RELEASE_STARTS] =
 		{"WaitingForRelease", TD_HEALTH_PROGRESSING,
-		 .text = "the rollout waits until the controller's pod has been replaced after a "
-			 "change of the Helm release. No action is needed yet. If this lasts, "
-			 "check that pod: kubectl get pods -l "
-			 "app.kubernetes.io/component=preflight"},
+		 .text = "waiting for the new controller. If this lasts, check its pod"},
 	[TD_SITUATION_TEMPLATE_OUTDATED] = {"WaitingForRelease", TD_HEALTH_STALLED,
 					    .describe = describe_outdated_template},
 	[TD_SITUATION_CONFLICT] =
 		{"Conflict", TD_HEALTH_STALLED,
 		 .text = "the SidecarTemplate $other of another Helm release selects the same "
-			 "pods. If the two releases are for different TiCDC clusters, narrow each "
-			 "podSelector to its own cluster. Otherwise set "
-			 "sidecarTemplate.rollout=AllPods in the release that you want to keep "
-			 "(this can replace pods), and sidecarTemplate.rollout=Remove in the other "
-			 "release"},
+			 "pods. For different TiCDC clusters, narrow each podSelector. Otherwise "
+			 "set sidecarTemplate.rollout to Remove in one release, and to AllPods in "
+			 "the other, which can replace pods"},
 	[TD_SITUATION_NO_PODS_YET] =
 		{"NoPods", TD_HEALTH_READY,
-		 .text = "no pod has the labels $selector (podSelector), and the namespace has no "
-			 "other TiCDC pod. If TiCDC runs already, this is the wrong namespace: "
-			 "install the release in TiCDC's namespace"},
+		 .text = "there is no TiCDC pod yet. If TiCDC runs, this is the wrong namespace"},
 	[TD_SITUATION_WRONG_SELECTOR] =
 		{"NoPods", TD_HEALTH_STALLED,
-		 .text = "no pod has the labels $selector (podSelector), but other pods in the "
-			 "namespace look like TiCDC pods. Set the Helm value podSelector to their "
-			 "labels. To see them: kubectl get pods --show-labels"},
+		 .text = "no pod has the labels $selector (podSelector), but other pods look like "
+			 "TiCDC. Set podSelector to their labels: kubectl get pods --show-labels"},
 	[TD_SITUATION_WRONG_OWNER] =
 		{"NoPods", TD_HEALTH_STALLED,
-		 .text = "no pod belongs to $only, the owner named in the Helm value "
-			 "sidecarTemplate.rolloutOnly. Set it to the name of the pods' "
-			 "StatefulSet, Deployment, TidbCluster or TiCDCGroup. Clear that value "
-			 "only if the rollout should cover all selected pods"},
+		 .text = "no pod belongs to $only. Set sidecarTemplate.rolloutOnly to the name of "
+			 "the pods' StatefulSet, Deployment, TidbCluster or TiCDCGroup"},
 	[TD_SITUATION_SIDECARS_UNSELECTED] = {"Refused", TD_HEALTH_STALLED,
 					      .text = unselected_sidecars},
 	[TD_SITUATION_SIDECARS_UNSELECTED_IN_REMOVE] = {"NotRemoved", TD_HEALTH_STALLED,
@@ -489,25 +423,23 @@ static const struct {
 				   .describe = describe_checking},
 	[TD_SITUATION_CHECK_UNANSWERED] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "no pod is replaced, because a check keeps failing. The controller keeps "
-			 "trying. If this lasts, check the API server's health. The error: $error"},
+		 .text = "no pod is replaced, because a check keeps failing. " TD_CHECK_API_SERVER
+			 "$error"},
 	[TD_SITUATION_CHECK_FAILED] = {"Refused", TD_HEALTH_STALLED,
 				       .describe = describe_failed_check},
 	[TD_SITUATION_OWNER_PAUSED] = {"Paused", TD_HEALTH_STALLED,
 				       .describe = describe_failed_check},
 	[TD_SITUATION_INJECTION_TOO_OLD] = {"TooOld", TD_HEALTH_STALLED,
 					    .describe = describe_failed_check},
-	[TD_SITUATION_PREVIEW_OVERDUE] =
-		{"Refused", TD_HEALTH_STALLED,
-		 .text = "the dry-run drain of $pod does not finish, so the rollout waits. To see "
-			 "why, read the MESSAGE in the row of that pod's dry run: kubectl get "
-			 "drains -o wide"},
+	[TD_SITUATION_PREVIEW_OVERDUE] = {"Refused", TD_HEALTH_STALLED,
+					  .text = "the dry run of $pod does not finish. To see "
+						  "why: kubectl get drains -o wide"},
 	[TD_SITUATION_POD_TERMINATING] =
 		{"WaitingForPod", TD_HEALTH_PROGRESSING,
 		 .text = "the rollout waits for $pod, which is terminating"},
-	[TD_SITUATION_POD_STARTING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-				       .text = "$pod is not Ready yet, and the rollout waits for "
-					       "it. If this lasts: kubectl describe pod $pod"},
+	[TD_SITUATION_POD_STARTING] =
+		{"WaitingForPod", TD_HEALTH_PROGRESSING,
+		 .text = "the rollout waits for $pod, which is not Ready yet"},
 	[TD_SITUATION_POD_SETTLING] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
 				       .describe = describe_settling_pod},
 	[TD_SITUATION_POD_STUCK] = {"WaitingForPod", TD_HEALTH_STALLED,
@@ -520,47 +452,44 @@ static const struct {
 					     .describe = describe_missing_pod},
 	[TD_SITUATION_SIDECAR_RESTARTING] =
 		{"NewImage", TD_HEALTH_PROGRESSING,
-		 .text = "$pod: its sidecar restarts with the new image. TiCDC does not restart"},
+		 .text = "the sidecar of $pod restarts with the new image. TiCDC runs on"},
 	[TD_SITUATION_EXTERNAL_DRAIN] =
 		{"WaitingForPod", TD_HEALTH_PROGRESSING,
-		 .text = "$pod is being drained. After that its sidecar gets the new image"},
+		 .text = "$pod is being drained. Then its sidecar gets the new image"},
 	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING,
 					       .describe = describe_replacement},
 	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED, .describe = describe_futile},
-	[TD_SITUATION_AWAITING_PROGRESS] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
-					    .describe = describe_awaited_progress},
+	[TD_SITUATION_AWAITING_PROGRESS] =
+		{"WaitingForPod", TD_HEALTH_PROGRESSING,
+		 .text = "the rollout waits for the changefeeds' checkpoints to advance"},
 	[TD_SITUATION_NO_PROGRESS] = {"NoProgress", TD_HEALTH_STALLED,
 				      .describe = describe_no_progress},
 	[TD_SITUATION_UPDATING_IMAGE] =
 		{"NewImage", TD_HEALTH_PROGRESSING,
-		 .text = "$pod: its sidecar gets the new image. TiCDC does not restart"},
-	[TD_SITUATION_DRAINING] =
-		{"Draining", TD_HEALTH_PROGRESSING,
-		 .text = "$pod is being drained. To see the progress: kubectl get drain $drain"},
+		 .text = "the sidecar of $pod gets the new image. TiCDC runs on"},
+	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING,
+				   .text = "$pod is being drained: kubectl get drains -w"},
 	[TD_SITUATION_DRAIN_BLOCKED] = {"Draining", TD_HEALTH_STALLED,
 					.describe = describe_blocked_drain},
-	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING,
-					.text = "$pod may have received work since its last drain, "
-						"so the controller drains it again"},
+	[TD_SITUATION_DRAIN_EXPIRED] =
+		{"Draining", TD_HEALTH_PROGRESSING,
+		 .text = "$pod may have got new work, so the controller drains it again"},
 	[TD_SITUATION_DRAIN_FAILED] =
 		{"NotDrained", TD_HEALTH_STALLED,
-		 .text = "$pod could not be drained. To see why: kubectl get drain $drain -o wide. "
-			 "The controller tries again later. To try again now: kubectl delete drain "
-			 "$drain. As a last resort, which stalls its work for a while, replace the "
-			 "pod undrained: kubectl delete pod $pod"},
+		 .text = "$pod could not be drained, and is tried again later. To see why: kubectl "
+			 "get drain $drain -o wide. Only if you cannot wait, replace it undrained: "
+			 "kubectl delete pod $pod"},
 	[TD_SITUATION_DRAIN_RETRY] =
 		{"Draining", TD_HEALTH_PROGRESSING,
-		 .text = "the last drain of $pod has failed. The controller is trying again, so no "
-			 "action is needed yet. To follow it: kubectl get drains -o wide"},
+		 .text = "the last drain of $pod has failed. The controller is trying again"},
 	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED,
 					    .describe = describe_unconfirmed_drain},
 	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING,
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "the controller is replacing $pod, although it is not fully drained. "
-			 "TiCDC has no coordinator and no other capture, and only a restart lets "
-			 "this pod take that role. No action is needed"},
+		 .text = "TiCDC has no coordinator and no other capture, so $pod is replaced "
+			 "before it is fully drained"},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},
@@ -568,10 +497,9 @@ static const struct {
 				      .describe = describe_kept_sidecar},
 	[TD_SITUATION_IMAGE_CHANGED] =
 		{"Refused", TD_HEALTH_STALLED,
-		 .text = "the sidecar's image in $pod was changed from outside ticdc-drain, and "
-			 "the controller cannot restore it: $refusal. Look up in the pod's "
-			 "managedFields which tool changed it, and stop that tool. Then replace "
-			 "the pod: kubectl delete pod $pod"},
+		 .text = "the sidecar's image in $pod was changed from outside, and cannot be "
+			 "restored: $refusal. " STOP_THE_TOOL
+			 ". Then replace the pod: kubectl delete pod $pod"},
 	[TD_SITUATION_ONLY_NEW_PODS] = {"OnlyNewPods", TD_HEALTH_READY,
 					.describe = describe_only_new_pods},
 	[TD_SITUATION_COMPLETE] = {"Complete", TD_HEALTH_READY, .describe = describe_complete},

@@ -3,6 +3,7 @@
 #include "controller/status/events.h"
 
 #include "base/log.h"
+#include "controller/objects/cure.h"
 
 #include <string.h>
 
@@ -59,9 +60,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		return;
 	}
 	td_log(TD_LOG_WARN, "event_not_written", "error", err->text, "message",
-	       "the controller could not record a Kubernetes Event, and retries for up to a "
-	       "minute. Drains are not affected. If the error is 403, check the Helm release's "
-	       "Role and RoleBinding",
+	       "the controller could not record an Event, and retries for up to a "
+	       "minute. " TD_CHECK_ROLE,
 	       NULL);
 	recorder->failures++;
 	recorder->retry_ms = td_loop_now_ms(recorder->queue->context->loop) +

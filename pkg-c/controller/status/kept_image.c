@@ -50,12 +50,10 @@ void td_kept_image_append(const struct td_sidecartemplate *template, const char 
 		return;
 	td_helm_values_add(&values, "image.tag", "");
 	td_buf_init(&text, size - 1);
-	if (td_buf_append_format(
-		    &text,
-		    "%s. Note: the chart is %s, but the value image.tag keeps the image at "
-		    "%s. If that is intended, do nothing. If not, clear image.tag to use the "
-		    "chart's version.",
-		    message, chart_version, image_version)) {
+	if (td_buf_append_format(&text,
+				 "%s. Note: the chart is %s, but the value image.tag keeps the "
+				 "image at %s. Unless that is intended, clear image.tag.",
+				 message, chart_version, image_version)) {
 		(void)td_helm_append_upgrade(&text, release, namespace_, &values);
 		(void)td_strlcpy_utf8(message, size, td_buf_str(&text));
 	}

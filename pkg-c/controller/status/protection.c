@@ -16,19 +16,18 @@ static void assess_without_injection(const struct td_protection_input *input,
 	if (pods == 0) {
 		*ret = (struct td_condition){.status = TD_STATUS_UNSET};
 	} else if (!input->snapshot) {
-		td_condition_set(ret, TD_STATUS_FALSE, "NoSidecarTemplate",
-				 "%zu %s recreated, because the release has no SidecarTemplate any "
-				 "more. Upgrade the release with sidecarTemplate.rollout=AllPods "
-				 "to keep the sidecars, or with Remove to take them out",
-				 pods, lose);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "NoSidecarTemplate",
+			"%zu %s recreated, because the release has no SidecarTemplate any more. To "
+			"keep the sidecars, upgrade it with sidecarTemplate.rollout=AllPods",
+			pods, lose);
 		ret->cause = TD_CAUSE_NO_TEMPLATE;
 	} else {
-		td_condition_set(ret, TD_STATUS_FALSE, "Look",
-				 "%zu %s recreated, because sidecarTemplate.rollout is Look. A pod "
-				 "without a sidecar stops undrained. To keep the sidecars, change "
-				 "Look to NewPods (replaces no pod) or AllPods (replaces outdated "
-				 "pods). To take them out, change it to Remove",
-				 pods, lose);
+		td_condition_set(
+			ret, TD_STATUS_FALSE, "Look",
+			"%zu %s recreated, because sidecarTemplate.rollout is Look. To keep the "
+			"sidecars, set it to NewPods (replaces no pod) or AllPods",
+			pods, lose);
 		ret->cause = TD_CAUSE_LOOK_MODE;
 	}
 	if (pods && input->snapshot && input->snapshot->is_from_release)
@@ -57,9 +56,8 @@ static void assess_admission(const struct td_condition *admitted, struct td_cond
 				 "a new pod would get the sidecar");
 	else
 		td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
-				 "the controller cannot tell whether a new pod would get the "
-				 "sidecar. For the cause and what to do, read the condition "
-				 "PodAdmitted: kubectl describe sidecartemplates");
+				 "whether a new pod would get the sidecar is not known. The "
+				 "condition PodAdmitted says why");
 }
 
 /* While the checks have no result, the last one stays. But a good result does not outlast a check
@@ -70,8 +68,7 @@ static bool withdraw_good_result(const struct td_snapshot *snapshot, struct td_c
 		return false;
 	td_condition_set(ret, TD_STATUS_UNKNOWN, "NotKnown",
 			 "whether a new pod would get the sidecar is not known, because a check "
-			 "keeps failing. The controller keeps trying. If this lasts, check the API "
-			 "server's health. The error: %s",
+			 "keeps failing. " TD_CHECK_API_SERVER "%s",
 			 snapshot->checks.error);
 	return true;
 }
@@ -110,8 +107,8 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	}
 	if (snapshot->missing_values) {
 		td_condition_set(ret, TD_STATUS_FALSE, "ValuesMissing",
-				 "new pods get no sidecar until the release's Helm values are "
-				 "corrected. The condition PodsFound says which values to set");
+				 "new pods get no sidecar until the Helm values in the condition "
+				 "PodsFound are set");
 		ret->cause = TD_CAUSE_VALUES_MISSING;
 		return true;
 	}
@@ -125,12 +122,10 @@ bool td_protection_assess(const struct td_protection_input *input, struct td_con
 	if (selector_misses_pods) {
 		*ret = *found;
 	} else if (snapshot->count > 0 && snapshot->checks.stray_pods) {
-		td_condition_set(
-			ret, TD_STATUS_FALSE, "NotSelected",
-			"some pods have a sidecar, but do not match podSelector (%s), so they lose "
-			"it when they are recreated. Set a podSelector that selects them. To see "
-			"the pods' labels: kubectl get pods --show-labels",
-			snapshot->selector);
+		td_condition_set(ret, TD_STATUS_FALSE, "NotSelected",
+				 "some pods have a sidecar, but do not match podSelector (%s), so "
+				 "they lose it when they are recreated. Widen podSelector",
+				 snapshot->selector);
 		ret->cause = TD_CAUSE_NOT_SELECTED;
 	} else {
 		assess_admission(admitted, ret);

@@ -33,10 +33,9 @@ static void warn(struct td_event_recorder *events, const struct td_kube_object *
 	char message[TD_MESSAGE_MAX];
 
 	td_snprintf_utf8(message, sizeof(message),
-			 "%s is stopping without a sidecar, and may stop undrained. TiCDC drains "
-			 "one pod at a time, and is busy with %s for the rollout, so even a "
-			 "preStop hook of your own may fail. Check afterwards that the changefeeds "
-			 "replicate. Stop no other pod until the rollout is complete",
+			 "%s is stopping without a sidecar, and may stop undrained, even with a "
+			 "hook of your own: TiCDC drains one pod at a time, and is busy with %s. "
+			 "Stop no other pod until the rollout is complete",
 			 pod->name, drained->name);
 	td_events_warn_once(events, &subject, "DrainSlotTaken", message);
 }

@@ -130,12 +130,10 @@ static bool is_sidecar_refused(const struct td_status_report *report,
 static void describe_futility(unsigned count, struct td_condition *ret)
 {
 	count = count < TD_REPLACEMENTS_MAX ? count : TD_REPLACEMENTS_MAX;
-	td_condition_set(ret, TD_STATUS_FALSE, futile_reasons[count],
-			 "the rollout has replaced a pod, but the new pod's sidecar still does not "
-			 "match the SidecarTemplate (attempt %u of %d). To find the cause, run: "
-			 "kubectl ticdc-drain check. If that passes, look for an admission policy "
-			 "or another Helm release that changes new pods",
-			 count, TD_REPLACEMENTS_MAX);
+	td_condition_set(
+		ret, TD_STATUS_FALSE, futile_reasons[count],
+		"a replaced pod still does not match the SidecarTemplate (attempt %u of %d)", count,
+		TD_REPLACEMENTS_MAX);
 }
 
 static enum td_condition_status status_of(bool holds)

@@ -2,6 +2,7 @@
 #include "controller/status/witness.h"
 
 #include "base/text.h"
+#include "controller/objects/cure.h"
 #include "controller/queue/api_error.h"
 
 /* A denial counts only after it has lasted this long. A starting API server denies all requests,
@@ -65,20 +66,16 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 	else if (writes_fail(witness, UNWRITTEN_MS))
 		td_snprintf_utf8(
 			into, size,
-			"the SidecarTemplate's status cannot be written. The controller keeps "
-			"trying. If this lasts, check the API server's health. The error: %s",
+			"the SidecarTemplate's status cannot be written. " TD_CHECK_API_SERVER "%s",
 			witness->writes.last.text);
 	else if (!witness->has_listed)
-		td_snprintf_utf8(
-			into, size,
-			"the controller is starting, and still waits for the API server to list "
-			"the objects in its namespace. If this lasts, check the controller's log");
+		td_snprintf_utf8(into, size,
+				 "the controller is starting, and waits for the API server. If "
+				 "this lasts, see its log");
 	else if (witness->owes_status && !is_unsupported(&witness->writes))
-		td_snprintf_utf8(
-			into, size,
-			"the controller is not Ready, because the SidecarTemplate's status is not "
-			"written yet. No action is needed yet. If this lasts, look for other "
-			"warnings in the controller's log");
+		td_snprintf_utf8(into, size,
+				 "the SidecarTemplate's status is not written yet. If this lasts, "
+				 "see the controller's log");
 	else
 		return false;
 	return true;
