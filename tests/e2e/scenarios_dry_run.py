@@ -1,4 +1,4 @@
-"""The controller's own dry run: whether a drain would work with the release's values, also when all pods have their sidecars."""
+"""The controller's own dry run: whether a drain would work with the release's values, also after the rollout."""
 
 import os
 
@@ -31,7 +31,8 @@ def scenario_dry_run_finds_an_undrainable_ticdc():
         status = is_complete(cluster)
         assert condition(status, "Drainable")[0] == "False", status
         assert "cannot be drained" in status["message"], status
-        assert not [event for event in cluster.events() if event["involvedObject"]["kind"] == "SidecarTemplate" and event["type"] == "Warning"]
+        warned = [event["involvedObject"]["kind"] for event in cluster.events() if event["type"] == "Warning"]
+        assert "SidecarTemplate" not in warned, cluster.events()
 
 
 def scenario_dry_run_lacks_a_certificate():

@@ -19,8 +19,8 @@ static const struct td_error reset = {.code = TD_ERR_TRANSPORT};
 
 /* How the cluster responds to a dry run. */
 struct cluster {
-	enum td_family family;
 	const struct td_error *detection, *move;
+	enum td_family family;
 	bool sidecar_refuses_settings;
 };
 
