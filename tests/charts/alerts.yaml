@@ -179,3 +179,53 @@ tests:
               summary: "A new TiCDC pod would get no sidecar, and later stop undrained. Labels: namespace=db"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
       - {alertname: TicdcDrainProtectionLost, eval_time: 5m}
+
+  - name: a pod stops as NoOtherCapture at minute 10, beside a drained pod; in another namespace all pods stop, and return at minute 12
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_drain_ready{namespace="db", pod="ticdc-0"}', values: 1x9 stale 1x70}
+      - {series: 'ticdc_drain_ready{namespace="db", pod="ticdc-1"}', values: 1x80}
+      - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="db", pod="ticdc-0", phase="Undrained", reason="NoOtherCapture"}', values: _x11 590x70}
+      - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="db", pod="ticdc-1", phase="Undrained", reason="NoOtherCapture"}', values: _x10 590x70}
+      - {series: 'ticdc_drain_ready{namespace="all", pod="ticdc-1"}', values: 1x10 stale 1x70}
+      - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="all", pod="ticdc-1", phase="Undrained", reason="NoOtherCapture"}', values: _x10 590 stale 590x70}
+    alert_rule_test:
+      - {alertname: TicdcStoppedUndrained, eval_time: 11m}
+      - alertname: TicdcStoppedUndrained
+        eval_time: 12m
+        exp_alerts: &no_other_capture
+          - exp_labels: {namespace: db, reason: NoOtherCapture, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#ticdcstoppedundrained
+              summary: "A TiCDC pod has stopped without being drained, because the other pods took no work. Labels: namespace=db reason=NoOtherCapture"
+              description: "Delete each pod that is drained and still runs: kubectl get drains -n db -o wide"
+      - {alertname: TicdcStoppedUndrained, eval_time: 14m, exp_alerts: *no_other_capture}
+      - {alertname: TicdcStoppedUndrained, eval_time: 69m, exp_alerts: *no_other_capture}
+      - {alertname: TicdcStoppedUndrained, eval_time: 70m}
+
+  - name: at minute 10 one of two controllers disappears; elsewhere a controller and its sidecars do, and TiCDC runs on
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_drain_protection_lost{namespace="db", job="a", pod="a-preflight"}', values: 0+0x9 stale}
+      - {series: 'ticdc_drain_protection_lost{namespace="db", job="b", pod="b-preflight"}', values: '0x1450'}
+      - {series: 'ticdc_drain_ready{namespace="db", pod="ticdc-0"}', values: 1x1450}
+      - {series: 'ticdc_drain_protection_lost{namespace="bare", job="c", pod="c-preflight"}', values: 0+0x9 stale}
+      - {series: 'ticdc_drain_ready{namespace="bare", pod="ticdc-0"}', values: 1x9 stale}
+      - {series: 'kube_pod_container_status_running{namespace="bare", pod="ticdc-0", container="ticdc"}', values: 1x1450}
+    alert_rule_test:
+      - {alertname: TicdcDrainControllerMissing, eval_time: 19m}
+      - alertname: TicdcDrainControllerMissing
+        eval_time: 20m
+        exp_alerts: &missing
+          - exp_labels: {namespace: db, job: a, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#ticdcdraincontrollermissing
+              summary: "The controller has disappeared, so new TiCDC pods may lose their sidecar unnoticed. Labels: job=a namespace=db"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
+          - exp_labels: {namespace: bare, job: c, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#ticdcdraincontrollermissing
+              summary: "The controller has disappeared, so new TiCDC pods may lose their sidecar unnoticed. Labels: job=c namespace=bare"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n bare"
+      - {alertname: TicdcDrainControllerMissing, eval_time: 24h, exp_alerts: *missing}
+      - {alertname: TicdcDrainControllerMissing, eval_time: 24h10m}

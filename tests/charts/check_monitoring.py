@@ -78,7 +78,7 @@ class Monitoring(unittest.TestCase):
     def test_alerts_know_the_words(self):
         """A label's value that nobody writes would leave an alert silent, or never let it be."""
         self.assertEqual(set(re.findall(r'[a-z]+!?="\w+"', read(*ALERTS))), {'state="Drained"', 'phase="Undrained"', 'reason!="NoOtherCapture"',
-                                                                               'container="ticdc"'})
+                                                                               'reason="NoOtherCapture"', 'container="ticdc"'})
         self.assertIn('state="Drained"', self.metrics)
         self.assertIn('{TD_PHASE_UNDRAINED, "NoOtherCapture"}', read("pkg-c", "api", "drain_status.c"))
 
@@ -87,7 +87,7 @@ class Monitoring(unittest.TestCase):
         objects = parse(template(*values("prometheusRule.enabled=true", "ticdc.containerName=capture")).stdout)
         rule, = (item for item in objects if item["kind"] == "PrometheusRule")
         asked = " ".join(rule["expr"] for rule in rule["spec"]["groups"][0]["rules"])
-        self.assertEqual((asked.count('="capture"'), asked.count('"capture|ticdc-drain"'), asked.count('"ticdc"')), (1, 2, 0))
+        self.assertEqual((asked.count('="capture"'), asked.count('"capture|ticdc-drain"'), asked.count('"ticdc"')), (2, 2, 0))
 
     def test_chart_has_both(self):
         self.assertEqual(set(render()), {"ConfigMap", "Role", "RoleBinding", "Secret", "ServiceAccount"})
@@ -96,6 +96,25 @@ class Monitoring(unittest.TestCase):
         self.assertEqual((rule["spec"], rule["metadata"]["labels"]["release"]), (parse(read(*ALERTS))[0], "p"))
         dashboard, = (item for item in objects if item["metadata"]["labels"].get("grafana_dashboard") == "1")
         self.assertEqual(json.loads(dashboard["data"]["ticdc-drain.json"]), json.loads(read(*DASHBOARD)))
+
+
+CONTROLLER, NEXT_CONTROLLER = (f'ticdc_drain_protection_lost{{namespace="db", pod="{pod}", node="{pod}"}}' for pod in "ab")
+READY = 'ticdc_drain_ready{namespace="db", pod="ticdc-0"}'
+TICDC = 'kube_pod_container_status_running{namespace="db", pod="ticdc-0", container="ticdc"}'
+DRAINED, NO_OTHER_CAPTURE = (f'ticdc_drain_last_stop_timestamp_seconds{{namespace="db", pod="ticdc-0", {labels}}}' for labels in (
+    'phase="Drained", reason="ProvenEmpty"', 'phase="Undrained", reason="NoOtherCapture"'))
+# A sample for each minute. The work begins at minute 10.
+PLANNED_WORK = {
+    "an installation": {TICDC: "1x90", CONTROLLER: "_x10 0+0x80", READY: "_x20 0 1x70"},
+    "an upgrade": {TICDC: "1x90", CONTROLLER: "0+0x10 stale", NEXT_CONTROLLER: "_x14 0+0x80", READY: "1x15 stale 1x75"},
+    "a rolling restart": {CONTROLLER: "0+0x90", READY: "1x10 stale 0 1x80", DRAINED: "_x12 630x80"},
+    "all pods stop, and return at once": {
+        CONTROLLER: "0+0x90", READY: "1x10 stale 1x80", NO_OTHER_CAPTURE: "_x10 590 stale 590x80"},
+    "all pods stop, and return later": {
+        CONTROLLER: "0+0x90", READY: "1x10 stale _x20 1x60", NO_OTHER_CAPTURE: "_x10 590 stale _x20 590x60"},
+    "the namespace is deleted": {
+        TICDC: "1x11 stale", CONTROLLER: "0+0x9 stale", READY: "1x11 stale", NO_OTHER_CAPTURE: "_x11 650 stale"},
+}
 
 
 class Alerts(unittest.TestCase):
@@ -116,6 +135,45 @@ class Alerts(unittest.TestCase):
                     **alert["exp_annotations"], "summary": alert["exp_annotations"]["summary"].replace("namespace=", f"k8s={cluster} namespace=")}}
                     for alert in asked.get("exp_alerts", []) for cluster in ("eu", "us")]
         promtool(rule_files=[os.path.join(ROOT, *ALERTS)], tests=content["tests"])
+
+    def test_planned_work_raises_no_alert(self):
+        never = {"expr": 'count_over_time(ALERTS{alertstate="firing"}[2h])', "eval_time": "90m"}
+        promtool(rule_files=[os.path.join(ROOT, *ALERTS)], tests=[
+            {"name": name, "interval": "1m", "promql_expr_test": [never],
+             "input_series": [{"series": series, "values": values} for series, values in inputs.items()]}
+            for name, inputs in PLANNED_WORK.items()])
+
+    def test_runbook_urls(self):
+        for url in "https://example.com/v1/docs", "https://example.com/v1/docs/":
+            objects = parse(template(*values("prometheusRule.enabled=true", f"prometheusRule.docsUrl={url}")).stdout)
+            rule, = (item for item in objects if item["kind"] == "PrometheusRule")
+            for alert in (alert for alert in rule["spec"]["groups"][0]["rules"] if "alert" in alert):
+                annotations = alert["annotations"]
+                self.assertEqual(annotations["runbook_url"], f"https://example.com/v1/{annotations['runbook']}")
+        for url in "example.com/docs", "https://example.com/{{x}}", "https://example.com/docs#top", "https://a b":
+            refused = template(f"--set-literal=prometheusRule.docsUrl={url}")
+            self.assertIn("docsUrl", refused.stderr)
+
+    def test_scrape_jobs_choose_sidecars_and_controllers(self):
+        config, = parse(read("charts", "ticdc-drain", "monitoring", "scrape.yaml"))
+        pods = [{"targets": [f"127.0.0.1:{number + 1}"], "labels": {
+            "__meta_kubernetes_namespace": "db", "__meta_kubernetes_pod_name": pod,
+            "__meta_kubernetes_pod_container_name": container, "__meta_kubernetes_pod_container_port_name": port,
+            "__meta_kubernetes_pod_label_app_kubernetes_io_component": component,
+            "__meta_kubernetes_pod_label_app_kubernetes_io_instance": "a"}}
+            for number, (pod, container, port, component) in enumerate([
+                ("ticdc-0", "ticdc-drain", "drain", "ticdc"), ("ticdc-0", "ticdc", "ticdc", "ticdc"),
+                ("controller", "ticdc-drain", "drain", "preflight"), ("other", "other", "drain", "preflight")])]
+        for job in config["scrape_configs"]:
+            self.assertEqual(job.pop("kubernetes_sd_configs"), [{"role": "pod"}])
+            job["static_configs"] = pods
+        with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+            json.dump(config, file)
+            file.flush()
+            targets = [target["labels"] for job in config["scrape_configs"] for target in json.loads(
+                must("promtool", "check", "service-discovery", "--timeout=1s", file.name, job["job_name"]))]
+        self.assertEqual([(labels["job"], labels["namespace"], labels["pod"]) for labels in targets if labels],
+                         [("ticdc-drain", "db", "ticdc-0"), ("a-preflight", "db", "controller")])
 
 
 # What Prometheus scrapes from each of the pods ticdc-0 and ticdc-1.

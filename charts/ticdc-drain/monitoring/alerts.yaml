@@ -4,7 +4,6 @@
 groups:
   - name: ticdc-drain
     rules:
-      # Not for NoOtherCapture: then all TiCDC pods were stopping, or there was only one.
       - alert: TicdcStoppedUndrained
         expr: time() - max without (container, endpoint, instance, job, phase, pod) (ticdc_drain_last_stop_timestamp_seconds{phase="Undrained", reason!="NoOtherCapture"}) < 3600
         labels: {severity: warning}
@@ -14,6 +13,21 @@ groups:
           description: >-
             Its tables paused until TiCDC restarted them in another pod. To see which pod it was, and what was left:
             kubectl get drains -n {{ $labels.namespace }} -o wide
+
+      # NoOtherCapture is expected when all pods stop. So it counts only if a sidecar has outlived that stop by 2 minutes.
+      # The subquery is the time at which a sidecar last appeared.
+      - alert: TicdcStoppedUndrained
+        expr: >-
+          time() - max without (container, endpoint, instance, job, phase, pod) (
+          ticdc_drain_last_stop_timestamp_seconds{phase="Undrained", reason="NoOtherCapture"} and ignoring (phase, reason) ticdc_drain_ready
+          unless ticdc_drain_last_stop_timestamp_seconds <= ignoring (phase, reason) group_left ()
+          max_over_time(timestamp(ticdc_drain_ready unless ticdc_drain_ready offset 15s)[1h:15s])) < 3600
+        for: 2m
+        labels: {severity: warning, reason: NoOtherCapture}
+        annotations:
+          runbook: docs/operations.md#ticdcstoppedundrained
+          summary: "A TiCDC pod has stopped without being drained, because the other pods took no work. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
+          description: "Delete each pod that is drained and still runs: kubectl get drains -n {{ $labels.namespace }} -o wide"
 
       - alert: TicdcDrainTakesLong
         expr: max without (container, endpoint, instance, job) (ticdc_drain_hook_waiting) == 1
@@ -63,7 +77,7 @@ groups:
           description: "To see the cause and the fix: kubectl ticdc-drain check -n {{ $labels.namespace }}"
 
       # kube-state-metrics tells which containers run, also where Prometheus scrapes it without honorLabels: then the labels of the pods are called
-      # exported_namespace and so on. If TiCDC's container has another name than ticdc, write that here and in the next alert; the chart does.
+      # exported_namespace and so on. If TiCDC's container has another name than ticdc, write that here and in the next two alerts; the chart does.
       - record: pod_container:kube_pod_container_status_running:max
         expr: >-
           max without (endpoint, exported_container, exported_namespace, exported_pod, instance, job, service, uid) (
@@ -83,6 +97,19 @@ groups:
         annotations:
           runbook: docs/operations.md#ticdcwithoutsidecar
           summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
+          description: "To see the cause and the fix: kubectl ticdc-drain check -n {{ $labels.namespace }}"
+
+      # A controller was scraped within a day, and is not now, while its namespace still runs a sidecar or TiCDC. The label job tells releases apart.
+      - alert: TicdcDrainControllerMissing
+        expr: >-
+          (max without (container, endpoint, instance, node, pod, pod_template_hash) (max_over_time(ticdc_drain_protection_lost[1d]))
+          unless max without (container, endpoint, instance, node, pod, pod_template_hash) (ticdc_drain_protection_lost))
+          and on (namespace) (ticdc_drain_ready or pod_container:kube_pod_container_status_running:max{container="ticdc"} == 1)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          runbook: docs/operations.md#ticdcdraincontrollermissing
+          summary: "The controller has disappeared, so new TiCDC pods may lose their sidecar unnoticed. Labels:{{ range $name, $value := $labels }} {{ $name }}={{ $value }}{{ end }}"
           description: "To see the cause and the fix: kubectl ticdc-drain check -n {{ $labels.namespace }}"
 
       # An occasional broken connection is harmless. Without any connection, a sidecar fails ten times or more in 5 minutes.

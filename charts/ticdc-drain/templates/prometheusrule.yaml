@@ -11,5 +11,9 @@ metadata:
     {{- end }}
 spec:
   {{- $name := .Values.ticdc.containerName }}
-  {{- .Files.Get "monitoring/alerts.yaml" | replace "\"ticdc|" (printf "\"%s|" $name) | replace "container=\"ticdc\"" (printf "container=%q" $name) | nindent 2 }}
+  {{- $rules := .Files.Get "monitoring/alerts.yaml" | replace "\"ticdc|" (printf "\"%s|" $name) | replace "container=\"ticdc\"" (printf "container=%q" $name) }}
+  {{- with .Values.prometheusRule.docsUrl }}
+    {{- $rules = regexReplaceAll "( +)runbook: docs(.*)" $rules (printf "${0}\n${1}runbook_url: %s${2}" (trimSuffix "/" .)) }}
+  {{- end }}
+  {{- $rules | nindent 2 }}
 {{- end }}
