@@ -432,14 +432,14 @@ struct td_core {
 	int64_t peer_marked_ms;
 	/* When any other capture was last seen marked, even in a pod that stays, or 0 for never. */
 	int64_t any_mark_ms;
+	/* How many times this drain has asked TiCDC's coordinator to resign. */
+	unsigned resigns;
 	/* The capture's lowest count of tables since two classic captures have been marked, and
 	 * when it was first read. Without two marks, the last count. gain_ms is 0 before any. */
 	uint32_t fewest_tables;
 	int64_t gain_ms;
 	/* When TiCDC last accepted the move of a single table, or 0 for never. */
 	int64_t moved_ms;
-	/* How many times this drain has asked TiCDC's coordinator to resign. */
-	unsigned resigns;
 	struct td_drain_pace pace;
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
