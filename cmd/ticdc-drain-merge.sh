@@ -727,7 +727,10 @@ removed the cause. The error: $why"}
       "${cure:-"To see why a pod is missing: $kubectl get events"}"
   fi
 
-  findings=$(for_each_pod "$(targeted_pods)" check_special_pod)
+  findings=$(
+    for_each_pod "$(targeted_pods)" check_special_pod
+    missing_hooks | prefix_messages 'WRONG  '
+  )
   [ -z "$findings" ] || say "$findings"
   ! has_wrong "$findings" || failed=1
 }

@@ -53,6 +53,9 @@ struct td_drain_status {
 	enum td_obstacle obstacle;
 	/* If a terminating pod is Drained: when it was last seen empty. Otherwise 0. */
 	int64_t seen_empty_wall_ms;
+	/* True if TiCDC was stopped without its preStop hook. See api/missing_hook.h. */
+	bool is_hook_missing;
+	uint32_t hook_checksum;
 	/* What is happening, and what the user can do about it. */
 	char message[TD_MESSAGE_MAX];
 };

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "api/message.h"
+#include "api/missing_hook.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -480,6 +481,18 @@ static json_t *seen_empty_condition(const struct td_drain_status *status)
 			 "lastTransitionTime", time);
 }
 
+/* Builds the status condition HookMissing, or returns NULL if it does not apply. The checksum is in
+ * the reason, because an older CRD would drop a new field. */
+static json_t *hook_missing_condition(const struct td_drainrequest_status_input *input)
+{
+	if (!input->status->is_hook_missing)
+		return NULL;
+	return json_pack("{s:s, s:s, s:o, s:s, s:o}", "type", "HookMissing", "status", "True",
+			 "reason", json_sprintf("Checksum%u", input->status->hook_checksum),
+			 "message", TD_MISSING_HOOK, "lastTransitionTime",
+			 format_date(input, input->now_ms));
+}
+
 static void set_field(json_t *fields, const char *name, json_t *value)
 {
 	(void)json_object_set_new(fields, name, value);
@@ -518,8 +531,8 @@ static json_t *new_conditions(const struct td_drainrequest_status_input *input)
 	json_t *drained =
 		new_condition(input, "Drained", status->phase == TD_PHASE_DRAINED, status->message);
 
-	return json_pack("[o, o, o*, o*]", progressing, drained, helped_condition(input),
-			 seen_empty_condition(status));
+	return json_pack("[o, o, o*, o*, o*]", progressing, drained, helped_condition(input),
+			 seen_empty_condition(status), hook_missing_condition(input));
 }
 
 json_t *td_drainrequest_status_patch(const struct td_drainrequest_status_input *input)

@@ -3,6 +3,7 @@
 #include "api/pod.h"
 
 #include "api/message.h"
+#include "api/missing_hook.h"
 #include "base/date.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -302,6 +303,7 @@ void td_pod_from_json(const json_t *object, void *value)
 				     read_ready_transition_wall_ms(object) > pod->started_wall_ms;
 	pod->former_grace_ms = read_former_grace_ms(object);
 	pod->probe_grace_ms = read_probe_grace_ms(object);
+	pod->hook_checksum = td_hook_checksum(td_pod_find_ticdc_spec(object));
 	read_node(object, pod);
 	/* The address of a pod that has ended may already belong to another pod. */
 	if (!pod->is_terminal)

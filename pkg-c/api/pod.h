@@ -85,6 +85,8 @@ struct td_pod {
 	/* The smaller terminationGracePeriodSeconds of the liveness and startup probes of TiCDC's
 	 * container, in ms, or 0 if neither sets it. */
 	int64_t probe_grace_ms;
+	/* td_hook_checksum() of TiCDC's container. */
+	uint32_t hook_checksum;
 	struct td_ticdc_hints ticdc;
 };
 

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#define CKSUM_POLYNOMIAL 0x04c11db7U
+
 uint64_t td_hash_string(const char *text)
 {
 	uint64_t hash = 0xcbf29ce484222325;
@@ -29,4 +31,25 @@ uint64_t td_hash_add_text(uint64_t hash, const char *text)
 	word = 0;
 	memcpy(&word, text, len);
 	return td_hash_add(hash, word);
+}
+
+static uint32_t crc_add_byte(uint32_t crc, uint8_t byte)
+{
+	crc ^= (uint32_t)byte << 24;
+	for (int bit = 0; bit < 8; bit++)
+		crc = (crc << 1) ^ (crc >> 31 ? CKSUM_POLYNOMIAL : 0);
+	return crc;
+}
+
+void td_cksum_add(struct td_cksum *sum, const char *text)
+{
+	for (; *text; text++, sum->len++)
+		sum->crc = crc_add_byte(sum->crc, (uint8_t)*text);
+}
+
+uint32_t td_cksum_result(struct td_cksum sum)
+{
+	for (; sum.len; sum.len >>= 8)
+		sum.crc = crc_add_byte(sum.crc, (uint8_t)sum.len);
+	return ~sum.crc;
 }

@@ -15,4 +15,13 @@ uint64_t td_hash_string(const char *text);
 uint64_t td_hash_add(uint64_t hash, uint64_t value);
 uint64_t td_hash_add_text(uint64_t hash, const char *text);
 
+/* The CRC of cksum(1), the only hash that a POSIX shell can compute, too. It starts zeroed. */
+struct td_cksum {
+	uint32_t crc;
+	uint64_t len;
+};
+
+void td_cksum_add(struct td_cksum *sum, const char *text);
+uint32_t td_cksum_result(struct td_cksum sum);
+
 #endif

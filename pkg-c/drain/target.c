@@ -10,6 +10,7 @@
 #include "drain/target.h"
 
 #include "api/drainrequest.h"
+#include "api/missing_hook.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -606,6 +607,18 @@ static bool contradicts_newer_status(const struct td_target *target)
 	return target->outcome.repeats_proof && target->shown.status.phase != TD_PHASE_DRAINED;
 }
 
+/* Names a missing hook in the final status. Until then the hook may only be late. */
+static void name_missing_hook(struct td_target *target)
+{
+	struct td_outcome *shown = &target->shown;
+
+	if (target->finality != TD_FINAL || shown->status.is_hook_missing)
+		return;
+	if (td_termination_lacks_hook(&target->termination, shown->core.responded_ms))
+		td_missing_hook_describe(&shown->core, target->context->pod_name,
+					 target->pod.hook_checksum, &shown->status);
+}
+
 void td_target_sync_status(struct td_target *target, enum td_finality finality)
 {
 	bool is_refilled = target->refilled_capture[0];
@@ -616,6 +629,7 @@ void td_target_sync_status(struct td_target *target, enum td_finality finality)
 		target->shown = target->outcome;
 	/* A refilled pod and its sidecar may stop at any moment, so the report stays closed. */
 	target->finality = is_refilled ? TD_FINAL : finality;
+	name_missing_hook(target);
 	if (!target->termination.is_terminating) {
 		td_status_writer_sync(target->report, NULL);
 		decision = sync_request(target, false);

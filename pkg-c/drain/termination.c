@@ -7,6 +7,11 @@
 /* If TiCDC's preStop hook arrives near or after the drain's deadline, the drain gets up to this
  * much time to verify that the capture is empty. */
 #define LATE_PROOF_MS 10000
+/* The kubelet and the sidecar learn of a deletion at about the same time. A sidecar's hook that
+ * came earlier by more than this belongs to a restart of its container. */
+#define WATCH_LAG_MS 2000
+/* During a drain, a TiCDC that runs has responded within this time. */
+#define RESPONSE_GAP_MS 5000
 
 /* The arguments of one call of td_termination_update(). */
 struct observed {
@@ -64,6 +69,13 @@ static int64_t deadline_ms(const struct td_config *config, int64_t since_ms, int
 	       td_min_ms(config->shutdown_reserve_seconds * 1000, grace_ms / 4);
 }
 
+/* Forgets a termination, and keeps what is known about the pod. */
+static void reset(struct td_termination *termination, int64_t grace_ms)
+{
+	*termination = (struct td_termination){
+		.grace_ms = grace_ms, .has_ticdc_hook_come = termination->has_ticdc_hook_come};
+}
+
 /* Fills in *termination if the pod is terminating, and otherwise resets it. */
 static void detect(struct td_termination *termination, const struct observed *observed)
 {
@@ -74,8 +86,7 @@ static void detect(struct td_termination *termination, const struct observed *ob
 	int64_t since_ms = termination->is_assumed ? termination->since_ms : observed->now_ms;
 
 	if (!is_terminating(observed)) {
-		*termination = (struct td_termination){
-			.grace_ms = observed->pod ? grace_ms : termination->grace_ms};
+		reset(termination, observed->pod ? grace_ms : termination->grace_ms);
 		return;
 	}
 	if (!is_deleted(observed) && node_shutdown_ms)
@@ -83,6 +94,7 @@ static void detect(struct td_termination *termination, const struct observed *ob
 	*termination = (struct td_termination){
 		.is_terminating = true,
 		.is_assumed = !observed->pod && !waits(observed->sidecar_hook_ms),
+		.has_ticdc_hook_come = termination->has_ticdc_hook_come,
 		.since_ms = since_ms,
 		.grace_ms = grace_ms,
 		.deadline_ms = deadline_ms(observed->config, since_ms, grace_ms)};
@@ -121,6 +133,18 @@ static void track_lone_hook(struct td_termination *termination, const struct obs
 		termination->sidecar_hook_alone_ms = observed->now_ms;
 }
 
+static void track_arrivals(struct td_termination *termination, const struct observed *observed)
+{
+	int64_t sidecar_hook_ms = observed->sidecar_hook_ms;
+
+	if (waits(observed->ticdc_hook_ms))
+		termination->has_ticdc_hook_come = true;
+	if (!termination->is_terminating || termination->hooks_run_ms || !waits(sidecar_hook_ms))
+		return;
+	if (sidecar_hook_ms >= termination->since_ms - WATCH_LAG_MS)
+		termination->hooks_run_ms = sidecar_hook_ms;
+}
+
 static void apply_timeout_policy(struct td_termination *termination, const struct td_config *config)
 {
 	bool wants_hold = td_config_holds_on_timeout(config);
@@ -150,6 +174,7 @@ void td_termination_update(struct td_termination *termination, const struct td_k
 	if (termination->is_terminating && waits(ticdc_hook_ms))
 		allow_late_proof(termination, ticdc_hook_ms);
 	track_lone_hook(termination, &observed);
+	track_arrivals(termination, &observed);
 	apply_timeout_policy(termination, config);
 }
 
@@ -157,5 +182,17 @@ void td_termination_observe_restart(struct td_termination *termination, int64_t 
 				    int64_t sidecar_hook_ms)
 {
 	if (termination->is_assumed && !waits(ticdc_hook_ms) && !waits(sidecar_hook_ms))
-		*termination = (struct td_termination){.grace_ms = termination->grace_ms};
+		reset(termination, termination->grace_ms);
+}
+
+bool td_termination_lacks_hook(const struct td_termination *termination, int64_t responded_ms)
+{
+	/* A forced deletion can end a hook before it has connected. */
+	bool had_time = termination->grace_ms > TD_HOOK_ALONE_MS;
+
+	if (termination->has_ticdc_hook_come || !termination->hooks_run_ms || !had_time)
+		return false;
+	/* The kubelet runs no hook in a container that has crashed. */
+	return responded_ms >= termination->since_ms &&
+	       responded_ms >= termination->hooks_run_ms - RESPONSE_GAP_MS;
 }

@@ -33,6 +33,10 @@ struct td_termination {
 	/* Since when the sidecar's preStop hook has been waiting without TiCDC's hook, or 0. If
 	 * TiCDC's hook does not connect, its container is probably down. */
 	int64_t sidecar_hook_alone_ms;
+	/* When the kubelet ran the sidecar's preStop hook for this termination, or 0. */
+	int64_t hooks_run_ms;
+	/* True if TiCDC's preStop hook has ever connected, also for a restart of its container. */
+	bool has_ticdc_hook_come;
 	/* When the termination was first noticed. */
 	int64_t since_ms;
 	/* The pod's grace period. Deleting the pod again can shorten it, but never extend it. */
@@ -58,5 +62,10 @@ void td_termination_update(struct td_termination *termination, const struct td_k
  * process must not be drained. */
 void td_termination_observe_restart(struct td_termination *termination, int64_t ticdc_hook_ms,
 				    int64_t sidecar_hook_ms);
+
+/* True if TiCDC's preStop hook should have connected, and has not: the kubelet has run the
+ * sidecar's hook, and TiCDC ran at that time. responded_ms is when TiCDC last responded. Ask only
+ * when the sidecar has given up waiting for the hook. */
+bool td_termination_lacks_hook(const struct td_termination *termination, int64_t responded_ms);
 
 #endif

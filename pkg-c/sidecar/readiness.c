@@ -225,10 +225,10 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 		      ", wait]. Then delete this pod");
 	else if (!td_pod_has_hook(object, "spec.containers", readiness->hook))
 		retry(readiness,
-		      "no container has a preStop hook that waits at http://localhost%s, so TiCDC "
-		      "would stop undrained. Add the hook to TiCDC's container in the pod "
-		      "template, as in ticdc-drain's manifests/statefulset.yaml, then delete this "
-		      "pod",
+		      "no container has a preStop hook that names http://localhost%s, so TiCDC "
+		      "would stop undrained. Put that URL into the Helm value ticdc.hook, or clear "
+		      "the value. If the sidecar is merged into the pod template, add the hook "
+		      "there, as in manifests/statefulset.yaml. Then delete this pod",
 		      readiness->hook);
 	else if (td_check_hook_pod_name(object, text))
 		retry(readiness, "%s", text);

@@ -4,6 +4,8 @@
 
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/text.h"
+#include "api/advice.h"
 #include "api/pod.h"
 
 #include <stdlib.h>
@@ -31,6 +33,18 @@ static void finish(struct td_settings_probe *probe, const struct td_error *err)
 	probe->done(err, probe->userdata);
 }
 
+/* Rejects a new setting, with the advice for the error's cause. `setting` names its key in the
+ * ConfigMap, and its value. */
+static void reject(struct td_settings_probe *probe, const char *setting, const struct td_error *err)
+{
+	const struct td_advice *advice = td_advice_for(err->cause, false);
+	struct td_error wrapped = *err;
+
+	td_error_wrap(&wrapped, "With the new %s, %s. If that setting is right: %s. The error",
+		      setting, advice->fact, advice->cure);
+	finish(probe, &wrapped);
+}
+
 /* ---- TiCDC's user ---- */
 
 /* If TiCDC has rejected the credentials (401), reports that to the `done` callback and returns
@@ -38,16 +52,13 @@ static void finish(struct td_settings_probe *probe, const struct td_error *err)
  * not exist. */
 static bool finish_if_unauthorized(struct td_settings_probe *probe, const struct td_error *err)
 {
-	struct td_error wrapped = *err;
+	char setting[TD_TEXT_MAX];
 
 	if (err->http_status != 401)
 		return false;
-	td_error_wrap(&wrapped,
-		      "TiCDC refuses the new user \"%s\". Check the name: it is the key ticdc-user "
-		      "in the Helm release's ConfigMap. Check the password, too: the Helm value "
-		      "ticdc.basicAuth.secretName names its Secret. The error",
-		      probe->context->config->ticdc_user);
-	finish(probe, &wrapped);
+	td_snprintf_utf8(setting, sizeof(setting), "ticdc-user \"%s\"",
+			 probe->context->config->ticdc_user);
+	reject(probe, setting, err);
 	return true;
 }
 
@@ -92,16 +103,14 @@ static void on_status(const struct td_response *response, const struct td_error 
 {
 	struct td_settings_probe *probe = userdata;
 	const struct td_context *context = probe->context;
-	struct td_error wrapped = *err;
+	char setting[TD_TEXT_MAX];
 
 	(void)response;
 	if (err->code != TD_OK) {
-		td_error_wrap(&wrapped,
-			      "With the new settings, the sidecar cannot reach TiCDC at %s. Check "
-			      "the Helm value ticdc.port first, then ticdc-address and "
-			      "ticdc-server-name in the release's ConfigMap. The error",
-			      context->process.connect_to);
-		finish(probe, &wrapped);
+		td_snprintf_utf8(setting, sizeof(setting),
+				 "ticdc-address or ticdc-server-name (%s)",
+				 context->process.connect_to);
+		reject(probe, setting, err);
 	} else if (strcmp(context->config->ticdc_user, probe->in_use->ticdc_user) != 0) {
 		(void)td_ticdc_detect_family(context->ticdc, &context->process, on_family, probe);
 	} else {

@@ -827,7 +827,8 @@ class Explain(Managed):
         self.pod(ready=True, deletionTimestamp="2030-01-01T00:10:00Z")
         self.drain("Identifying")
         self.event("NotReady", "TiCDC refuses the sidecar's user or password: 401")
-        self.assertRegex(self.explain(), "refuses the sidecar's user or password: 401\n(.|\n)*Fix the Secret named in ticdc.basicAuth.secretName")
+        self.assertIn("refuses the sidecar's user or password: 401\n", self.explain())
+        self.assertNotIn("Secret", self.explain())
 
     def test_why_it_is_not_ready(self):
         self.install()

@@ -65,7 +65,7 @@ def scenario_settings_that_lead_to_no_ticdc():
         cluster.fault("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
         for setting, words in ((f"ticdc-address: 127.0.0.1:{free_port()}", "Connection refused"), ("ticdc-server-name: elsewhere.test:8300", "SSL"),
-                               ("ticdc-user: nobody", 'refuses the new user "nobody"'), ("pod-selector: app=none", '"app=none" does not select this pod')):
+                               ("ticdc-user: nobody", 'ticdc-user "nobody", TiCDC refuses'), ("pod-selector: app=none", '"app=none" does not select this pod')):
             before = {pod: daemon_of(cluster, pod) for pod in cluster.pods}
             set_and_wait(cluster, stop.pod, f"{setting}\nlog-level: info\n")
             wait_for(f"an event tells {words}", lambda w=words: any(

@@ -277,6 +277,45 @@ static void a_goal_with_any_difference_is_another_one(void **state)
 	}
 }
 
+static void a_hook_is_missing_only_if_the_kubelet_ran_hooks_while_ticdc_ran(void **state)
+{
+	/* The deletion is seen at 100 s. */
+	static const struct {
+		const char *what;
+		int64_t grace_ms, earlier_hook_ms, ticdc_hook_ms, sidecar_hook_ms, responded_ms;
+		bool is_missing;
+	} cases[] = {
+		{"no curl", 600000, NEVER, NEVER, 100200, 100010, true},
+		{"the watch is late", 600000, NEVER, NEVER, 99000, 100010, true},
+		{"the hook came, and has left", 600000, NEVER, 100100, 100200, 100010, false},
+		{"the hook came for a restart just before", 600000, 90000, NEVER, 100200, 100010, false},
+		{"TiCDC crashed before the deletion", 600000, NEVER, NEVER, 100200, 99900, false},
+		{"TiCDC never responded", 600000, NEVER, NEVER, 100200, INT64_MIN, false},
+		{"TiCDC crashed while the kubelet was down", 600000, NEVER, NEVER, 160000, 130000, false},
+		{"the kubelet runs no hook", 600000, NEVER, NEVER, NEVER, 100010, false},
+		{"the sidecar's container was restarting", 600000, NEVER, NEVER, 95000, 100010, false},
+		{"a forced deletion", 0, NEVER, NEVER, 100200, 100010, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_config *config = config_with(RESERVE);
+		struct td_pod pod = {.grace_ms = cases[i].grace_ms};
+		const struct td_kube_object object = {.name = "ticdc-1", .value = &pod};
+		struct td_termination termination = {0};
+
+		td_termination_update(&termination, &object, cases[i].earlier_hook_ms, NEVER, config, 90000);
+		td_termination_update(&termination, &object, NEVER, NEVER, config, 94000);
+		pod.deletion_deadline_wall_ms = 1;
+		td_termination_update(&termination, &object, NEVER, NEVER, config, 100000);
+		td_termination_update(&termination, &object, cases[i].ticdc_hook_ms, cases[i].sidecar_hook_ms, config,
+				      160000);
+		td_termination_update(&termination, &object, NEVER, NEVER, config, 170000);
+		if (td_termination_lacks_hook(&termination, cases[i].responded_ms) != cases[i].is_missing)
+			fail_msg("%s", cases[i].what);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -291,6 +330,7 @@ int main(void)
 		cmocka_unit_test(a_restart_without_a_hook_ends_only_an_assumed_termination),
 		cmocka_unit_test(the_deadline_only_comes_nearer),
 		cmocka_unit_test(a_hook_that_comes_late_has_time_for_a_proof),
+		cmocka_unit_test(a_hook_is_missing_only_if_the_kubelet_ran_hooks_while_ticdc_ran),
 		cmocka_unit_test(a_goal_with_any_difference_is_another_one),
 	};
 

@@ -145,6 +145,12 @@ annotations:
 {{- if lt (len (uniq $ports)) 3 -}}
 {{- fail (printf "These three Helm values must all differ: ports.metrics=%s, ports.hook=%s, ticdc.port=%s. Change ports.metrics or ports.hook to a free port. ticdc.port must stay the port that TiCDC listens on" (index $ports 0) (index $ports 1) (index $ports 2)) -}}
 {{- end -}}
+{{- /* A sidecar is not Ready without this text in TiCDC's hook. Remove needs no hook, and must stay possible with a wrong value. */ -}}
+{{- $gate := printf ":%s/stop" (include "ticdc-drain.hookPort" .) -}}
+{{- $removes := eq (toString (.Values.sidecarTemplate).rollout) "Remove" -}}
+{{- if and .Values.ticdc.hook (not (contains $gate (join " " .Values.ticdc.hook))) (not $removes) -}}
+{{- fail (printf "ticdc.hook must contain the URL http://localhost%s, at which it waits for the drain. Give a script that URL as an argument, as in ticdc.hook={/hooks/prestop.sh,http://localhost%s}" $gate $gate) -}}
+{{- end -}}
 {{- if and .Values.ticdc.tls.caSecretName (not .Values.ticdc.tls.secretName) -}}
 {{- fail (printf "ticdc.tls.caSecretName is %s, but ticdc.tls.secretName is missing: set it to the Secret with tls.crt and tls.key" .Values.ticdc.tls.caSecretName) -}}
 {{- end -}}

@@ -417,6 +417,16 @@ void truth_tick(void)
 		check_witness(pod, &truth_of(pod)->ending);
 }
 
+/* True if the pod is deleted, and the kubelet has not yet made TiCDC's hook connect. */
+static bool is_before_hook(const struct pod *pod)
+{
+	const struct container *ticdc = &pod->ticdc;
+
+	if (pod->deleted_ms == NEVER)
+		return false;
+	return ticdc->state == CONTAINER_RUNNING || (ticdc->state == CONTAINER_IN_HOOK && !ticdc->hook.has_connected);
+}
+
 void truth_note_ticdc_ends(struct pod *pod, bool was_killed)
 {
 	struct truth *truth = truth_of(pod);
@@ -427,6 +437,7 @@ void truth_note_ticdc_ends(struct pod *pod, bool was_killed)
 		  was_killed ? "is killed" : "gets SIGTERM", holding.maintainers, holding.tables);
 	*ending = (struct ending){.at_ms = sim_now_ms(),
 				  .held_work = holds_work(pod),
+				  .missed_its_hook = was_killed && is_before_hook(pod),
 				  .was_never_empty = truth->empty_ms < truth->wanted_ms - READ_MS,
 				  .tables_min = holding.tables,
 				  .tables_max = holding.tables + holding.preparing,

@@ -14,6 +14,7 @@
 struct ending {
 	int64_t at_ms; /* NEVER while it runs */
 	bool held_work;
+	bool missed_its_hook;	    /* it crashed after the deletion, before its hook had connected */
 	bool was_never_empty;	    /* since its drain was wanted */
 	int64_t known_ms;	    /* for so long it had held work and had responded */
 	int tables_min, tables_max; /* in its last READ_MS */
