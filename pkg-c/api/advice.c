@@ -83,7 +83,8 @@ static const struct td_advice table[] = {
 		.cure = "TiCDC may still be starting: if this lasts, see its log"},
 	[TD_ERROR_CAUSE_ID_CHANGED] = {
 		.fact = "TiCDC's capture ID has changed",
-		.cure = "TiCDC has probably restarted: the log of its previous container shows why"},
+		.cure = "TiCDC has probably restarted: the log of its previous container shows "
+			"why"},
 	[TD_ERROR_CAUSE_NOT_LISTED] = {
 		.fact = "another pod's TiCDC does not list this pod's capture",
 		.cure = "The pods may belong to different TiCDC clusters: check that the Helm "
