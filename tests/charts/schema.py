@@ -5,6 +5,7 @@ As strict as `kubectl apply` (an unknown field is wrong), and stricter: null is 
 import json
 import os
 import re
+import unittest
 import zipfile
 
 COMMENT = re.compile(r"/\*.*?\*/", re.S)
@@ -17,6 +18,8 @@ ANY = {"fields": {}}  # an interface without fields stands for any value
 
 class Types:
     def __init__(self, path):
+        if not os.path.exists(path):
+            raise unittest.SkipTest("the API types could not be downloaded")
         self.zip = zipfile.ZipFile(path)
         self.known = {}  # by file: each declares one type
 

@@ -35,7 +35,7 @@ deb http://deb.debian.org/debian $suite main
 deb http://deb.debian.org/debian-security $suite-security main
 END
   printf '127.0.0.1 localhost %s\n::1 localhost\n' "$(uname -n)" >"$root/etc/hosts"
-  # npm must trust what this machine trusts, such as a company's proxy.
+  # curl must trust what this machine trusts, such as a company's proxy.
   cp /etc/ssl/certs/ca-certificates.crt "$root/etc/host-authorities.crt"
   chroot "$root" useradd --create-home user
   echo 'user ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/user"
@@ -58,7 +58,7 @@ run_as_user() { # COMMAND...
     mount --rbind /dev "$0/dev"
     chroot "$0" "$@"' "$root" \
     setpriv --reuid user --regid user --init-groups --reset-env \
-    env --chdir="$tree" LANG=C.UTF-8 NODE_EXTRA_CA_CERTS=/etc/host-authorities.crt "$@"
+    env --chdir="$tree" LANG=C.UTF-8 CURL_CA_BUNDLE=/etc/host-authorities.crt "$@"
 }
 
 # The system has setuid programs and a user with sudo, so no other user of this machine may reach it.

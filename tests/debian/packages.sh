@@ -13,7 +13,7 @@ has_python() { /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info < (3, 
 
 is_installed() { # PACKAGE
   case $1 in
-  npm | pkg-config | skopeo) ! has_program "$1" || return 0 ;; # these often come from other packages
+  pkg-config | skopeo) ! has_program "$1" || return 0 ;; # these often come from other packages
   esac
   dpkg-query --show --showformat '${db:Status-Status}\n' "$1" 2>/dev/null | grep -qx installed
 }
@@ -34,7 +34,7 @@ name_missing_content() { # PACKAGE
   libevent-dev) has_library libevent libevent_openssl || echo "libevent with its headers" ;;
   libcmocka-dev) has_library cmocka || echo "cmocka with its headers" ;;
   libc6-dev) [ "$(uname)" = Linux ] || echo "Linux" ;;
-  libclang-rt-dev) ;; # a part of clang
+  libclang-rt-dev | ca-certificates) ;; # they come with clang and curl
   libarchive-tools) has_program bsdtar || echo bsdtar ;;
   python3) has_python || echo "Python 3.11 or later, as /usr/bin/python3" ;;
   containernetworking-plugins) [ -x /usr/lib/cni/bridge ] || echo "the CNI plugins, in /usr/lib/cni" ;;

@@ -71,17 +71,37 @@ class Packages(unittest.TestCase):
             self.be_debian(uid=1000, sudo=sudo)
             done = self.make("test")
             self.assertNotEqual(done.returncode, 0)
-            self.assertRegex(done.stderr, "apt-get install .* libcmocka-dev .* npm .* skopeo\n")
+            self.assertRegex(done.stderr, "apt-get install .* ca-certificates .* libcmocka-dev .* skopeo\n")
             self.assertNotIn("gcc", done.stderr)
             self.assertEqual(self.installed(), {"gcc"})
             self.assertFalse((self.tree / "build").exists())
 
     def test_a_system_without_apt_needs_the_libraries_and_programs(self):
         self.add_program("pkg-config", '[ "$2" != jansson ]')
-        done = self.make("deps", "PACKAGES=make libyaml-dev libjansson-dev npm")
+        done = self.make("deps", "PACKAGES=make libyaml-dev libjansson-dev luajit")
         self.assertNotEqual(done.returncode, 0)
-        self.assertIn("CONTRIBUTING.md:\n  Jansson with its headers\n  npm\n", done.stderr)
+        self.assertIn("CONTRIBUTING.md:\n  Jansson with its headers\n  luajit\n", done.stderr)
         self.assertEqual(self.make("deps", "PACKAGES=make libyaml-dev").returncode, 0)
+
+    def test_old_libraries_are_named_before_anything_is_built(self):
+        self.be_debian(uid=0)
+        self.add_program("pkg-config", '[ "$1" != --atleast-version=7.87 ]')
+        self.add_program("cc", "echo '#define __GLIBC_MINOR__ 35'")
+        for goal in "deps", "build/release/.deps-found":
+            done = self.make(goal)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("glibc 2.36 libcurl 7.87", done.stderr.replace(",", ""))
+        self.add_program("pkg-config", "true")
+        self.add_program("cc", "echo '#define __GLIBC_MINOR__ 36'")
+        self.assertEqual(self.make("deps").returncode, 0)
+
+    def test_a_missing_client_is_named_before_anything_is_built(self):
+        self.be_debian(uid=0)
+        (self.tree / "tests/cluster").mkdir()
+        (self.tree / "tests/cluster/fetch_clients.sh").write_text("echo no helm >&2; exit 1")
+        done = self.make("test")
+        self.assertIn("no helm", done.stderr)
+        self.assertFalse((self.tree / "build").exists())
 
 
 if __name__ == "__main__":
