@@ -2,10 +2,12 @@
 # Builds the images of the cluster tests without any registry, and writes them as archives into CACHE/images (CACHE: first argument):
 # the sidecar's by the Dockerfile that users have, those of older versions by their own ones, ticdc-sim's, and the pause container's. Debian's base
 # images, which those Dockerfiles start from, are made here by mmdebstrap. What is slow (bases, packages) is kept in CACHE, and so are the
-# older versions; only the project's own layers are made anew. With `current` as second argument, the older versions are left out.
+# older versions; only the project's own layers are made anew. A second argument leaves older versions out: `current` all of them,
+# `last` all but the last release.
 set -eu
 
 cache=$1
+versions=${2:-all}
 cd "$(dirname "$0")/../.."
 export STORAGE_DRIVER=overlay BUILDAH_ISOLATION=chroot # registry.py builds in the same store
 
@@ -85,7 +87,7 @@ build_older_versions() {
 build_last_versions() {
   tag=$(git -c versionsort.suffix=- tag --merged HEAD --no-contains HEAD --sort=-version:refname --list 'v*' | head -n 1)
   build_old last "${tag:-12bdba0d}" --layers
-  build_old 0.4.0 53c2147 --layers
+  [ "$versions" != all ] || build_old 0.4.0 53c2147 --layers
 }
 
 build_current() {
@@ -107,11 +109,11 @@ build_pause() {
 
 mkdir -p "$cache/images"
 # Side by side, because apt and buildah use one core each.
-{ [ "${2:-}" = current ] || build_older_versions; } &
+{ [ "$versions" != all ] || build_older_versions; } &
 older=$!
 trap wait EXIT
 build_current
-[ "${2:-}" = current ] || build_last_versions
+[ "$versions" = current ] || build_last_versions
 build_pause
 wait "$older"
 buildah rm --all >/dev/null
