@@ -1,6 +1,7 @@
 """Test programs, started once for each of their tests."""
 import concurrent.futures
 import os
+import re
 import subprocess
 import sys
 
@@ -12,6 +13,12 @@ def in_processes(command, names):
         return subprocess.run([sys.executable, *command, name], env=env, capture_output=True, text=True, check=False)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         done = dict(zip(names, pool.map(run_one, names)))
+    passed = failed = 0
     for name, process in done.items():
-        print(f"{name}: {process.stderr.strip().splitlines()[-1] if process.returncode == 0 else process.stdout + process.stderr}")
-    return max(process.returncode for process in done.values())
+        print(f"FAIL {name}\n{process.stdout}{process.stderr}" if process.returncode else f"ok   {name}")
+        tests = sum(map(int, re.findall(r"(?m)^Ran (\d+) test", process.stderr)))
+        failures = max(len(set(re.findall(r"(?m)^(?:FAIL|ERROR): (\w+)", process.stderr))), bool(process.returncode))
+        passed += max(tests - failures, 0)
+        failed += failures
+    print(f"{passed} passed, {failed} failed")
+    return int(failed > 0)

@@ -208,8 +208,8 @@ static bool show(const struct tally *all)
 {
 	bool whole = all->skips;
 
-	(void)printf("%llu runs, %llu failures; proven %.1f s after truly empty, %.1f s at worst\n",
-		     (unsigned long long)all->seeds, (unsigned long long)all->failures,
+	(void)printf("%llu passed, %llu failed\n  proven %.1f s after truly empty, %.1f s at worst\n",
+		     (unsigned long long)(all->seeds - all->failures), (unsigned long long)all->failures,
 		     (double)all->proof_ms / (double)(all->proofs ? all->proofs : 1) / 1000,
 		     (double)all->proof_worst_ms / 1000);
 	for (int i = 0; i < TD_STATE_COUNT; i++)

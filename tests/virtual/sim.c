@@ -226,7 +226,7 @@ static bool print_results(const struct simulation *simulation, struct results *a
 	bool is_required = all->lives >= simulation->usual_lives && !all->is_stopped;
 	bool is_good = all->failed_lives == 0;
 
-	(void)printf("%" PRIu64 " lives, %" PRIu64 " failed\n", all->lives, all->failed_lives);
+	(void)printf("%" PRIu64 " passed, %" PRIu64 " failed\n", all->lives - all->failed_lives, all->failed_lives);
 	qsort(all->counts.items, all->counts.count, sizeof(struct tally), compare_tallies);
 	for (size_t i = 0; i < all->counts.count; i++)
 		(void)printf("  %-70s %9" PRIu64 "\n", all->counts.items[i].what, all->counts.items[i].count);
