@@ -63,6 +63,7 @@ class Ticdc:
         self.start(3)
         self.create(CHANGEFEED, TABLES[:tables])
         self.wait_for_tables(tables)
+        self.wait_for_checkpoint()  # a real TiCDC ignores a drain while tables are counted but do not replicate yet
         owner = until("TiCDC has an owner", self.owner)
         return [owner, *(capture for capture in self.captures if capture is not owner)]
 
