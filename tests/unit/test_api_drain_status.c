@@ -620,7 +620,7 @@ static void incompatible_versions_are_named_with_their_cure(void **state)
 	core.incompatible_ms = 1000;
 	core.last_incompatible_ms = 61000;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses drains, because it does not support TiKV's version. 3 "
-			   "tables were not moved. Upgrade TiCDC to TiKV's version");
+			   "tables were not moved. Give TiCDC and TiKV the same version");
 }
 
 int main(void)
