@@ -21,10 +21,11 @@ echo "The seeds begin at $first."
 for simulation in simulate simulate-controller simulate-reports; do
   step "$simulation" FIRST="$first" SEEDS="$seeds"
 done
-step unit UNIT_MODES=release
+step unit-arm64
 step exhaustive
-# .ci/run has each of these scenarios on the other version of Kubernetes.
-step test-cluster KUBERNETES=1.34 CLUSTERS=2 SCENARIO='takeover upgrade_and_go_back'
+step test-cluster CLUSTERS=2
+# That step has run each of these scenarios on the other version of Kubernetes.
+step test-cluster KUBERNETES=1.34 CLUSTERS=2 SCENARIO=takeover
 step test-cluster KUBERNETES=1.37 CLUSTERS=2 SCENARIO='publish upgrade_from_0_4_0'
 step cover
 step mutate

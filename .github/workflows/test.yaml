@@ -18,9 +18,9 @@ jobs:
       matrix:
         target:
           - test
+          - test-more
           - lint
-          - unit-arm64
-          - e2e SCENARIO=--rest
+          - e2e
           - contract
           - fuzz
           - demo
@@ -58,9 +58,8 @@ jobs:
       fail-fast: false
       matrix:
         target:
-          - test-cluster KUBERNETES=1.34 CLUSTERS=2
+          - test-cluster-smoke
           - test-webhook
-          - test-cluster KUBERNETES=1.37 CLUSTERS=2
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
