@@ -222,7 +222,7 @@ static inline void peer_run_for(struct peer *peer, int64_t ms)
 
 static inline void peer_start(struct peer *peer, peer_fn handler, void *test)
 {
-	struct sockaddr_in address;
+	struct sockaddr_in address = {0};
 	socklen_t size = sizeof(address);
 
 	*peer = (struct peer){.handler = handler, .test = test, .namespace_ = "ns"};

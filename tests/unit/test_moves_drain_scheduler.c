@@ -26,6 +26,11 @@ struct world {
 	struct td_drain_scheduler scheduler;
 };
 
+static int number_at(const char *text)
+{
+	return (int)strtol(text, NULL, 10);
+}
+
 static void name_of(int changefeed, char into[16])
 {
 	(void)snprintf(into, 16, "default/%02d", changefeed % 100);
@@ -91,7 +96,7 @@ static void see(struct world *world, int source)
 
 static struct item *item_of(struct world *world, const struct td_move *move)
 {
-	int changefeed = atoi(strchr(move->changefeed, '/') + 1);
+	int changefeed = number_at(strchr(move->changefeed, '/') + 1);
 
 	if (move->work == TD_WORK_MAINTAINERS)
 		return &world->maintainers[changefeed];
@@ -106,7 +111,7 @@ static void list(struct world *world, int source, const struct td_drain_action *
 	size_t found = 0;
 
 	for (int t = 1; t <= TABLES; t++)
-		if (world->tables[atoi(strchr(changefeed, '/') + 1)][t].at == source)
+		if (world->tables[number_at(strchr(changefeed, '/') + 1)][t].at == source)
 			tables[found++] = (struct td_table){.id = t};
 	td_drain_scheduler_listed(&world->scheduler, order->list, tables, found);
 }
@@ -123,7 +128,7 @@ static void check_least_loaded(struct world *world, enum td_work_kind work, int 
 static void obey(struct world *world, int source, const struct td_move *move)
 {
 	struct item *item = item_of(world, move);
-	int to = atoi(move->to + 5);
+	int to = number_at(move->to + 5);
 
 	assert_int_not_equal(to, source);
 	assert_int_equal(world->nodes[to].liveness, TD_ALIVE);
@@ -159,7 +164,7 @@ static void check_batch(struct world *world)
 	for (size_t i = 0; i < scheduler->move_count; i++) {
 		assert_int_equal(scheduler->moves[i].work, scheduler->phase);
 		if (scheduler->phase == TD_WORK_DISPATCHERS)
-			assert_true(++tables[atoi(strchr(scheduler->moves[i].changefeed, '/') + 1)] <= 10);
+			assert_true(++tables[number_at(strchr(scheduler->moves[i].changefeed, '/') + 1)] <= 10);
 	}
 	if (scheduler->move_count > world->most[scheduler->phase])
 		world->most[scheduler->phase] = scheduler->move_count;
@@ -345,7 +350,7 @@ static void work_survives_a_destination_that_fails(void **state)
 	(void)place(&world, 0);
 	see(&world, 0);
 	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
-	world.nodes[atoi(order.move.to + 5)].liveness = TD_STOPPING;
+	world.nodes[number_at(order.move.to + 5)].liveness = TD_STOPPING;
 	td_drain_scheduler_move_failed(&world.scheduler, &order.move, world.now_ms);
 	(void)place(&world, 0);
 	(void)run(&world, 0, 200000);
@@ -378,7 +383,7 @@ static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 			list(&world, 0, &order);
 			continue;
 		}
-		check_least_loaded(&world, order.move.work, 0, atoi(order.move.to + 5));
+		check_least_loaded(&world, order.move.work, 0, number_at(order.move.to + 5));
 		td_drain_scheduler_forget(&world.scheduler, &order.move);
 		moved++;
 	}
