@@ -36,13 +36,12 @@ static inline void cluster_store(struct cluster *cluster, json_t *objects, json_
 static inline void cluster_put(struct cluster *cluster, json_t *objects, const char *texts)
 {
 	char text[4096];
-	json_t *list, *object;
-	size_t i;
+	json_t *list;
 
 	(void)snprintf(text, sizeof(text), "[%s]", texts);
 	list = parse(text);
-	json_array_foreach (list, i, object)
-		cluster_store(cluster, objects, json_incref(object));
+	for (size_t i = 0; i < json_array_size(list); i++)
+		cluster_store(cluster, objects, json_incref(json_array_get(list, i)));
 	json_decref(list);
 }
 
