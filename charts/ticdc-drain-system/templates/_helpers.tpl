@@ -1,91 +1,91 @@
 {{/* A file of the chart ticdc-drain. In a checkout, the folders of files/ are symbolic links to that chart. */}}
 {{- define "ticdc-drain-system.file" -}}
-{{- $path := print "files/" .path -}}
-{{- .root.Files.Get $path | required (print $path " is missing: this copy of the chart has lost its symbolic links. Use the published chart, or copy the chart's folder again with cp -RL") -}}
+  {{- $path := print "files/" .path -}}
+  {{- .root.Files.Get $path | required (print $path " is missing: this copy of the chart has lost its symbolic links. Use the published chart, or copy the chart's folder again with cp -RL") -}}
 {{- end }}
 
 {{/* The value `admission`, with auto resolved. A server that emulates an older version reports 1.36 and has no policies, so the server's list of kinds
      counts, too. `helm template` has no such list. */}}
 {{- define "ticdc-drain-system.admission" -}}
-{{- $kinds := .Capabilities.APIVersions -}}
-{{- $knowsKinds := $kinds.Has "admissionregistration.k8s.io/v1/MutatingWebhookConfiguration" -}}
-{{- $lacksPolicies := and $knowsKinds (not ($kinds.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy")) -}}
-{{- $version := .Capabilities.KubeVersion.Version -}}
-{{- $admission := .Values.admission | default "auto" -}}
-{{- if eq $admission "auto" -}}
-{{- $admission = or $lacksPolicies (semverCompare "<1.36.0-0" $version) | ternary "webhook" "policies" -}}
-{{- else if and $lacksPolicies (ne $admission "webhook") -}}
-{{- fail (printf "The Helm value admission=%s needs the MutatingAdmissionPolicies of Kubernetes 1.36, and this cluster (%s) does not offer them. Set admission=auto" $admission $version) -}}
-{{- end -}}
-{{- $admission -}}
+  {{- $kinds := .Capabilities.APIVersions -}}
+  {{- $knowsKinds := $kinds.Has "admissionregistration.k8s.io/v1/MutatingWebhookConfiguration" -}}
+  {{- $lacksPolicies := and $knowsKinds (not ($kinds.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy")) -}}
+  {{- $version := .Capabilities.KubeVersion.Version -}}
+  {{- $admission := .Values.admission | default "auto" -}}
+  {{- if eq $admission "auto" -}}
+    {{- $admission = or $lacksPolicies (semverCompare "<1.36.0-0" $version) | ternary "webhook" "policies" -}}
+  {{- else if and $lacksPolicies (ne $admission "webhook") -}}
+    {{- fail (printf "The Helm value admission=%s needs the MutatingAdmissionPolicies of Kubernetes 1.36, and this cluster (%s) does not offer them. Set admission=auto" $admission $version) -}}
+  {{- end -}}
+  {{- $admission -}}
 {{- end }}
 
 {{/* The cluster's webhooks, as YAML under the key webhooks: those of this chart, and those of the chart ticdc-drain-webhook. */}}
 {{- define "ticdc-drain-system.liveWebhooks" -}}
-{{- $webhooks := list -}}
-{{- range $name := list "ticdc-drain-system" "ticdc-drain-webhook" -}}
-{{- $configuration := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" $name -}}
-{{- $webhooks = concat $webhooks (dig "webhooks" list $configuration) -}}
-{{- end -}}
-{{- toYaml (dict "webhooks" $webhooks) -}}
+  {{- $webhooks := list -}}
+  {{- range $name := list "ticdc-drain-system" "ticdc-drain-webhook" -}}
+    {{- $configuration := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" $name -}}
+    {{- $webhooks = concat $webhooks (dig "webhooks" list $configuration) -}}
+  {{- end -}}
+  {{- toYaml (dict "webhooks" $webhooks) -}}
 {{- end }}
 
 {{/* Not empty if the release has a webhook. API servers need a moment to load new policies, and Helm deletes old objects as soon as it has created the
      new ones. So a cluster that has a webhook keeps one until an upgrade finds policies that are at least 10 s old. */}}
 {{- define "ticdc-drain-system.hasWebhook" -}}
-{{- if ne (include "ticdc-drain-system.admission" .) "policies" -}}
-true
-{{- else if (include "ticdc-drain-system.liveWebhooks" . | fromYaml).webhooks -}}
-{{- $binding := lookup "admissionregistration.k8s.io/v1" "MutatingAdmissionPolicyBinding" "" "ticdc-drain" -}}
-{{- $created := dig "metadata" "creationTimestamp" "" $binding | toDate "2006-01-02T15:04:05Z07:00" -}}
-{{- if or (not $binding) (lt (sub (unixEpoch now) (unixEpoch $created)) 10) -}}
-true
-{{- end -}}
-{{- end -}}
+  {{- if ne (include "ticdc-drain-system.admission" .) "policies" -}}
+    true
+  {{- else if (include "ticdc-drain-system.liveWebhooks" . | fromYaml).webhooks -}}
+    {{- $binding := lookup "admissionregistration.k8s.io/v1" "MutatingAdmissionPolicyBinding" "" "ticdc-drain" -}}
+    {{- $created := dig "metadata" "creationTimestamp" "" $binding | toDate "2006-01-02T15:04:05Z07:00" -}}
+    {{- if or (not $binding) (lt (sub (unixEpoch now) (unixEpoch $created)) 10) -}}
+      true
+    {{- end -}}
+  {{- end -}}
 {{- end }}
 
 {{/* Not empty while the SidecarTemplate's CRD must stay as it is. After a change of that CRD, an API server refuses the requests of a webhook of 0.3.0
      for a moment, and new pods would get no sidecar. So in a takeover the change waits until this chart's webhook is Ready. */}}
 {{- define "ticdc-drain-system.crdMustWait" -}}
-{{- $oldWebhook := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" "ticdc-drain-webhook" -}}
-{{- $readyReplicas := lookup "apps/v1" "Deployment" .Release.Namespace "ticdc-drain-system" | dig "status" "readyReplicas" 0 -}}
-{{- if and $oldWebhook (not $readyReplicas) (include "ticdc-drain-system.hasWebhook" .) -}}
-true
-{{- end -}}
+  {{- $oldWebhook := lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" "ticdc-drain-webhook" -}}
+  {{- $readyReplicas := lookup "apps/v1" "Deployment" .Release.Namespace "ticdc-drain-system" | dig "status" "readyReplicas" 0 -}}
+  {{- if and $oldWebhook (not $readyReplicas) (include "ticdc-drain-system.hasWebhook" .) -}}
+    true
+  {{- end -}}
 {{- end }}
 
 {{/* The label sets of the pods that the webhook is asked about, as YAML under the key pods: the default, those in the cluster, and the value. */}}
 {{- define "ticdc-drain-system.pods" -}}
-{{- $pods := list (dict "app.kubernetes.io/component" "ticdc") -}}
-{{- if .Values.keepPods -}}
-{{- range (include "ticdc-drain-system.liveWebhooks" . | fromYaml).webhooks -}}
-{{- $pods = append $pods (dig "objectSelector" "matchLabels" dict .) -}}
-{{- end -}}
-{{- end -}}
-{{- range $i, $labels := .Values.pods -}}
-{{- /* --set pods[1].app=cdc leaves null at pods[0], which is no mistake. */ -}}
-{{- if and (kindIs "map" $labels) (not $labels) -}}
-{{- fail (printf "pods[%d]: {} would select every pod of the cluster. Name a label of your TiCDC pods, for example {app: cdc}" $i) -}}
-{{- end -}}
-{{- $pods = append $pods $labels -}}
-{{- end -}}
-{{- toYaml (dict "pods" (compact $pods | uniq)) -}}
+  {{- $pods := list (dict "app.kubernetes.io/component" "ticdc") -}}
+  {{- if .Values.keepPods -}}
+    {{- range (include "ticdc-drain-system.liveWebhooks" . | fromYaml).webhooks -}}
+      {{- $pods = append $pods (dig "objectSelector" "matchLabels" dict .) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- range $i, $labels := .Values.pods -}}
+    {{- /* --set pods[1].app=cdc leaves null at pods[0], which is no mistake. */ -}}
+    {{- if and (kindIs "map" $labels) (not $labels) -}}
+      {{- fail (printf "pods[%d]: {} would select every pod of the cluster. Name a label of your TiCDC pods, for example {app: cdc}" $i) -}}
+    {{- end -}}
+    {{- $pods = append $pods $labels -}}
+  {{- end -}}
+  {{- toYaml (dict "pods" (compact $pods | uniq)) -}}
 {{- end }}
 
 {{/* The names in a value of pull secrets, as YAML under the key names. The value is a name, an entry with a name, or a list of these. */}}
 {{- define "ticdc-drain-system.secretNames" -}}
-{{- $names := list -}}
-{{- range kindIs "slice" . | ternary . (compact (list .)) -}}
-{{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end -}}
-{{- end -}}
-{{- toYaml (dict "names" $names) -}}
+  {{- $names := list -}}
+  {{- range kindIs "slice" . | ternary . (compact (list .)) -}}
+    {{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end -}}
+  {{- end -}}
+  {{- toYaml (dict "names" $names) -}}
 {{- end }}
 
 {{/* The webhook's image, as YAML, in the form that ticdc-drain-webhook.objects takes. */}}
 {{- define "ticdc-drain-system.image" -}}
 {{- $image := .Values.image -}}
 {{- if kindIs "string" $image -}}
-{{- fail (printf "image: %q is a string, but a map is expected. In this chart, set image.repository and image.tag" $image) -}}
+  {{- fail (printf "image: %q is a string, but a map is expected. In this chart, set image.repository and image.tag" $image) -}}
 {{- end -}}
 {{- $tag := $image.tag | default .Chart.AppVersion -}}
 {{- if $image.digest }}
@@ -96,7 +96,7 @@ reference: {{ $image.repository }}:{{ kindIs "string" $tag | ternary $tag (int64
 pullPolicy: {{ $image.pullPolicy | default "IfNotPresent" }}
 {{- $secrets := list -}}
 {{- range list ($image.pullSecrets | default .Values.pullSecrets) .Values.imagePullSecrets -}}
-{{- $secrets = concat $secrets (include "ticdc-drain-system.secretNames" . | fromYaml).names -}}
+  {{- $secrets = concat $secrets (include "ticdc-drain-system.secretNames" . | fromYaml).names -}}
 {{- end }}
 pullSecrets: {{ $secrets | compact | uniq | toJson }}
 {{- end }}
@@ -106,9 +106,9 @@ pullSecrets: {{ $secrets | compact | uniq | toJson }}
 {{- $isDependency := contains "/charts/" .Template.BasePath -}}
 {{- $ours := dict "imagePullSecrets" "image.pullSecrets" "imageRegistry" "image.repository" "image" "image" -}}
 {{- range $key, $value := .Values.global -}}
-{{- if and $value (or (hasKey $ours $key) (not $isDependency)) }}
+{{-   if and $value (or (hasKey $ours $key) (not $isDependency)) }}
 NOTE: global.{{ $key }} has no effect in this chart.{{ with get $ours $key }} Use {{ . }}.{{ end }}
-{{- end -}}
+{{-   end -}}
 {{- end -}}
 {{- if and .Values.pullSecrets .Values.image.pullSecrets }}
 NOTE: pullSecrets has no effect, because image.pullSecrets is set.

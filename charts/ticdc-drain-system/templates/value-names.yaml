@@ -15,11 +15,11 @@ certificate.issuer: [certManager]
 Helm's option --namespace: [namespace, namespaceOverride]
 ` -}}
 {{- range $ours, $names := $table -}}
-{{- range $name := $names -}}
-{{- $path := splitList "." $name -}}
-{{- $parent := eq (len $path) 1 | ternary $.Values (get $.Values (first $path)) -}}
-{{- if and (kindIs "map" $parent) (hasKey $parent (last $path)) -}}
-{{- fail (printf "Unknown Helm value %q. Use %s" $name $ours) -}}
-{{- end -}}
-{{- end -}}
+  {{- range $name := $names -}}
+    {{- $path := splitList "." $name -}}
+    {{- $parent := eq (len $path) 1 | ternary $.Values (get $.Values (first $path)) -}}
+    {{- if and (kindIs "map" $parent) (hasKey $parent (last $path)) -}}
+      {{- fail (printf "Unknown Helm value %q. Use %s" $name $ours) -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}

@@ -3,6 +3,6 @@
 {{- $image := include "ticdc-drain-system.image" . | fromYaml -}}
 {{- $pods := (include "ticdc-drain-system.pods" . | fromYaml).pods -}}
 {{- if include "ticdc-drain-system.hasWebhook" . -}}
-{{- include "ticdc-drain-webhook.objects" (dict
-  "Values" .Values "Release" .Release "name" "ticdc-drain-system" "image" $image "pods" $pods "byContainer" true) }}
+  {{- include "ticdc-drain-webhook.objects" (dict
+    "Values" .Values "Release" .Release "name" "ticdc-drain-system" "image" $image "pods" $pods "byContainer" true) }}
 {{- end }}

@@ -27,10 +27,10 @@ spec:
 # TidbCluster, PD and TiKV included.
 {{- else -}}
 # Merge this into the TidbCluster (TiDB Operator v1, v1.4 or later).
-{{- if eq (include "ticdc-drain.style" .) "native" }}
+{{-   if eq (include "ticdc-drain.style" .) "native" }}
 # Only if its CRD knows restartPolicy (kubectl explain tidbcluster.spec.ticdc.initContainers.restartPolicy): one that does not drops
 # it, and the pods would never start.
-{{- end }}
+{{-   end }}
 spec:
   ticdc:
     serviceAccount: {{ include "ticdc-drain.serviceAccountName" . }}

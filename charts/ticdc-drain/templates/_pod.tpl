@@ -3,8 +3,8 @@
 {{/* plain or native. TiDB Operator v1 stays plain unless told otherwise: a CRD that does not know native sidecars makes pods of them
      that never start. */}}
 {{- define "ticdc-drain.style" -}}
-{{- $native := and (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version) (ne .Values.fragment.for "tidb-operator-v1") -}}
-{{- .Values.sidecar.style | default (ternary "native" "plain" $native) -}}
+  {{- $native := and (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version) (ne .Values.fragment.for "tidb-operator-v1") -}}
+  {{- .Values.sidecar.style | default (ternary "native" "plain" $native) -}}
 {{- end }}
 
 {{/* A probe of the sidecar: a dict of root and path. */}}
@@ -46,9 +46,9 @@ max-batch-size: {{ int .Values.maxBatchSize }}
     - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
     - {name: TICDC_DRAIN_SETTINGS, value: /etc/ticdc-drain/settings.yaml}
 {{- with .Values.ticdc.basicAuth }}
-{{- if and .secretName (not .userFromFile) }}
+{{-   if and .secretName (not .userFromFile) }}
     - {name: TICDC_USER, valueFrom: {secretKeyRef: {name: {{ quote .secretName }}, key: username}}}
-{{- end }}
+{{-   end }}
 {{- end }}
 {{- if .isRollout }}
     - {name: TICDC_DRAIN_TEMPLATE, value: {{ include "ticdc-drain.madeWith" . }}}
@@ -80,7 +80,7 @@ max-batch-size: {{ int .Values.maxBatchSize }}
     {{- $options := pick (include "ticdc-drain.settings" . | fromYaml) "cluster" "pod-selector" "ticdc-address" }}
     {{- /* Text that users merge into their own pod template always has the address: without that line, an upgrade would restart their pods. */}}
     {{- if not .findsPort }}
-    {{- $_ := set $options "ticdc-address" (printf "127.0.0.1:%s" (include "ticdc-drain.ticdcPort" .)) }}
+      {{- $_ := set $options "ticdc-address" (printf "127.0.0.1:%s" (include "ticdc-drain.ticdcPort" .)) }}
     {{- end }}
     {{- range $option, $value := $options }}
     - --{{ $option }}={{ $value }}
@@ -89,9 +89,9 @@ max-batch-size: {{ int .Values.maxBatchSize }}
     - --ticdc-ca=/etc/ticdc-tls{{ if .Values.ticdc.tls.caSecretName }}-ca{{ end }}/ca.crt
     - --ticdc-cert=/etc/ticdc-tls/tls.crt
     - --ticdc-key=/etc/ticdc-tls/tls.key
-{{- with .Values.ticdc.tls.serverName }}
+{{-   with .Values.ticdc.tls.serverName }}
     - --ticdc-server-name={{ . }}:{{ include "ticdc-drain.ticdcPort" $ }}
-{{- end }}
+{{-   end }}
 {{- end }}
 {{- if .Values.ticdc.basicAuth.secretName }}
     - {{ if .Values.ticdc.basicAuth.userFromFile }}--ticdc-user-file=/etc/ticdc-auth/username{{ else }}--ticdc-user=$(TICDC_USER){{ end }}
@@ -211,11 +211,11 @@ preStop: # waits until the capture is empty
 
 {{/* The names in a value of pull secrets, as YAML under the key names. The value is a name, an entry with a name, or a list of these. */}}
 {{- define "ticdc-drain.secretNames" -}}
-{{- $names := list -}}
-{{- range kindIs "slice" . | ternary . (compact (list .)) -}}
-{{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end -}}
-{{- end -}}
-{{- toYaml (dict "names" $names) -}}
+  {{- $names := list -}}
+  {{- range kindIs "slice" . | ternary . (compact (list .)) -}}
+    {{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end -}}
+  {{- end -}}
+  {{- toYaml (dict "names" $names) -}}
 {{- end }}
 
 {{/* Names of the registry's Secrets, if there are any: merged by name into those that the pod has. A name that image.pullSecrets repeats stays repeated,
@@ -223,13 +223,13 @@ preStop: # waits until the capture is empty
 {{- define "ticdc-drain.pullSecrets" -}}
 {{- $names := (include "ticdc-drain.secretNames" .Values.image.pullSecrets | fromYaml).names -}}
 {{- range (include "ticdc-drain.secretNames" .Values.imagePullSecrets | fromYaml).names | compact -}}
-{{- if not (has . $names) }}{{ $names = append $names . }}{{ end -}}
+  {{- if not (has . $names) }}{{ $names = append $names . }}{{ end -}}
 {{- end -}}
 {{- with $names }}
 imagePullSecrets:
-{{- range . }}
+{{-   range . }}
   - name: {{ quote . }}
-{{- end }}
+{{-   end }}
 {{- end }}
 {{- end }}
 

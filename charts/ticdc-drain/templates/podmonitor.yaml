@@ -3,7 +3,7 @@ namespace: {{ .Release.Namespace }}
 labels:
   {{- include "ticdc-drain.labels" . | nindent 2 }}
   {{- with .Values.podMonitor.labels }}
-  {{- toYaml . | nindent 2 }}
+  {{-   toYaml . | nindent 2 }}
   {{- end }}
 {{- end }}
 
@@ -31,7 +31,7 @@ spec:
       {{- include "ticdc-drain.podLabels" . | nindent 6 }}
   podMetricsEndpoints:
     {{- include "ticdc-drain.metricsEndpoint" . | nindent 4 }}
-{{- if include "ticdc-drain.hasPreflight" . }}
+{{-   if include "ticdc-drain.hasPreflight" . }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -48,5 +48,5 @@ spec:
     {{- include "ticdc-drain.metricsEndpoint" . | nindent 4 }}
       metricRelabelings: # the other metrics describe sidecars, and would show the controller as a sidecar
         - {action: keep, sourceLabels: [__name__], regex: ticdc_drain_protection_lost}
-{{- end }}
+{{-   end }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{- if include "ticdc-drain.hasPreflight" . }}
-{{- $rollout := include "ticdc-drain.rolloutAccount" . }}
-{{- $root := dict "Values" .Values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "isRollout" $rollout "findsPort" true }}
+{{-   $rollout := include "ticdc-drain.rolloutAccount" . }}
+{{-   $root := dict "Values" .Values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "isRollout" $rollout "findsPort" true }}
 # Says what a drain would move off pods that have no sidecar yet, drains them on request, and brings the pods to what the SidecarTemplate says.
 apiVersion: apps/v1
 kind: Deployment
@@ -24,7 +24,7 @@ spec:
       labels:
         <<: *labels
         {{- with .Values.preflight.labels }}
-        {{- toYaml . | nindent 8 }}
+        {{-   toYaml . | nindent 8 }}
         {{- end }}
       {{- with .Values.preflight.annotations }}
       annotations:
@@ -32,10 +32,10 @@ spec:
       {{- end }}
     spec:
       {{- range $key := list "nodeSelector" "affinity" }}
-      {{- with get $.Values.preflight $key }}
+      {{-   with get $.Values.preflight $key }}
       {{ $key }}:
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{-   end }}
       {{- end }}
       tolerations:
         {{- include "ticdc-drain.tolerations" .Values.preflight.tolerations | nindent 8 }}

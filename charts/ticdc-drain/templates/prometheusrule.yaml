@@ -7,7 +7,7 @@ metadata:
   labels:
     {{- include "ticdc-drain.labels" . | nindent 4 }}
     {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{-   toYaml . | nindent 4 }}
     {{- end }}
 spec:
   {{- $name := .Values.ticdc.containerName }}

@@ -26,10 +26,10 @@ rules:
     resources: [sidecartemplates/status]
     resourceNames: [{{ include "ticdc-drain.fullname" . | quote }}]
     verbs: [patch]
-{{- range $role := list
-  (dict "suffix" "" "kind" "ClusterRole" "name" "ticdc-drain-rollout")
-  (dict "suffix" "-as-sidecar" "kind" "Role" "name" (include "ticdc-drain.fullname" .))
-  (dict "suffix" "-status" "kind" "Role" "name" (print $account "-status")) }}
+{{-   range $role := list
+    (dict "suffix" "" "kind" "ClusterRole" "name" "ticdc-drain-rollout")
+    (dict "suffix" "-as-sidecar" "kind" "Role" "name" (include "ticdc-drain.fullname" .))
+    (dict "suffix" "-status" "kind" "Role" "name" (print $account "-status")) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -46,5 +46,5 @@ subjects:
   - kind: ServiceAccount
     name: {{ $account }}
     namespace: {{ $.Release.Namespace }}
-{{- end }}
+{{-   end }}
 {{- end }}

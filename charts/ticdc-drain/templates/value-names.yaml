@@ -23,14 +23,14 @@ fullnameOverride: [nameOverride]
 Helm's option --namespace: [namespace, namespaceOverride]
 ` -}}
 {{- if kindIs "string" .Values.image -}}
-{{- fail (printf "image: %q is a string, but a map is expected. In this chart, set image.repository and image.tag" .Values.image) -}}
+  {{- fail (printf "image: %q is a string, but a map is expected. In this chart, set image.repository and image.tag" .Values.image) -}}
 {{- end -}}
 {{- range $ours, $names := $table -}}
-{{- range $name := $names -}}
-{{- $path := splitList "." $name -}}
-{{- $parent := eq (len $path) 1 | ternary $.Values (get $.Values (first $path)) -}}
-{{- if and (kindIs "map" $parent) (hasKey $parent (last $path)) -}}
-{{- fail (printf "Unknown Helm value %q. Use %s" $name $ours) -}}
-{{- end -}}
-{{- end -}}
+  {{- range $name := $names -}}
+    {{- $path := splitList "." $name -}}
+    {{- $parent := eq (len $path) 1 | ternary $.Values (get $.Values (first $path)) -}}
+    {{- if and (kindIs "map" $parent) (hasKey $parent (last $path)) -}}
+      {{- fail (printf "Unknown Helm value %q. Use %s" $name $ours) -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}

@@ -16,8 +16,8 @@ metadata:
     {{- end }}
 webhooks:
 {{- range $try := .tries }}
-{{- range $i, $labels := $entries }}
-{{- $name := printf "%s-%v.drain.ticdc.dev" $try (empty $labels | ternary "container" $i) }}
+{{-   range $i, $labels := $entries }}
+{{-     $name := printf "%s-%v.drain.ticdc.dev" $try (empty $labels | ternary "container" $i) }}
   - name: {{ $name }}
     rules:
       - {apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods], scope: Namespaced}
@@ -31,7 +31,7 @@ webhooks:
     matchConditions:
       {{- include "ticdc-drain-webhook.matchConditions" (slice $entries 0 $i) | nindent 6 }}
       {{- if not $labels }}
-      {{- include "ticdc-drain-webhook.runsTicdc" . | nindent 6 }}
+      {{-   include "ticdc-drain-webhook.runsTicdc" . | nindent 6 }}
       {{- end }}
     matchPolicy: Equivalent
     failurePolicy: Ignore # a pod without a sidecar is better than none
@@ -44,21 +44,21 @@ webhooks:
       {{- if not $issuer }}
       caBundle: {{ b64enc $.trusted }}
       {{- end }}
-{{- end }}
+{{-   end }}
 {{- end }}
 {{- end }}
 
 {{/* The cluster's own pods and the webhook's must never wait for the webhook. Terms that a cloud has added to the live selector stay: Helm 4 would
      report a conflict, after it has already changed the certificate and the pods. From a dict of namespace, name and live. */}}
 {{- define "ticdc-drain-webhook.namespaceSelector" -}}
-{{- $term := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" (list "kube-system" .namespace) -}}
-{{- $selector := dict "matchExpressions" (list $term) -}}
-{{- range $webhook := .live.webhooks -}}
-{{- if and (eq $webhook.name $.name) (has $term (dig "namespaceSelector" "matchExpressions" list $webhook)) -}}
-{{- $selector = $webhook.namespaceSelector -}}
-{{- end -}}
-{{- end -}}
-{{- toYaml $selector -}}
+  {{- $term := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" (list "kube-system" .namespace) -}}
+  {{- $selector := dict "matchExpressions" (list $term) -}}
+  {{- range $webhook := .live.webhooks -}}
+    {{- if and (eq $webhook.name $.name) (has $term (dig "namespaceSelector" "matchExpressions" list $webhook)) -}}
+      {{- $selector = $webhook.namespaceSelector -}}
+    {{- end -}}
+  {{- end -}}
+  {{- toYaml $selector -}}
 {{- end }}
 
 {{/* The API server calls the webhook only while there is something to do. So the tries end with the first success, and an ordinary update, such as a

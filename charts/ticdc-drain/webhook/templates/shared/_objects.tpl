@@ -12,13 +12,13 @@
 {{- $trusted := include "ticdc-drain-webhook.givenAuthorities" . -}}
 {{- $secret := .Values.certificate.secretName | default $name -}}
 {{- if $issuer -}}
-{{- $secret = print $name "-issued" -}}
+  {{- $secret = print $name "-issued" -}}
 {{- else if not $trusted -}}
-{{- $files = include "ticdc-drain-webhook.certificates" . | fromYaml -}}
-{{- $served = get $files "current" | b64dec -}}
-{{- range $file, $content := $files -}}
-{{- if hasSuffix ".crt" $file -}}{{- $trusted = print $trusted (b64dec $content) -}}{{- end -}}
-{{- end -}}
+  {{- $files = include "ticdc-drain-webhook.certificates" . | fromYaml -}}
+  {{- $served = get $files "current" | b64dec -}}
+  {{- range $file, $content := $files -}}
+    {{- if hasSuffix ".crt" $file -}}{{- $trusted = print $trusted (b64dec $content) -}}{{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- /* API servers call configurations in the order of their names. The first one runs before the injectors of service meshes, which must see the
        sidecar's probes. The second one also covers pods that get their labels from another webhook.
@@ -87,16 +87,16 @@ spec:
         {{- end }}
       {{- end }}
       {{- range $key := list "nodeSelector" "affinity" "priorityClassName" }}
-      {{- with get $.Values $key }}
+      {{-   with get $.Values $key }}
       {{ $key }}:
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{-   end }}
       {{- end }}
       tolerations:
         {{- include "ticdc-drain-webhook.tolerations" .Values.tolerations | nindent 8 }}
       topologySpreadConstraints:
         {{- with .Values.topologySpreadConstraints }}
-        {{- toYaml . | nindent 8 }}
+        {{-   toYaml . | nindent 8 }}
         {{- else }}
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
