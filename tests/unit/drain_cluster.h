@@ -76,8 +76,9 @@ static inline void cluster_list(struct cluster *cluster, const struct peer_reque
 		return;
 	}
 	items = json_array();
-	json_object_foreach (objects, name, object)
+	json_object_foreach (objects, name, object) {
 		json_array_append(items, object);
+	}
 	peer_reply_json(request, 200, json_pack("{s:{s:s}, s:o}", "metadata", "resourceVersion", "1", "items", items));
 }
 
