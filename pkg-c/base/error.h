@@ -60,8 +60,10 @@ enum td_error_cause {
 	TD_ERROR_CAUSE_CREDENTIALS_FILE,
 	/* TiCDC responded 401, and no user is configured. */
 	TD_ERROR_CAUSE_NO_CREDENTIALS,
-	/* TiCDC responded 401 to the configured user. */
+	/* TiCDC has refused the configured user. */
 	TD_ERROR_CAUSE_LOGIN_REFUSED,
+	/* TiCDC responded 401 without a verdict on the user, as it does when no TiDB runs. */
+	TD_ERROR_CAUSE_LOGIN_UNCHECKED,
 
 	/* The request was not sent, because an address or a name in it is not valid. */
 	TD_ERROR_CAUSE_INVALID_REQUEST,

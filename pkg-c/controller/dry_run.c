@@ -160,13 +160,14 @@ static void ask_sidecar(struct td_dry_run *run)
 static void on_moved(const struct td_response *response, const struct td_error *err, void *userdata)
 {
 	struct td_dry_run *run = userdata;
-	bool coordinator_responds = err->http_status && err->cause != TD_ERROR_CAUSE_NO_LEADER;
+	bool login_works = err->http_status && err->cause != TD_ERROR_CAUSE_NO_LEADER &&
+			   err->cause != TD_ERROR_CAUSE_LOGIN_UNCHECKED;
 
 	(void)response;
 	run->ticdc_call = NULL;
 	if (finish_if_values_are_wrong(run, err))
 		return;
-	if (coordinator_responds || run->family == TD_FAMILY_UNDRAINABLE)
+	if (login_works || run->family == TD_FAMILY_UNDRAINABLE)
 		finish_with_family(run);
 	else
 		finish_without_verdict(run, err);

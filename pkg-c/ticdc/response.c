@@ -75,8 +75,11 @@ static enum td_error_cause classify(const struct td_http_response *response, con
 {
 	if (response->status < 400)
 		return TD_ERROR_CAUSE_UNKNOWN;
-	if (response->status == 401)
+	if (td_ticdc_response_has_error_code(response, 401, "CDC:ErrUnauthorized") ||
+	    td_ticdc_response_has_error_code(response, 401, "CDC:ErrCredentialNotFound"))
 		return TD_ERROR_CAUSE_LOGIN_REFUSED;
+	if (response->status == 401)
+		return TD_ERROR_CAUSE_LOGIN_UNCHECKED;
 	if (wants_tls(response))
 		return TD_ERROR_CAUSE_TLS_REQUIRED;
 	if (td_ticdc_response_has_error_code(response, 503, "CDC:ErrVersionIncompatible"))

@@ -12,6 +12,7 @@ static const struct td_error success = {.code = TD_OK};
 static const struct td_error no_changefeed = {.code = TD_ERR_HTTP, .http_status = 400};
 static const struct td_error no_leader = {.code = TD_ERR_HTTP, .http_status = 500, CAUSED_BY(NO_LEADER)};
 static const struct td_error wrong_login = {.code = TD_ERR_HTTP, .http_status = 401, CAUSED_BY(LOGIN_REFUSED)};
+static const struct td_error no_tidb = {.code = TD_ERR_HTTP, .http_status = 401, CAUSED_BY(LOGIN_UNCHECKED)};
 static const struct td_error wrong_certificate = {.code = TD_ERR_TRANSPORT, CAUSED_BY(HANDSHAKE_REFUSED)};
 static const struct td_error closed_port = {.code = TD_ERR_CONNECT, CAUSED_BY(CONNECTION_REFUSED)};
 static const struct td_error silence = {.code = TD_ERR_TIMEOUT, CAUSED_BY(SILENCE)};
@@ -192,6 +193,13 @@ static void a_refused_login_is_evidence_and_is_not_repeated_for_a_minute(void **
 	assert_result(TD_STATUS_TRUE, "DryRun", "");
 }
 
+static void a_login_that_no_tidb_has_checked_is_no_verdict(void **state)
+{
+	(void)state;
+	(void)play((struct cluster){.family = TD_FAMILY_CLASSIC, .detection = &success, .move = &no_tidb});
+	assert_result(TD_STATUS_UNKNOWN, "NotKnown", "TiDB");
+}
+
 static void a_sidecar_that_refuses_the_settings_is_evidence(void **state)
 {
 	(void)state;
@@ -269,6 +277,7 @@ int main(void)
 		TEST(unless_a_newer_pod_is_ready_with_that_secret),
 		TEST(a_refused_handshake_is_evidence),
 		TEST(a_refused_login_is_evidence_and_is_not_repeated_for_a_minute),
+		TEST(a_login_that_no_tidb_has_checked_is_no_verdict),
 		TEST(a_sidecar_that_refuses_the_settings_is_evidence),
 		TEST(silence_is_no_evidence),
 		TEST(a_result_outlasts_one_miss_but_not_two),

@@ -47,14 +47,16 @@ static void an_error_names_the_address_that_was_reached(void **state)
 static void refused_credentials_are_called_so(void **state)
 {
 	static const struct rule rules[] = {
-		{"PUT *", 401, JSON, FAULT("CDC:ErrUnauthorized", "no")}, {"POST *", 401, "", ""}, {0}};
+		{"PUT *", 401, JSON, FAULT("CDC:ErrUnauthorized", "no")}, {"POST *", 401, JSON, FAULT("", "no TiDB")}, {0}};
 	struct peer *peer = *state;
 
 	assert_string_equal(ask(peer, DRAIN, rules), "ERR");
 	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_NO_CREDENTIALS);
 	peer_client(peer, "cdc", NULL);
-	assert_string_equal(ask(peer, RESIGN, rules), "ERR");
+	assert_string_equal(ask(peer, DRAIN, rules), "ERR");
 	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_REFUSED);
+	assert_string_equal(ask(peer, RESIGN, rules), "ERR");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_UNCHECKED);
 	peer_client(peer, "cdc", "/nowhere/password");
 	assert_string_equal(ask(peer, RESIGN, rules), "ERR");
 	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_CREDENTIALS_FILE);
