@@ -21,7 +21,7 @@ def install_wrongly(name, value, event, cure):
 
 
 def scenario_operator_wrong_port(name):
-    return install_wrongly(name, ("ticdc.port", 8301), "no TiCDC in this pod", "--set ticdc.port=8300")
+    return install_wrongly(name, ("ticdc.port", 8301), "no TiCDC gives a valid status", "--set ticdc.port=8300")
 
 
 def scenario_operator_wrong_selector(name):

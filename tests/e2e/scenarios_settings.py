@@ -130,7 +130,7 @@ def scenario_pod_whose_options_and_settings_lead_to_no_ticdc():
         path = os.path.join(folder, "settings.yaml")
         with cluster_of("N1", odd=("--settings", path, "--ticdc-address", f"127.0.0.1:{free_port()}")) as cluster:
             pod = cluster.pods[-1]
-            wait_for("an event tells it", lambda: any(event["reason"] == "NotReady" and "no TiCDC in this pod" in event["message"] and
+            wait_for("an event tells it", lambda: any(event["reason"] == "NotReady" and "no TiCDC gives a valid status" in event["message"] and
                                                       event["involvedObject"]["name"] == pod for event in cluster.events()), 30)
             assert not cluster.is_ready(pod)
             with open(path, "w", encoding="ascii") as out:
