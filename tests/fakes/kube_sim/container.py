@@ -23,7 +23,8 @@ import uuid
 
 from .store import rfc3339
 
-BACKOFF_FIRST, BACKOFF_MAX = 0.2, 5.0  # seconds; the kubelet has 10 s to 5 min
+# Seconds; the kubelet has 10 s to 5 min. As there, the pause outlasts the 5 s that a helper waits for a restart.
+BACKOFF_FIRST, BACKOFF_MAX = 0.2, 6.0
 MINIMUM_GRACE = 2.0                    # after the hook, as in the kubelet
 AT_ONCE = float("-inf")                # the deadline of a deletion without grace
 OUTPUT_MAX = 4096
