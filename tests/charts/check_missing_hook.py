@@ -60,6 +60,7 @@ class MissingHook(Managed):
     def test_the_chart_refuses_a_hook_that_would_leave_the_sidecar_unready(self):
         for settings, is_refused in (
                 (["ticdc.hook={/hooks/prestop.sh}"], True),
+                (["ticdc.hook={/hooks/prestop.sh,http://localhost:8321/stopp}"], True),
                 (["ticdc.hook={/hooks/prestop.sh,http://localhost:8321/stop}", "ports.hook=9321"], True),
                 (["ticdc.hook={/hooks/prestop.sh,http://localhost:8321/stop}"], False),
                 (["ticdc.hook={sh,-c,wget 127.0.0.1:9321/stop}", "ports.hook=9321"], False),

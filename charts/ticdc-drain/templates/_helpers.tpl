@@ -148,7 +148,7 @@ annotations:
   {{- /* A sidecar is not Ready without this text in TiCDC's hook. Remove needs no hook, and must stay possible with a wrong value. */ -}}
   {{- $gate := printf ":%s/stop" (include "ticdc-drain.hookPort" .) -}}
   {{- $removes := eq (toString (.Values.sidecarTemplate).rollout) "Remove" -}}
-  {{- if and .Values.ticdc.hook (not (contains $gate (join " " .Values.ticdc.hook))) (not $removes) -}}
+  {{- if and .Values.ticdc.hook (not (regexMatch (print $gate "\\b") (join " " .Values.ticdc.hook))) (not $removes) -}}
     {{- fail (printf "ticdc.hook must contain the URL http://localhost%s, at which it waits for the drain. Give a script that URL as an argument, as in ticdc.hook={/hooks/prestop.sh,http://localhost%s}" $gate $gate) -}}
   {{- end -}}
   {{- if and .Values.ticdc.tls.caSecretName (not .Values.ticdc.tls.secretName) -}}
