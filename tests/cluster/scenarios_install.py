@@ -4,9 +4,11 @@ import json
 
 import guide
 from scenarios_requests import wait_phase
+from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
 
+@runs(when=OWN_CLUSTER, seconds=150)
 def scenario_install_guide(name):
     """No pod stops undrained, from the first look to the removal."""
     with World(name, install_with=None, start=False) as world:
