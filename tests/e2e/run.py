@@ -2,7 +2,6 @@
 
     python3 tests/e2e/run.py [word ...]        all, or for each word the one of that name, else those whose names contain it
     python3 tests/e2e/run.py --smoke           one for each mechanism
-    python3 tests/e2e/run.py --rest            all others
     python3 tests/e2e/run.py --valgrind        one full drain with every sidecar under valgrind
 
 After each scenario, besides its own claims: no capture was told to stop while it held work (unless the scenario is about a
@@ -68,8 +67,6 @@ def main():
               if not words or any(word == name or (word in name and word not in scenarios) for word in words)}
     if "--smoke" in sys.argv:
         chosen = {name: chosen[name] for name in SMOKE}
-    if "--rest" in sys.argv:
-        chosen = {name: function for name, function in chosen.items() if name not in SMOKE}
     if "--valgrind" in sys.argv:
         chosen = {"valgrind": drain_under_valgrind}
     if not chosen:
