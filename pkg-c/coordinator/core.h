@@ -493,7 +493,7 @@ struct td_core_snapshot {
 	 * set. */
 	bool is_marked;
 	struct td_work_counts initial;
-	/* It is ignored if another capture was reachable. */
+	/* peer_loss is restored only if no other capture was reachable: its since_ms is set. */
 	struct td_peer_loss peer_loss;
 	struct td_hand_off hand_off;
 };
