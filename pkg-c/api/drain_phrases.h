@@ -2,8 +2,9 @@
 #ifndef TD_API_DRAIN_PHRASES_H
 #define TD_API_DRAIN_PHRASES_H
 
-#include "api/drain_status.h"
+#include "api/drain_types.h"
 #include "base/text.h"
+#include "coordinator/core.h"
 
 #define set_message(status, ...)                                                                   \
 	td_snprintf_utf8((status)->message, sizeof((status)->message), __VA_ARGS__)

@@ -2,7 +2,8 @@
 #ifndef TD_API_DRAIN_PROGRESS_H
 #define TD_API_DRAIN_PROGRESS_H
 
-#include "api/drain_status.h"
+#include "api/drain_types.h"
+#include "coordinator/core.h"
 
 void td_drain_describe_waiting(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret);

@@ -2,7 +2,8 @@
 #ifndef TD_API_DRAIN_RESULT_H
 #define TD_API_DRAIN_RESULT_H
 
-#include "api/drain_status.h"
+#include "api/drain_types.h"
+#include "coordinator/core.h"
 
 /* Writes the message for a drain that has ended before the capture was verified to be empty. */
 void td_drain_describe_undrained(const struct td_core *core, const char *pod,

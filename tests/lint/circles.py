@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """No files of pkg-c/ call each other in a circle: by the symbols that their object files define and need.
-No modules (a C file with its header) include each other in a circle, either.
+No modules (a C file with its header) include each other in a circle, either, outside the folders in EXEMPT.
 
 usage: circles.py BUILD"""
 import pathlib
@@ -20,7 +20,7 @@ calls = {path: {defined[symbol] for symbol in symbols if symbol in defined} - {p
 
 sources, includes = pathlib.Path(__file__).resolve().parents[2] / "pkg-c", {}
 # In these folders, the parts of a module include its header for the types, and the module includes theirs.
-EXEMPT = ("api", "coordinator", "net", "settings")
+EXEMPT = ("coordinator", "net", "settings")
 for path in sources.rglob("*.[ch]"):
     if path.parent.name in EXEMPT:
         continue

@@ -1,0 +1,56 @@
+/* The status of a drain, which drain_status.c and the files that write its message share. */
+#ifndef TD_API_DRAIN_TYPES_H
+#define TD_API_DRAIN_TYPES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The size of a message in bytes. It fits into an Event. */
+#define TD_MESSAGE_MAX 1000
+
+/* What it means for the user that a pod has stopped undrained. */
+#define TD_UNDRAINED_EFFECT                                                                        \
+	"Other pods resume any work that was left, so check the changefeeds' lag"
+
+enum td_phase {
+	TD_PHASE_PENDING,
+	TD_PHASE_DRAINING,
+	TD_PHASE_DRAINED,
+	TD_PHASE_UNDRAINED,
+	TD_PHASE_DRY_RUN,
+	TD_PHASE_FAILED,
+	TD_PHASE_COUNT
+};
+
+/* What kept a drain from finishing, if the user can do something about it. drain/outcome.c appends
+ * the matching advice to the status message. */
+enum td_obstacle {
+	TD_OBSTACLE_NONE,
+	/* The drain ran out of time. */
+	TD_OBSTACLE_TIME,
+	/* Another pod was drained and keeps running. Until that pod restarts, it blocks this drain
+	 * or cannot take this pod's work. */
+	TD_OBSTACLE_SLOT_POD,
+};
+
+struct td_drain_status {
+	enum td_phase phase;
+	/* The reason for the phase, as one word in CamelCase. */
+	const char *reason;
+	/* True if the result deserves a warning, for example because work was left behind that
+	 * other captures could have taken. */
+	bool is_fault;
+	/* True if this sidecar's requests to TiCDC keep failing, so another pod should take over
+	 * the drain. */
+	bool wants_help;
+	enum td_obstacle obstacle;
+	/* If a terminating pod is Drained: when it was last seen empty. Otherwise 0. */
+	int64_t seen_empty_wall_ms;
+	/* True if TiCDC was stopped without its preStop hook. See api/missing_hook.h. */
+	bool is_hook_missing;
+	uint32_t hook_checksum;
+	/* What is happening, and what the user can do about it. */
+	char message[TD_MESSAGE_MAX];
+};
+
+#endif
