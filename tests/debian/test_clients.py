@@ -81,6 +81,19 @@ class Clients(unittest.TestCase):
         self.fetch(PATH=f"{self.home}/bin:{self.home}/other")
         self.assertEqual(self.cached("helm"), "v4.2.0")
 
+    def test_a_program_in_path_replaces_a_cached_copy(self):
+        write_program(self.cache / "bin/helm", "echo v4.0.1")
+        self.assertIn("helm: from path", self.fetch().stdout)
+        self.assertEqual(self.cached("helm"), VERSIONS["helm"])
+        self.assertEqual(self.fetch().stdout, "")
+
+    def test_a_cached_copy_stays_if_path_has_no_other_that_does(self):
+        write_program(self.cache / "bin/helm", "echo v4.0.1")
+        self.add_program("helm", "echo v3.19.0")
+        for path in f"{self.home}/bin", f"{self.cache}/bin:{self.home}/bin":
+            self.assertEqual(self.fetch(PATH=path).returncode, 0)
+            self.assertEqual(self.cached("helm"), "v4.0.1")
+
     def test_an_altered_download_is_refused(self):
         self.add_program("uname", "echo Linux x86_64")
         self.add_program("curl", CURL)
