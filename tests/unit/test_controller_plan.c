@@ -241,18 +241,18 @@ static void assert_examples(const struct example *examples, size_t count)
 static void only_a_pod_that_is_empty_now_is_evicted(void **state)
 {
 	static const struct example examples[] = {
-		{"a pod is drained first", ALL, "bare | bare", "", "Draining", DRAIN, "ticdc-1 is being drained"},
+		{"a pod is drained first", ALL, "bare | bare", "", "Draining", DRAIN, "ticdc-1 is draining"},
 		{"a drain takes its time", ALL, "bare | bare draining", "", "Draining", WAIT, "kubectl get drains"},
 		{"a status alone is no proof", ALL, "bare | bare drained", "", "Draining", WAIT, ""},
 		{"TiCDC confirms it", ALL, "bare | bare drained empty", "", "Replacing", EVICT, "ticdc-1 is empty"},
 		{"an old read is repeated", ALL, "bare | bare drained empty read-long-ago", "", "Replacing", WAIT, ""},
 		{"old checks are repeated", ALL, "bare | bare drained empty", "old-checks", "Replacing", WAIT, ""},
 		{"missing checks are awaited", ALL, "bare | bare drained empty", "unchecked", "Checking", WAIT, ""},
-		{"another process has no proof", ALL, "bare | bare drained empty restarted", "", "Draining", DELETE, "drains it again"},
+		{"another process has no proof", ALL, "bare | bare drained empty restarted", "", "Draining", DELETE, "is drained again"},
 		{"nor does a budget keep its request", ALL, "bare | bare drained restarted", "budget", "Draining", DELETE, ""},
-		{"a new coordinator voids the proof", ALL, "bare | bare drained empty elected", "", "Draining", DELETE, "drains it again"},
+		{"a new coordinator voids the proof", ALL, "bare | bare drained empty elected", "", "Draining", DELETE, "is drained again"},
 		{"which an old survey could miss", ALL, "bare | bare drained empty", "old-survey", "Replacing", WAIT, ""},
-		{"work has come back", ALL, "bare | bare drained refilled", "", "Draining", DELETE, "drains it again"},
+		{"work has come back", ALL, "bare | bare drained refilled", "", "Draining", DELETE, "is drained again"},
 		{"a user's drain is repeated", ALL, "bare drained by-user empty | bare", "", "Draining", DELETE, "ticdc-0"},
 		{"unless a hook guards the pod", ALL, "old drained by-user empty | old", "", "Replacing", EVICT, "ticdc-0"},
 		{"an unreadable load is not zero", ALL, "old | old drained unreadable", "", "Draining", WAIT, ""},
@@ -345,7 +345,7 @@ static void one_pod_is_disrupted_at_a_time(void **state)
 		{"and not beside a missing pod", NEW, "old-image | old-image", "missing", "WaitingForPod", WAIT, ""},
 		{"nor before the owners were read", NEW, "old-image | old-image", "unchecked", "Checking", WAIT, ""},
 		{"nor by a stale watch", NEW, "old-image | old-image", "watch-differs", "NewImage", WAIT, ""},
-		{"nor during a drain", NEW, "- | old-image draining by-user", "", "WaitingForPod", WAIT, "is being drained"},
+		{"nor during a drain", NEW, "- | old-image draining by-user", "", "WaitingForPod", WAIT, "waits for the drain"},
 		{"but after it", NEW, "- | old-image drained by-user", "", "NewImage", IMAGE, ""},
 		{"another version does nothing", ALL, "old | old", "other-version", "WaitingForRelease", WAIT, ""},
 		{"the plugin's template needs the user", ALL, "old | old", "other-version from-plugin", "WaitingForRelease!", WAIT, "upgrade"},
@@ -408,7 +408,7 @@ static void a_rollout_that_does_not_help_stops_and_goes_on(void **state)
 		{"a silent TiCDC waits for its dry run", ALL, "bare | bare unreachable unseen", "", "Checking", WAIT, ""},
 		{"Remove needs no token", REMOVE, "old | old", "no-token", "Draining", DRAIN, ""},
 		{"a failed drain", ALL, "bare failed target | bare", "", "NotDrained!", WAIT, "kubectl delete pod ticdc-0"},
-		{"is tried again", ALL, "bare | bare failed retry-due", "", "Draining", DELETE, "trying again"},
+		{"is tried again", ALL, "bare | bare failed retry-due", "", "Draining", DELETE, "is tried again"},
 		{"a futile replacement", ALL, "bare target | bare", "futile", "InVain!", WAIT, "has replaced ticdc-0, but"},
 		{"whose name a new controller may not know", ALL, "bare | bare", "futile", "InVain!", WAIT, "the rollout has replaced a pod"},
 		{"is repeated", ALL, "bare target | bare", "futile waited", "Draining", DRAIN, "ticdc-0"},
@@ -486,6 +486,7 @@ static void a_healthy_table_fits_a_terminal(void **state)
 		if (td_situation_health(plan.situation) == TD_HEALTH_STALLED || plan.situation == emergency)
 			continue;
 		make_world(&examples[i % COUNT(examples)], &world);
+		world.pods[0].name = "tidb-cluster-ticdc-0"; /* as TiDB Operator names its pods */
 		td_plan_message(&world.snapshot, &plan, message);
 		note = strstr(message, ". Note: ");
 		columns = strlen(other_columns) + strlen(td_situation_reason(plan.situation));

@@ -154,7 +154,7 @@ static void describe_failed_check(const struct facts *facts, char *message)
 static void describe_settling_pod(const struct facts *facts, char *message)
 {
 	append(message, "%s is Ready, and must stay so for %s", facts->pod->name,
-	       facts->pod->stable ? "its owner's minReadySeconds" : "10 s");
+	       facts->pod->stable ? "minReadySeconds" : "10 s");
 }
 
 static void describe_stuck_pod(const struct facts *facts, char *message)
@@ -450,12 +450,10 @@ static const struct {
 					      .describe = describe_missing_pod},
 	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED,
 					     .describe = describe_missing_pod},
-	[TD_SITUATION_SIDECAR_RESTARTING] =
-		{"NewImage", TD_HEALTH_PROGRESSING,
-		 .text = "the sidecar of $pod restarts with the new image. TiCDC runs on"},
-	[TD_SITUATION_EXTERNAL_DRAIN] =
-		{"WaitingForPod", TD_HEALTH_PROGRESSING,
-		 .text = "$pod is being drained. Then its sidecar gets the new image"},
+	[TD_SITUATION_SIDECAR_RESTARTING] = {"NewImage", TD_HEALTH_PROGRESSING,
+					     .text = "the sidecar of $pod restarts. TiCDC runs on"},
+	[TD_SITUATION_EXTERNAL_DRAIN] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
+					 .text = "the new image waits for the drain of $pod"},
 	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING,
 					       .describe = describe_replacement},
 	[TD_SITUATION_FUTILE] = {"InVain", TD_HEALTH_STALLED, .describe = describe_futile},
@@ -468,20 +466,18 @@ static const struct {
 		{"NewImage", TD_HEALTH_PROGRESSING,
 		 .text = "the sidecar of $pod gets the new image. TiCDC runs on"},
 	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING,
-				   .text = "$pod is being drained: kubectl get drains -w"},
+				   .text = "$pod is draining: kubectl get drains -w"},
 	[TD_SITUATION_DRAIN_BLOCKED] = {"Draining", TD_HEALTH_STALLED,
 					.describe = describe_blocked_drain},
-	[TD_SITUATION_DRAIN_EXPIRED] =
-		{"Draining", TD_HEALTH_PROGRESSING,
-		 .text = "$pod may have got new work, so the controller drains it again"},
+	[TD_SITUATION_DRAIN_EXPIRED] = {"Draining", TD_HEALTH_PROGRESSING,
+					.text = "$pod may have got new work, and is drained again"},
 	[TD_SITUATION_DRAIN_FAILED] =
 		{"NotDrained", TD_HEALTH_STALLED,
 		 .text = "$pod could not be drained, and is tried again later. To see why: kubectl "
 			 "get drain $drain -o wide. Only if you cannot wait, replace it undrained: "
 			 "kubectl delete pod $pod"},
-	[TD_SITUATION_DRAIN_RETRY] =
-		{"Draining", TD_HEALTH_PROGRESSING,
-		 .text = "the last drain of $pod has failed. The controller is trying again"},
+	[TD_SITUATION_DRAIN_RETRY] = {"Draining", TD_HEALTH_PROGRESSING,
+				      .text = "the drain of $pod has failed, and is tried again"},
 	[TD_SITUATION_DRAIN_UNCONFIRMED] = {"NotDrained", TD_HEALTH_STALLED,
 					    .describe = describe_unconfirmed_drain},
 	[TD_SITUATION_EVICTING] = {"Replacing", TD_HEALTH_PROGRESSING,
