@@ -45,7 +45,10 @@ static bool would_mark(const struct td_core *core)
  * first pod in line waits: another may have requested its drain before it knew of this pod. */
 static bool has_waited_for_others(const struct td_core *core)
 {
-	int64_t wait_ms = MARK_MS + (int64_t)core->peers.ahead * HEAD_START_MS;
+	/* The sidecars notice the end of a mark up to one poll apart, which must not use up the
+	 * head start. */
+	int64_t skew_ms = core->any_mark_ms ? RETRY_MS : 0;
+	int64_t wait_ms = MARK_MS + (int64_t)core->peers.ahead * (HEAD_START_MS + skew_ms);
 
 	return !core->peers.has_contender ||
 	       td_unseen_for(core, TD_REQUEST_CAPTURES, core->any_mark_ms, wait_ms);

@@ -86,18 +86,32 @@ static void an_unmarked_pod_beside_a_mark_keeps_trying(void **state)
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 }
 
-static void the_order_holds_again_when_a_mark_has_gone(void **state)
+/* Returns the time from the end of another capture's mark, which has lasted for mark_ms, to the drain request. */
+static int64_t time_after_a_mark(unsigned ahead, int64_t mark_ms)
 {
 	struct script s;
 
-	(void)state;
 	begin_beside_a_mark(&s, TD_FAMILY_CLASSIC);
 	s.others.has_contender = true;
-	s.others.ahead = 1;
+	s.others.ahead = ahead;
 	script_delete(&s);
-	script_pass(&s, 20500);
+	script_pass(&s, mark_ms);
 	s.others.has_marked = false;
-	assert_in_range(time_until_drain_request(&s), 2000, 4000);
+	return time_until_drain_request(&s);
+}
+
+/* The sidecars list the captures at different moments, so they notice the end of a mark at different times. */
+static void the_order_holds_again_when_a_mark_has_gone(void **state)
+{
+	(void)state;
+	for (unsigned ahead = 0; ahead < 3; ahead++) {
+		for (int64_t first_ms = 20000; first_ms < 22000; first_ms += 250) {
+			int64_t turn_ms = time_after_a_mark(ahead, first_ms);
+
+			for (int64_t next_ms = 20000; next_ms < 22000; next_ms += 250)
+				assert_in_range(time_after_a_mark(ahead + 1, next_ms), turn_ms + 1000, turn_ms + 6000);
+		}
+	}
 }
 
 static void an_election_does_not_let_a_second_mark_through(void **state)
