@@ -391,6 +391,7 @@ static void the_status_is_true_now(void **state)
 		{"names what is in the way", LOOK, "bare | bare", "no-token", "Refused!", WAIT, "no-token"},
 		{"such as a budget", LOOK, "bare | bare", "budget", "Refused!", WAIT, "budget"},
 		{"unless a pod is away", LOOK, "bare terminating | bare", "budget", "WaitingForPod", WAIT, "ticdc-0"},
+		{"or missing", LOOK, "bare | bare", "budget missing", "WaitingForPod", WAIT, "only 2 of 3 pods exist"},
 		{"and what else would change", LOOK, "bare | bare", "staged", "Looking+", WAIT, "staged"},
 		{"and a wrong rolloutOnly", LOOK, "bare excluded", "only", "NoPods!", WAIT, ""},
 	};
