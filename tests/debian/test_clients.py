@@ -39,9 +39,9 @@ class Clients(unittest.TestCase):
     def add_program(self, name, text):
         write_program(self.home / "bin" / name, text)
 
-    def fetch(self, **variables):
-        return subprocess.run(["sh", SCRIPT, self.cache], capture_output=True, text=True, check=False, timeout=60,
-                              env={"PATH": str(self.home / "bin"), "HOME": str(self.home), **variables})
+    def fetch(self, *options, **variables):
+        return subprocess.run(["sh", SCRIPT, self.cache, *options], capture_output=True, text=True, check=False,
+                              timeout=60, env={"PATH": str(self.home / "bin"), "HOME": str(self.home), **variables})
 
     def cached(self, name):
         return subprocess.check_output([self.cache / "bin" / name], text=True).strip()
@@ -66,13 +66,25 @@ class Clients(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual([self.cached(name) for name in ("helm", "kubectl", "kubectl-current")],
                          ["v4.2.0", "v1.20.2", "v1.34.3"])
+        self.assertIn("helm: from conda, because PATH has no helm 4.0 or later\n", done.stdout)
 
     def test_all_that_is_missing_is_named(self):
         self.add_program("helm", "exit 1")
+        self.add_program("kubectl", "exit 1")
         self.add_program("promtool", "echo promtool, version 2.9.0")
         done = self.fetch()
         self.assertEqual(done.returncode, 1)
-        self.assertIn("CONTRIBUTING.md:\n  helm 4.0 or later\n  promtool 2.34 or later\n", done.stderr)
+        self.assertIn(".md:\n  helm 4.0 or later\n  kubectl 1.30 or later\n  promtool 2.34 or later\n", done.stderr)
+
+    def test_the_everyday_tests_need_no_registry(self):
+        (self.home / "bin/docker-registry").unlink()
+        self.assertEqual(self.fetch("--smoke").returncode, 0)
+        self.assertIn("docker-registry 2.7 or later", self.fetch().stderr)
+
+    def test_a_program_in_path_that_has_become_too_old_is_refused(self):
+        self.fetch()
+        self.add_program("helm", "echo v3.16.2")
+        self.assertIn("helm 4.0 or later", self.fetch().stderr)
 
     def test_a_program_that_has_left_path_is_found_again(self):
         self.fetch()

@@ -71,7 +71,7 @@ class Packages(unittest.TestCase):
             self.be_debian(uid=1000, sudo=sudo)
             done = self.make("test")
             self.assertNotEqual(done.returncode, 0)
-            self.assertRegex(done.stderr, "apt-get install .* ca-certificates .* libcmocka-dev .* skopeo\n")
+            self.assertRegex(done.stderr, "apt-get install .* ca-certificates .* libcmocka-dev .* python3\n")
             self.assertNotIn("gcc", done.stderr)
             self.assertEqual(self.installed(), {"gcc"})
             self.assertFalse((self.tree / "build").exists())
