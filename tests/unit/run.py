@@ -15,13 +15,16 @@ LIMIT_S = 300  # for a program that never stops working: in virtual time its own
 
 
 def run(program):
-    """Returns how many tests passed, how many failed, and all that the program said."""
+    """Returns how many tests passed, how many failed, and what the program said about the failures."""
     done = subprocess.run(["timeout", "--verbose", str(LIMIT_S), program], env={**os.environ, "CMOCKA_MESSAGE_OUTPUT": "STDOUT"},
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
     passed = len(re.findall(r"^\[       OK \]", done.stdout, re.MULTILINE))
     listed = re.search(r"^\[  FAILED  \] (\d+) test", done.stdout, re.MULTILINE)
     failed = int(listed[1]) if listed else int(done.returncode != 0)  # a crash or a leak counts as one
-    return passed, failed, f"{done.stdout}\nexit status {done.returncode}\n"
+    said = re.sub(r"(?m)^\[ RUN      \] (.*)\n\[       OK \] \1\n", "", done.stdout)
+    if listed:  # a failed assertion skips its test's clean-up, so the leaks would mislead
+        said = re.split(r"\n=+\n==\d+==ERROR: LeakSanitizer", said)[0]
+    return passed, failed, f"{said}\nexit status {done.returncode}\n"
 
 
 def main():
