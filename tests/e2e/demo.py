@@ -123,7 +123,7 @@ def delete(cluster, pod, note=""):
 
 
 def run(family):
-    print(f"\n-- {FAMILIES[family]}: 3 captures, 12 changefeeds, 600 tables", flush=True)
+    print(f"\n-- {FAMILIES[family]}: 3 captures (TiCDC pods), 12 changefeeds, 600 tables", flush=True)
     with cluster_of(family, early_allowed=family == "N0", changefeeds=12, sim_args=("--move-ms", "250")) as cluster:
         owner = cluster.ticdc_owner_pod()
         others = [pod for pod in cluster.pods if pod != owner]
@@ -131,8 +131,10 @@ def run(family):
             assert delete(cluster, others[0])["phase"] == "Undrained"
         else:
             request_drain(cluster, others[0])
-            for pod in others:
-                assert delete(cluster, pod)["phase"] == "Drained"
+            assert delete(cluster, others[0], ", which that request has drained")["phase"] == "Drained"
+            if family == "N1":
+                print("\n   Each deleted pod is replaced. TiCDC begins its next drain about 6 s after a drained pod has gone.")
+            assert delete(cluster, others[1])["phase"] == "Drained"
             owner = cluster.ticdc_owner_pod()
             assert delete(cluster, owner, ", which coordinates TiCDC")["phase"] == "Drained"
         show_drains([row_of(obj) for obj in cluster.kube("GET", DRAINS)["items"]])
