@@ -1,11 +1,11 @@
-/* See ticdc.h. Numbers in brackets are sections of the analysis of TiCDC's source that it is written from. */
+/* See ticdc.h. */
 #include "model.h"
 
 #define BATCH 10
 #define LEASE_MS 10000
-#define DELIST_MS 5000	/* after its key is gone, a capture stays in the list for this long (2.1) */
+#define DELIST_MS 5000	/* after its key is gone, a capture stays in the list for this long */
 #define GAUGE_MS 5000	/* the event broker counts its entries */
-#define BALANCE_MS 5000 /* tables of the old new architecture even out (4.7) */
+#define BALANCE_MS 5000 /* tables of the old new architecture even out */
 
 static bool is_maintainer(int piece)
 {
@@ -132,7 +132,7 @@ static void place(struct ticdc *t)
 {
 	bool frozen = !is_coordinated(t);
 
-	for (int c = 0; c < t->capture_count && t->arch == NATIVE; c++) /* until the drain is asked for anew (6.4) */
+	for (int c = 0; c < t->capture_count && t->arch == NATIVE; c++) /* until the drain is asked for anew */
 		frozen = frozen || (t->captures[c].listed && t->captures[c].liveness && t->target == NOBODY);
 	for (int i = 0; i < PIECES; i++) {
 		struct piece *piece = &t->pieces[i];
@@ -152,7 +152,7 @@ static void place(struct ticdc *t)
 
 /* ---- captures ---- */
 
-/* HTTP answers before it is registered (1). */
+/* HTTP answers before it is registered. */
 int ticdc_start(struct ticdc *t, bool is_old)
 {
 	t->captures[t->capture_count] = (struct capture){.runs = true,
@@ -188,7 +188,7 @@ static void lose_coordinator(struct ticdc *t)
 	t->clear_ms = 0;
 }
 
-/* Only who is not being drained runs (7). A dead capture that is still listed holds up the bootstrap. */
+/* Only who is not being drained runs. A dead capture that is still listed holds up the bootstrap. */
 static void elect(struct ticdc *t)
 {
 	int c = t->coordinator, next = NOBODY;
@@ -219,7 +219,7 @@ void ticdc_resign(struct ticdc *t)
 
 /* ---- drains ---- */
 
-/* By the coordinator's books (6.4): what nobody leads is not in them. */
+/* By the coordinator's books: what nobody leads is not in them. */
 static int count_left(const struct ticdc *t, int capture)
 {
 	int count = 0;
@@ -335,7 +335,7 @@ bool ticdc_move(struct ticdc *t, int capture, int classic_to)
 
 /* ---- time ---- */
 
-/* The old new architecture fills every capture evenly, whatever was moved (4.7). */
+/* The old new architecture fills every capture evenly, whatever was moved. */
 static void balance(struct ticdc *t)
 {
 	for (int i = 0; i < PIECES; i++) {

@@ -18,13 +18,13 @@
 enum arch {
 	NATIVE,
 	CLASSIC,
-	UNDRAINABLE, /* new architecture with the fake drain (6.3) */
+	UNDRAINABLE, /* new architecture with the fake drain */
 	ARCH_COUNT
 };
 
 struct capture {
 	bool runs, listed;
-	bool is_old;		    /* a build without the drain protocol (6.4) */
+	bool is_old;		    /* a build without the drain protocol */
 	int liveness;		    /* as its family says it */
 	int64_t list_ms, delist_ms; /* it joins and leaves TiCDC's list then */
 	int64_t place;		    /* in the election: the lowest wins */
@@ -43,7 +43,7 @@ struct piece {
 struct feed {
 	int64_t retry_ms; /* in backoff until then: it has no maintainer */
 	bool keeps;	  /* and its tables stay where they are; normally they are closed within a second (E) */
-	bool tracked;	  /* by the running drain (6.4) */
+	bool tracked;	  /* by the running drain */
 
 	/* Its classic scheduler. */
 	int target;	    /* the capture that it drains */

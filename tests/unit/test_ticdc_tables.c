@@ -1,5 +1,5 @@
-/* The tables of a changefeed on a capture: what is asked, in which order, and that nothing is taken for "none". test_ticdc_answer.c has the
- * single answers. */
+/* The tables of a changefeed on a capture: what is asked, in which order, and that nothing is taken for "none". test_ticdc_response.c has the
+ * single responses. */
 #include "ticdc_peer.h"
 
 #define OTHER "8a20c4f7-15de-4be2-8f3c-6e71b2d40b02"
