@@ -1,8 +1,9 @@
 /* The Lease with which pods take turns to move their work, if TiCDC has no working drain API. It is
  * best effort: a pod that has waited too long goes ahead without it.
  *
- * An annotation of the Lease records which captures are draining or drained
- * (managed/drain_state.h). Each sidecar keeps a copy of that record, in case the Lease is deleted.
+ * The Lease is also the drain notification: an annotation tells the other sidecars which captures
+ * are draining or drained (managed/drain_state.h). Each sidecar keeps a copy of that record, in
+ * case the Lease is deleted.
  *
  * The holder, "<pod>_<uid>", renews the Lease while it moves work. Each other sidecar uses its own
  * clock to decide when the Lease has expired, so clock skew does not matter. While no work moves,
