@@ -106,7 +106,7 @@ json_t *admission_inject(json_t *pod, const json_t *template, bool is_dry_run)
 	if (is_dry_run)
 		annotate(pod, "drain.ticdc.dev/rollout", json_incref(node_at(template, "spec.rollout")));
 	(void)json_object_set_new(node_at(pod, "spec"), "terminationGracePeriodSeconds",
-				  json_integer(world.traits.cuts_grace_periods ? 50 : world.traits.grace_s));
+				  json_integer(world.traits.cuts_grace_periods ? CUT_GRACE_S : world.traits.grace_s));
 	(void)json_object_set_new(item_with(containers, "name", "ticdc"), "lifecycle",
 				  json_pack("{s:{s:{s:O}}}", "preStop", "exec", "command", node_at(template, "spec.hook")));
 	(void)json_array_append(containers, node_at(template, "spec.sidecar"));

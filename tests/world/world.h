@@ -45,6 +45,7 @@
 #define METRICS_PORT 8320
 #define GATE_PORT 8321
 #define OWN_GRACE_S 30		    /* of a pod without a sidecar */
+#define CUT_GRACE_S 50		    /* of a new pod, by traits.cuts_grace_periods */
 #define NODE_MONITOR_MS SECONDS(40) /* the node controller marks a silent node's pods then */
 
 #define OWNERS_MAX 2

@@ -144,6 +144,7 @@ void judge_event(const json_t *event)
 static void judge_first_look(const json_t *template)
 {
 	bool has_pod_template = world.owners[0].kind != OWNER_GROUP;
+	bool is_grace_cut = world.traits.cuts_grace_periods && world.traits.grace_s > CUT_GRACE_S;
 	bool replaces_pods = false;
 
 	sim_count(sight_names[SAW_LOOK]);
@@ -157,7 +158,7 @@ static void judge_first_look(const json_t *template)
 	if (!replaces_pods || has_recent_mishap(OF(POD) | OF(REFUSAL) | OF(INJECTION) | OF(CONTROLLER)) ||
 	    is_injection_hidden())
 		return;
-	if (world.traits.cuts_grace_periods && !has_condition(template, "GracePeriodKept", "False"))
+	if (is_grace_cut && !has_condition(template, "GracePeriodKept", "False"))
 		sim_fail("rule 6: the first look does not show that the grace period is cut");
 	if (world.traits.has_staged_ticdc && has_pod_template && !has_condition(template, "TiCDCUnchanged", "False"))
 		sim_fail("rule 6: the first look does not show that TiCDC would change");
