@@ -394,6 +394,7 @@ static void the_status_is_true_now(void **state)
 		{"or missing", LOOK, "bare | bare", "budget missing", "WaitingForPod", WAIT, "only 2 of 3 pods exist"},
 		{"and what else would change", LOOK, "bare | bare", "staged", "Looking+", WAIT, "staged"},
 		{"and a wrong rolloutOnly", LOOK, "bare excluded", "only", "NoPods!", WAIT, ""},
+		{"unless its pod is missing", LOOK, "bare excluded", "only missing", "WaitingForPod", WAIT, "only 1 of 2"},
 	};
 
 	(void)state;

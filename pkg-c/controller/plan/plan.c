@@ -387,20 +387,16 @@ static struct td_plan plan_look_mode(const struct td_snapshot *snapshot)
 	const struct td_pod_snapshot *unseen = find_pod(snapshot, awaits_preview);
 	const struct td_pod_snapshot *away = td_find_unavailable_pod(snapshot, subject);
 	const struct td_condition *failed;
-	bool budget_refuses;
 
-	if (!subject || snapshot->missing_overdue)
+	/* While a pod is missing, the checks would blame the budget or rolloutOnly for that. */
+	if (!subject || (int64_t)snapshot->count < snapshot->expected)
 		return await_missing_pod(snapshot);
 	if (!snapshot->checks.complete || !snapshot->ticdc.surveyed)
 		return await_checks(snapshot, subject);
 	failed = td_blocking_check(snapshot, subject);
-	budget_refuses =
-		failed && failed == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
-	/* A budget is right to refuse while a pod is away or missing. A rollout would wait, too. */
-	if (budget_refuses && away)
+	/* A budget is right to refuse while a pod is away, and a rollout would wait, too. */
+	if (failed && away && failed == snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED])
 		return await_pod(snapshot, away);
-	if (budget_refuses && td_pod_is_missing(snapshot))
-		return await_missing_pod(snapshot);
 	if (failed)
 		return report_failed_check(failed, subject);
 	if (!find_pod(snapshot, is_included))
