@@ -25,6 +25,9 @@
 /* The last result is withdrawn after this many dry runs in a row without a verdict. A single one
  * may have met an election, or a pod that was just stopping. */
 #define MISSES_MAX 2
+/* TLS 1.3 refuses a client's certificate only after the client has finished its handshake. The
+ * reset that follows often hides the alert, so a dry run tries up to this many connections. */
+#define CONNECTIONS_MAX 12
 #define PROBE_NAME "ticdc-drain-probe"
 
 struct td_dry_run {
@@ -43,6 +46,7 @@ struct td_dry_run {
 	char sidecar[TD_ADDRESS_MAX];
 	struct td_ticdc_call *ticdc_call;
 	struct td_http_call *sidecar_call;
+	unsigned broken_connections;
 	enum td_family family;
 	/* Why TiCDC was not reached, while the sidecar is asked. */
 	struct td_error err;
@@ -182,7 +186,10 @@ static void on_family(const struct td_response *response, const struct td_error 
 	run->ticdc_call = NULL;
 	if (finish_if_values_are_wrong(run, err))
 		return;
-	if (err->code == TD_OK) {
+	if (err->code == TD_ERR_TRANSPORT && ++run->broken_connections < CONNECTIONS_MAX) {
+		run->ticdc_call = td_ticdc_detect_family(run->queue->context->ticdc, &run->endpoint,
+							 on_family, run);
+	} else if (err->code == TD_OK) {
 		run->family = response->family;
 		run->ticdc_call = td_ticdc_post_move_table(
 			run->queue->context->ticdc, run->family, &run->endpoint,
@@ -230,6 +237,7 @@ static void start(struct td_dry_run *run, const struct td_dry_run_scope *scope)
 	run->is_running = true;
 	run->running_key = scope->key;
 	run->login_was_refused = false;
+	run->broken_connections = 0;
 	locate(run, scope->pod);
 	if (td_config_validate_files(context->config, &err) == TD_OK) {
 		run->has_read_files = true;

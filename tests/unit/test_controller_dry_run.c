@@ -22,6 +22,8 @@ static const struct td_error reset = {.code = TD_ERR_TRANSPORT};
 struct cluster {
 	const struct td_error *detection, *move;
 	enum td_family family;
+	/* How many connections are reset before the detection gets its response. */
+	unsigned resets;
 	bool sidecar_refuses_settings;
 };
 
@@ -131,6 +133,8 @@ static bool play(struct cluster cluster)
 	test.cluster = cluster;
 	td_dry_run_start_or_wake(test.run, &test.scope, &clock);
 	was_asked = test.done != NULL;
+	for (unsigned i = 0; i < cluster.resets; i++)
+		respond(&reset);
 	respond(cluster.detection);
 	respond(cluster.move);
 	peer_run_for(&test.caches.peer, 100);
@@ -180,6 +184,16 @@ static void a_refused_handshake_is_evidence(void **state)
 	assert_result(TD_STATUS_FALSE, "WrongValues", "handshake");
 }
 
+static void a_reset_does_not_hide_a_refused_handshake(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		assert_true(play((struct cluster){.resets = 11, .detection = &wrong_certificate}));
+		assert_result(TD_STATUS_FALSE, "WrongValues", "handshake");
+		wait_s(10);
+	}
+}
+
 static void a_refused_login_is_evidence_and_is_not_repeated_for_a_minute(void **state)
 {
 	(void)state;
@@ -212,7 +226,7 @@ static void silence_is_no_evidence(void **state)
 	const struct cluster clusters[] = {
 		{.detection = &silence},
 		{.detection = &closed_port},
-		{.detection = &reset},
+		{.resets = 11, .detection = &reset},
 		{.detection = &no_leader, .sidecar_refuses_settings = true},
 		{.family = TD_FAMILY_CLASSIC, .detection = &success, .move = &no_leader},
 		{.family = TD_FAMILY_CLASSIC, .detection = &success, .move = &silence},
@@ -276,6 +290,7 @@ int main(void)
 		TEST(a_missing_certificate_is_evidence),
 		TEST(unless_a_newer_pod_is_ready_with_that_secret),
 		TEST(a_refused_handshake_is_evidence),
+		TEST(a_reset_does_not_hide_a_refused_handshake),
 		TEST(a_refused_login_is_evidence_and_is_not_repeated_for_a_minute),
 		TEST(a_login_that_no_tidb_has_checked_is_no_verdict),
 		TEST(a_sidecar_that_refuses_the_settings_is_evidence),
