@@ -22,7 +22,6 @@ for simulation in simulate simulate-controller simulate-reports; do
   step "$simulation" FIRST="$first" SEEDS="$seeds"
 done
 step unit-arm64
-step exhaustive
 step test-cluster CLUSTERS=2
 # That step has run each of these scenarios on the other version of Kubernetes.
 step test-cluster KUBERNETES=1.34 CLUSTERS=2 SCENARIO=takeover

@@ -113,7 +113,8 @@ static bool gains_nothing(const struct td_core *core)
 	/* A pod that stops takes its mark with it, so each later pod waits for that. */
 	int64_t patience_ms = STANDSTILL_MS + (int64_t)core->peers.ahead * GIVE_UP_MS;
 
-	return td_unseen_for(core, TD_REQUEST_COUNTS, core->gain_ms, patience_ms);
+	return td_core_is_fresh(core, TD_REQUEST_COUNTS) &&
+	       td_has_lasted(core->gain_ms, core->polls[TD_REQUEST_COUNTS].fresh_ms, patience_ms);
 }
 
 int64_t td_marks_move_interval_ms(const struct td_core *core)

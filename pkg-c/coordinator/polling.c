@@ -5,6 +5,9 @@
 
 void td_core_become(struct td_core *core, enum td_core_state state)
 {
+	/* Between two marks a drain alternates between these two states, which is no gain. */
+	if (core->state != TD_STATE_MOVING && core->state != TD_STATE_PROVING)
+		core->gain_ms = 0;
 	core->state = state;
 	core->entered_ms = core->clock.now_ms;
 	core->entered_event = ++core->events;

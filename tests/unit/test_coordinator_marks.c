@@ -331,6 +331,40 @@ static void only_a_new_low_restarts_the_minute(void **state)
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 30000), 20000, 23000);
 }
 
+static void a_capture_that_is_empty_only_for_moments_gives_up_too(void **state)
+{
+	struct script s;
+	int rounds = 0;
+
+	(void)state;
+	delete_between_two_marks(&s, 0);
+	for (; s.core.state == TD_STATE_MOVING && rounds < 10; rounds++) {
+		s.counts = (struct td_work_counts){0};
+		script_until(&s, TD_STATE_PROVING, 10000);
+		s.counts.dispatchers = 5;
+		script_pass(&s, 20000);
+	}
+	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
+	assert_int_equal(rounds, 3);
+}
+
+static void work_that_returns_to_a_drained_capture_gets_a_new_minute(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_beside_a_mark(&s, TD_FAMILY_CLASSIC);
+	s.status.liveness = TD_DRAINING;
+	request_drain(&s);
+	script_until(&s, TD_STATE_MOVING, 500);
+	s.counts = (struct td_work_counts){0};
+	script_until(&s, TD_STATE_DRAINED, 30000);
+	script_pass(&s, 100000);
+	s.counts.dispatchers = 5;
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 90000), 60000, 65000);
+}
+
 static void a_marked_pod_that_is_not_terminating_slows_down_but_goes_on(void **state)
 {
 	struct script s;
@@ -369,6 +403,8 @@ int main(void)
 		cmocka_unit_test(a_second_mark_is_noticed_during_a_drain),
 		cmocka_unit_test(the_most_urgent_of_two_marked_pods_gives_up_first),
 		cmocka_unit_test(only_a_new_low_restarts_the_minute),
+		cmocka_unit_test(a_capture_that_is_empty_only_for_moments_gives_up_too),
+		cmocka_unit_test(work_that_returns_to_a_drained_capture_gets_a_new_minute),
 		cmocka_unit_test(a_marked_pod_that_is_not_terminating_slows_down_but_goes_on),
 	};
 
