@@ -32,6 +32,7 @@ def scenario_other_replica_was_drained_and_stays():
         cluster.wait_phase("one", "Drained")
         last = Stop(cluster, next(pod for pod in cluster.pods if pod != empty.pod)).delete()
         wait_for("it is said", lambda: last.said(f"kubectl -n tidb delete pod {empty.pod}"), 8)
+        assert last.said("can take work only after it restarts")
         empty.delete().drained(30)
         last.drained(80)
 

@@ -95,6 +95,19 @@ static void paused_changefeeds_prove_the_only_pod_empty_at_once(void **state)
 	script_until(&s, TD_STATE_EMPTY, 1000);
 }
 
+static void a_list_that_starts_to_fail_is_no_pause(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_empty_and_alone(&s, TD_FAMILY_CLASSIC);
+	script_delete(&s);
+	script_pass(&s, 500);
+	assert_int_equal(s.asked[TD_REQUEST_CHANGEFEEDS], 1);
+	s.fails[TD_REQUEST_CHANGEFEEDS] = "500";
+	assert_in_range(script_until(&s, TD_STATE_EMPTY, 30000), 14500, 18000);
+}
+
 static void an_empty_pod_stays_while_it_may_be_needed_or_cannot_be_read(void **state)
 {
 	enum { OTHER_POD_STOPS, NO_COORDINATOR, METRICS_FAIL, WORK_ARRIVES, ONLY_REQUESTED, CASES };
@@ -127,6 +140,7 @@ int main(void)
 		cmocka_unit_test(incompatible_versions_end_no_drain_whose_work_leaves),
 		cmocka_unit_test(an_empty_pod_needs_no_destination),
 		cmocka_unit_test(paused_changefeeds_prove_the_only_pod_empty_at_once),
+		cmocka_unit_test(a_list_that_starts_to_fail_is_no_pause),
 		cmocka_unit_test(an_empty_pod_stays_while_it_may_be_needed_or_cannot_be_read),
 	};
 
