@@ -198,6 +198,9 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 		/* Until TiCDC's next list of captures arrives, assume that the other terminating
 		 * pods still run their captures. */
 		core->peers.has_terminating = desired->peers_terminating;
+	/* Between two marks, pods that are deleted together must give up one after the other. */
+	if (desired->pod_terminating && !old->pod_terminating)
+		core->gain_ms = 0;
 	if (!desired->successor_is_due)
 		core->no_successor_ms = 0;
 	if (old->endpoint_is_guess && !desired->endpoint_is_guess) {

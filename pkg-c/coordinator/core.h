@@ -435,7 +435,8 @@ struct td_core {
 	/* How many times this drain has asked TiCDC's coordinator to resign. */
 	unsigned resigns;
 	/* The capture's lowest count of tables since two classic captures have been marked, and
-	 * when it was first read. Without two marks, the last count. gain_ms is 0 before any. */
+	 * when it was first read. Without two marks, the last count. While gain_ms is 0, the next
+	 * count starts anew. */
 	uint32_t fewest_tables;
 	int64_t gain_ms;
 	/* When TiCDC last accepted the move of a single table, or 0 for never. */

@@ -113,6 +113,7 @@ static bool gains_nothing(const struct td_core *core)
 	/* A pod that stops takes its mark with it, so each later pod waits for that. */
 	int64_t patience_ms = STANDSTILL_MS + (int64_t)core->peers.ahead * GIVE_UP_MS;
 
+	/* The patience spans several states, so td_unseen_for() would restart it too often. */
 	return td_core_is_fresh(core, TD_REQUEST_COUNTS) &&
 	       td_has_lasted(core->gain_ms, core->polls[TD_REQUEST_COUNTS].fresh_ms, patience_ms);
 }

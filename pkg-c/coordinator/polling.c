@@ -5,8 +5,10 @@
 
 void td_core_become(struct td_core *core, enum td_core_state state)
 {
-	/* Between two marks a drain alternates between these two states, which is no gain. */
-	if (core->state != TD_STATE_MOVING && core->state != TD_STATE_PROVING)
+	bool was_moving_tables = core->state == TD_STATE_MOVING || core->state == TD_STATE_PROVING;
+
+	/* Between two marks a drain alternates between Moving and Proving, which is no gain. */
+	if (!was_moving_tables)
 		core->gain_ms = 0;
 	core->state = state;
 	core->entered_ms = core->clock.now_ms;

@@ -16,7 +16,8 @@
 /* The poll interval for following the progress of a drain. */
 #define POLL_SLOW_MS 1000
 
-/* Changes the state, and records when. No other function writes core->state. */
+/* Changes the state, and records when. No other function writes core->state. Leaving a state other
+ * than Moving or Proving restarts the patience of td_marks_are_deadlocked(). */
 void td_core_become(struct td_core *core, enum td_core_state state);
 
 /* Schedules the request if it was last sent at least every_ms ago. */

@@ -365,6 +365,22 @@ static void work_that_returns_to_a_drained_capture_gets_a_new_minute(void **stat
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 90000), 60000, 65000);
 }
 
+static void the_minute_begins_with_the_deletion(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (unsigned ahead = 0; ahead < 2; ahead++) {
+		begin_beside_a_mark(&s, TD_FAMILY_CLASSIC);
+		s.status.liveness = TD_DRAINING;
+		s.others.ahead = ahead;
+		request_drain(&s);
+		script_pass(&s, 100000);
+		script_delete(&s);
+		assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 90000), 60000 + 15000 * ahead, 64000 + 15000 * ahead);
+	}
+}
+
 static void a_marked_pod_that_is_not_terminating_slows_down_but_goes_on(void **state)
 {
 	struct script s;
@@ -403,6 +419,7 @@ int main(void)
 		cmocka_unit_test(a_second_mark_is_noticed_during_a_drain),
 		cmocka_unit_test(the_most_urgent_of_two_marked_pods_gives_up_first),
 		cmocka_unit_test(only_a_new_low_restarts_the_minute),
+		cmocka_unit_test(the_minute_begins_with_the_deletion),
 		cmocka_unit_test(a_capture_that_is_empty_only_for_moments_gives_up_too),
 		cmocka_unit_test(work_that_returns_to_a_drained_capture_gets_a_new_minute),
 		cmocka_unit_test(a_marked_pod_that_is_not_terminating_slows_down_but_goes_on),
