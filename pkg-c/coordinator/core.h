@@ -436,7 +436,7 @@ struct td_core {
 	unsigned resigns;
 	/* The capture's lowest count of tables since two classic captures have been marked, and
 	 * when it was first read. Without two marks, the last count. While gain_ms is 0, the next
-	 * count starts anew. */
+	 * count of tables becomes the lowest. */
 	uint32_t fewest_tables;
 	int64_t gain_ms;
 	/* When TiCDC last accepted the move of a single table, or 0 for never. */
