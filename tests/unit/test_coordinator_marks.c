@@ -16,11 +16,22 @@ static void request_drain(struct script *s)
 	script_want(s);
 }
 
-static void delete_between_two_marks(struct script *s, unsigned ahead)
+static void begin_between_two_marks(struct script *s, unsigned ahead)
 {
 	begin_beside_a_mark(s, TD_FAMILY_CLASSIC);
 	s->status.liveness = TD_DRAINING;
 	s->others.ahead = ahead;
+}
+
+static void request_between_two_marks(struct script *s, unsigned ahead)
+{
+	begin_between_two_marks(s, ahead);
+	request_drain(s);
+}
+
+static void delete_between_two_marks(struct script *s, unsigned ahead)
+{
+	begin_between_two_marks(s, ahead);
 	script_delete(s);
 	script_until(s, TD_STATE_MOVING, 500);
 }
@@ -353,9 +364,7 @@ static void work_that_returns_to_a_drained_capture_gets_a_new_minute(void **stat
 	struct script s;
 
 	(void)state;
-	begin_beside_a_mark(&s, TD_FAMILY_CLASSIC);
-	s.status.liveness = TD_DRAINING;
-	request_drain(&s);
+	request_between_two_marks(&s, 0);
 	script_until(&s, TD_STATE_MOVING, 500);
 	s.counts = (struct td_work_counts){0};
 	script_until(&s, TD_STATE_DRAINED, 30000);
@@ -365,16 +374,26 @@ static void work_that_returns_to_a_drained_capture_gets_a_new_minute(void **stat
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 90000), 60000, 65000);
 }
 
+static void work_that_returns_to_a_terminating_pod_gets_a_new_minute(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_between_two_marks(&s, 0);
+	s.counts = (struct td_work_counts){0};
+	script_until(&s, TD_STATE_EMPTY, 30000);
+	script_pass(&s, 100000);
+	s.counts.dispatchers = 5;
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 120000), 60000, 65000);
+}
+
 static void the_minute_begins_with_the_deletion(void **state)
 {
 	struct script s;
 
 	(void)state;
 	for (unsigned ahead = 0; ahead < 2; ahead++) {
-		begin_beside_a_mark(&s, TD_FAMILY_CLASSIC);
-		s.status.liveness = TD_DRAINING;
-		s.others.ahead = ahead;
-		request_drain(&s);
+		request_between_two_marks(&s, ahead);
 		script_pass(&s, 100000);
 		script_delete(&s);
 		assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 90000), 60000 + 15000 * ahead, 64000 + 15000 * ahead);
@@ -386,9 +405,7 @@ static void a_marked_pod_that_is_not_terminating_slows_down_but_goes_on(void **s
 	struct script s;
 
 	(void)state;
-	begin_beside_a_mark(&s, TD_FAMILY_CLASSIC);
-	s.status.liveness = TD_DRAINING;
-	request_drain(&s);
+	request_between_two_marks(&s, 0);
 	script_pass(&s, 62000);
 	assert_true(s.asked[TD_REQUEST_MOVE] > 100);
 	s.asked[TD_REQUEST_MOVE] = 0;
@@ -422,6 +439,7 @@ int main(void)
 		cmocka_unit_test(the_minute_begins_with_the_deletion),
 		cmocka_unit_test(a_capture_that_is_empty_only_for_moments_gives_up_too),
 		cmocka_unit_test(work_that_returns_to_a_drained_capture_gets_a_new_minute),
+		cmocka_unit_test(work_that_returns_to_a_terminating_pod_gets_a_new_minute),
 		cmocka_unit_test(a_marked_pod_that_is_not_terminating_slows_down_but_goes_on),
 	};
 
