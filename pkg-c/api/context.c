@@ -1,13 +1,13 @@
 /* Builds and sends Events. An Event is sent once and never retried. */
 #include "api/context.h"
 
+#include "api/drainrequest.h"
 #include "base/date.h"
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "api/drainrequest.h"
-#include "api/message.h"
+#include "messages/message.h"
 
 #include <inttypes.h>
 #include <stdio.h>

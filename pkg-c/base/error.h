@@ -32,7 +32,7 @@ enum td_error_code {
 
 /* Why a request failed. The code says what may have happened to the request, and the cause says
  * what has to change. It is set where the error arises, and the text of another program is
- * classified only there. Decisions and advice (api/advice.h) use the cause, never the text. */
+ * classified only there. Decisions and advice (messages/advice.h) use the cause, never the text. */
 enum td_error_cause {
 	TD_ERROR_CAUSE_UNKNOWN = 0,
 

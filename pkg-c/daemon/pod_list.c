@@ -1,8 +1,8 @@
 /* Explains why the pods cannot be listed, from the informer's last error. */
 #include "daemon/pod_list.h"
 
-#include "api/message.h"
 #include "base/text.h"
+#include "messages/message.h"
 
 bool td_pod_list_is_missing(const struct td_informer *pods, const char *token_advice,
 			    char into[TD_TEXT_MAX])

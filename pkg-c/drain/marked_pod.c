@@ -2,10 +2,10 @@
 #include "drain/marked_pod.h"
 
 #include "api/drainrequest.h"
-#include "api/message.h"
 #include "api/pod.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "messages/message.h"
 
 /* How long a drained pod may run on without a Warning. A rollout or a script deletes it sooner. */
 #define PATIENCE_MS 60000

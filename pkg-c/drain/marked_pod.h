@@ -5,7 +5,7 @@
 #define TD_DRAIN_MARKED_POD_H
 
 #include "api/context.h"
-#include "api/drain_status.h"
+#include "messages/drain_status.h"
 
 /* Whether a marked pod can be deleted without stopping any work. */
 enum td_restart_advice {

@@ -5,9 +5,9 @@
 #define TD_DRAIN_OUTCOME_H
 
 #include "api/drainrequest.h"
-#include "api/standstill.h"
 #include "drain/marked_pod.h"
 #include "drain/termination.h"
+#include "messages/standstill.h"
 
 struct td_outcome_input {
 	const struct td_core *core;

@@ -5,7 +5,7 @@
 #define TD_DRAIN_STANDSTILL_PROBE_H
 
 #include "api/context.h"
-#include "api/standstill.h"
+#include "messages/standstill.h"
 
 /* To initialize the struct, set `context`, and zero the rest. */
 struct td_standstill_probe {

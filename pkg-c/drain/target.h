@@ -6,9 +6,9 @@
 #define TD_DRAIN_TARGET_H
 
 #include "api/context.h"
-#include "api/drain_status.h"
 #include "drain/status_writer.h"
 #include "drain/termination.h"
+#include "messages/drain_status.h"
 
 struct td_target;
 

@@ -3,10 +3,10 @@
 #include "peers/live_read.h"
 
 #include "api/drainrequest.h"
-#include "api/message.h"
 #include "api/pod.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "messages/message.h"
 
 #include <stdlib.h>
 

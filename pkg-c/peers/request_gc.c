@@ -9,16 +9,16 @@
  * collector estimates the difference between the clocks, and corrects for it. */
 #include "peers/request_gc.h"
 
+#include "api/drainrequest.h"
+#include "api/pod.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/watchdog.h"
-#include "api/drainrequest.h"
-#include "api/message.h"
-#include "api/pod.h"
-#include "api/proof_age.h"
 #include "kube/version.h"
+#include "messages/message.h"
+#include "messages/proof_age.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,12 +5,12 @@
 #include "peers/still_running.h"
 
 #include "api/drainrequest.h"
-#include "api/message.h"
 #include "api/pod_endpoint.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "messages/message.h"
 
 #include <errno.h>
 #include <stdlib.h>

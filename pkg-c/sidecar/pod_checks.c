@@ -1,9 +1,9 @@
 /* Implements pod_checks.h. Each message names the cause and the fix. */
 #include "sidecar/pod_checks.h"
 
-#include "base/json.h"
-#include "api/message.h"
 #include "api/pod.h"
+#include "base/json.h"
+#include "messages/message.h"
 
 #include <stdio.h>
 #include <string.h>

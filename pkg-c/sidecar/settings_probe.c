@@ -2,11 +2,11 @@
  * then the credentials. */
 #include "sidecar/settings_probe.h"
 
+#include "api/pod.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "api/advice.h"
-#include "api/pod.h"
+#include "messages/advice.h"
 
 #include <stdlib.h>
 #include <string.h>

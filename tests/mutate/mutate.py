@@ -111,7 +111,7 @@ def tests_of(mutation):
         return drain_tests()
     if mutation.scenario:
         return [scenario_of(mutation)]
-    is_of_rollout = mutation.file.startswith(("pkg-c/controller/", "pkg-c/api/"))
+    is_of_rollout = mutation.file.startswith(("pkg-c/controller/", "pkg-c/api/", "pkg-c/messages/"))
     return controller_tests() if is_of_rollout else core_tests(mutation.file)
 
 

@@ -1,7 +1,7 @@
 /* Which drains get help, and what their reports say about the pace. */
 #include "coordinator_script.h"
 
-#include "api/drain_status.h"
+#include "messages/drain_status.h"
 
 /* A limit of 0 means no deadline. */
 static void begin(struct script *s, enum td_family family, uint32_t tables, int64_t limit_s)

@@ -4,7 +4,7 @@
 #ifndef TD_CONTROLLER_PROGRESS_H
 #define TD_CONTROLLER_PROGRESS_H
 
-#include "api/message.h"
+#include "messages/message.h"
 #include "ticdc/checkpoints.h"
 
 struct td_progress_input {

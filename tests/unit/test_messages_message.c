@@ -1,5 +1,5 @@
 /* Text from objects and from TiCDC stays text in a message. */
-#include "api/message.h"
+#include "messages/message.h"
 
 #include "base_test.h"
 

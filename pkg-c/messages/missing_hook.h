@@ -1,23 +1,16 @@
 /* The report of a pod whose TiCDC was stopped without its preStop hook, as in an image without
  * curl. The fault is in the pod's spec, so it repeats at each stop until the image or the hook
  * changes. The condition HookMissing therefore carries a checksum of both. */
-#ifndef TD_API_MISSING_HOOK_H
-#define TD_API_MISSING_HOOK_H
+#ifndef TD_MESSAGES_MISSING_HOOK_H
+#define TD_MESSAGES_MISSING_HOOK_H
 
-#include "api/drain_status.h"
-
-#include <jansson.h>
+#include "messages/drain_status.h"
 
 #define TD_MISSING_HOOK_FACT "TiCDC's preStop hook never reached the sidecar"
 #define TD_MISSING_HOOK_CURE                                                                       \
 	"Put curl 7.71 or later into TiCDC's image, or set the Helm value ticdc.hook to a "        \
 	"command that works there (docs/install.md)"
 #define TD_MISSING_HOOK TD_MISSING_HOOK_FACT ". " TD_MISSING_HOOK_CURE
-
-/* Returns the checksum of a container's image and preStop command: what cksum(1) prints for these
- * words, each followed by a space. The header that names the pod is left out. The kubectl plugin
- * computes the same for the pods that run now, so this must not change. */
-uint32_t td_hook_checksum(const json_t *container);
 
 /* Names the missing hook in the final status of a pod, which becomes a warning. The phase and the
  * reason stay. */

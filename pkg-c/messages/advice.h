@@ -1,7 +1,7 @@
 /* What to tell the user about a failed request to TiCDC. Reports, Events and conditions all take
  * their words from here, so one cause has one cure wherever it is shown. */
-#ifndef TD_API_ADVICE_H
-#define TD_API_ADVICE_H
+#ifndef TD_MESSAGES_ADVICE_H
+#define TD_MESSAGES_ADVICE_H
 
 #include "base/error.h"
 

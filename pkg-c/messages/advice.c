@@ -1,5 +1,5 @@
 /* The table of advice, with a row for each cause of an error. */
-#include "api/advice.h"
+#include "messages/advice.h"
 
 #include <assert.h>
 

@@ -1,6 +1,6 @@
 /* The status of a drain, which drain_status.c and the files that write its message share. */
-#ifndef TD_API_DRAIN_TYPES_H
-#define TD_API_DRAIN_TYPES_H
+#ifndef TD_MESSAGES_DRAIN_TYPES_H
+#define TD_MESSAGES_DRAIN_TYPES_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -46,7 +46,7 @@ struct td_drain_status {
 	enum td_obstacle obstacle;
 	/* If a terminating pod is Drained: when it was last seen empty. Otherwise 0. */
 	int64_t seen_empty_wall_ms;
-	/* True if TiCDC was stopped without its preStop hook. See api/missing_hook.h. */
+	/* True if TiCDC was stopped without its preStop hook. See messages/missing_hook.h. */
 	bool is_hook_missing;
 	uint32_t hook_checksum;
 	/* What is happening, and what the user can do about it. */

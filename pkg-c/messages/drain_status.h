@@ -1,11 +1,11 @@
 /* Computes the phase, reason and message of a drain from the drain's state machine (struct
  * td_core). The same message goes into the DrainRequest's status, the Events, the log and the
  * preStop hook's output. This module does no I/O. */
-#ifndef TD_API_DRAIN_STATUS_H
-#define TD_API_DRAIN_STATUS_H
+#ifndef TD_MESSAGES_DRAIN_STATUS_H
+#define TD_MESSAGES_DRAIN_STATUS_H
 
-#include "api/drain_types.h"
 #include "coordinator/core.h"
+#include "messages/drain_types.h"
 
 /* Returns the value of status.phase, such as "Drained". */
 const char *td_phase_name(enum td_phase phase);

@@ -1,5 +1,5 @@
 /* The table of advice. */
-#include "api/advice.h"
+#include "messages/advice.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Decides whether Drained still holds when a report is closed. */
-#include "api/proof_age.h"
+#include "messages/proof_age.h"
 
 #include "base/text.h"
 

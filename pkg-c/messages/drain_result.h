@@ -1,9 +1,9 @@
 /* Writes the message of a drain or a dry run that has its result. */
-#ifndef TD_API_DRAIN_RESULT_H
-#define TD_API_DRAIN_RESULT_H
+#ifndef TD_MESSAGES_DRAIN_RESULT_H
+#define TD_MESSAGES_DRAIN_RESULT_H
 
-#include "api/drain_types.h"
 #include "coordinator/core.h"
+#include "messages/drain_types.h"
 
 /* Writes the message for a drain that has ended before the capture was verified to be empty. */
 void td_drain_describe_undrained(const struct td_core *core, const char *pod,

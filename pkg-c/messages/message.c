@@ -1,6 +1,6 @@
 /* Prepares the messages of statuses and Events. It blanks out control characters, and makes the
  * kubectl commands in a message safe to paste into a shell. */
-#include "api/message.h"
+#include "messages/message.h"
 
 #include "base/buf.h"
 #include "base/json.h"

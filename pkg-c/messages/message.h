@@ -1,7 +1,7 @@
 /* Sanitizes the messages of statuses and Events. Users paste kubectl commands from these messages
  * into a shell, so untrusted text must not add shell syntax or control characters. */
-#ifndef TD_API_MESSAGE_H
-#define TD_API_MESSAGE_H
+#ifndef TD_MESSAGES_MESSAGE_H
+#define TD_MESSAGES_MESSAGE_H
 
 #include "coordinator/types.h"
 

@@ -1,9 +1,9 @@
 /* Writes the message of a drain that has no result yet, one function for each kind of state. */
-#ifndef TD_API_DRAIN_PROGRESS_H
-#define TD_API_DRAIN_PROGRESS_H
+#ifndef TD_MESSAGES_DRAIN_PROGRESS_H
+#define TD_MESSAGES_DRAIN_PROGRESS_H
 
-#include "api/drain_types.h"
 #include "coordinator/core.h"
+#include "messages/drain_types.h"
 
 void td_drain_describe_waiting(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret);

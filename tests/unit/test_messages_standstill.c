@@ -1,5 +1,5 @@
 /* When a drain stands still, and which changefeeds are blamed for it. */
-#include "api/standstill.h"
+#include "messages/standstill.h"
 
 #include "controller/plan/history.h"
 #include "coordinator_script.h"
