@@ -314,6 +314,7 @@ enum verdict ticdc_drain(struct ticdc *t, int capture, int *ret_left)
 
 void ticdc_move_table(struct ticdc *t, struct piece *table, int to)
 {
+	t->single_moves++;
 	if (t->arch != CLASSIC && table->to == NOBODY)
 		send(t, table, to);
 	else if (t->arch == CLASSIC && table->wish == NOBODY)
