@@ -5,26 +5,20 @@
 #include "coordinator/core.h"
 #include "messages/drain_types.h"
 
-/* Writes the message for a drain that has ended before the capture was verified to be empty. */
-void td_drain_describe_undrained(const struct td_core *core, const char *pod,
-				 const char *const *changefeeds, int64_t now_ms,
-				 struct td_drain_status *ret);
+/* Writes the message for a drain that has ended without a proof, by its cause in core->ending. */
+void td_drain_describe_ending(const struct td_core *core, const char *pod,
+			      const char *const *changefeeds, int64_t now_ms,
+			      struct td_drain_status *ret);
 
 /* Writes the status of a dry run that got no result. Its phase is Failed. (The phase Undrained is
  * only for a real drain.) */
 void td_drain_describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
 				      struct td_drain_status *ret);
 
-void td_drain_describe_no_other_capture(const struct td_core *core, const char *pod,
-					struct td_drain_status *ret);
-
 void td_drain_describe_drained(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret);
 
 void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret);
-
-void td_drain_describe_unregistered(const struct td_core *core, const char *pod,
-				    struct td_drain_status *ret);
 
 #endif

@@ -2,6 +2,7 @@
 #include "drain/outcome.h"
 
 #include "base_test.h"
+#include "core_state.h"
 
 struct test {
 	struct td_core core;
@@ -18,6 +19,7 @@ static void start(struct test *test, enum td_core_state state)
 	static const char *const no_changefeeds[] = {NULL};
 
 	*test = (struct test){.core = {.state = state,
+				       .ending = usual_ending(state),
 				       .status.id = "c-1",
 				       .desired = {.pod_terminating = true, .since_ms = 30000},
 				       .entered_ms = 80000},
@@ -406,7 +408,7 @@ static void a_request_that_gives_up_a_running_drain_names_the_pod_to_delete(void
 	test.core.responded_ms = 79000;
 	assert_ends_with(&test, "30 tables were not moved. TiCDC cannot cancel the drain, and gives the pod no work until "
 				"it restarts. To restart it: kubectl delete pod ticdc-1");
-	test.core.state = TD_STATE_NOWHERE_TO_GO;
+	end_for(&test.core, TD_ENDING_NO_DESTINATION);
 	assert_ends_with(&test, "To restart it: kubectl delete pod ticdc-1");
 	test.core.desired.is_remote = true; /* no hook would wait for the 30 tables */
 	assert_ends_with(&test, "Once a new DrainRequest shows it as Drained: kubectl delete pod ticdc-1");

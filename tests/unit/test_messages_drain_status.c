@@ -2,6 +2,7 @@
 #include "messages/drain_status.h"
 
 #include "base_test.h"
+#include "core_state.h"
 
 #include <jansson.h>
 
@@ -14,6 +15,7 @@ static const char *const nobody[] = {NULL};
 static struct td_core core_in(enum td_core_state state)
 {
 	struct td_core core = {.state = state,
+			       .ending = usual_ending(state),
 			       .initial_known = true,
 			       .initial = {.maintainers = 1, .dispatchers = 40},
 			       .counts = {.maintainers = 0, .dispatchers = 3},
@@ -214,21 +216,24 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 		    "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 0;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. How much work it holds is not known");
-	core.state = TD_STATE_UNRESPONSIVE;
+	end_for(&core, TD_ENDING_PROCESS_SILENT);
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond. See TiCDC's log, and check the Helm values "
 			   "ticdc.port and ticdc.tls. The last error: no answer in 3 s");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond any more. When it was last asked, it held 2 "
 			   "changefeeds and 3 tables. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. "
 			   "The last error: no answer in 3 s");
-	core.state = TD_STATE_UNDRAINABLE;
+	end_for(&core, TD_ENDING_MAINTAINERS_STAY);
 	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC cannot move the remaining work. 2 changefeeds and 3 tables were "
 			   "not moved. See TiCDC's log for the cause");
+	end_for(&core, TD_ENDING_HAND_OFF_OVER);
+	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC did not begin the drain. 2 changefeeds and 3 tables were not "
+			   "moved. Check that all TiCDC pods run a version that can be drained");
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 tables "
 			   "were not moved. Upgrade TiCDC to a version that can be drained, such as v8.5.8");
 	core.desired.pod_terminating = false;
-	core.state = TD_STATE_TIMED_OUT;
+	end_for(&core, TD_ENDING_DEADLINE);
 	assert_says(&core,
 		    "ticdc-1 was NOT drained: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.counts = (struct td_work_counts){0};
@@ -425,7 +430,7 @@ static void who_cannot_ask_ticdc_for_5_s_wants_help(void **state)
 		core.peers.coordinator[0] = '\0'; /* no other sidecar gets more out of TiCDC then */
 		assert_int_equal(words_for(&core, POD).wants_help,
 				 cases[i].wants_help && cases[i].kind == TD_REQUEST_STATUS);
-		core.state = TD_STATE_TIMED_OUT; /* there is nothing left to help with */
+		end_for(&core, TD_ENDING_DEADLINE); /* there is nothing left to help with */
 		assert_false(words_for(&core, POD).wants_help);
 	}
 }
@@ -506,7 +511,7 @@ static void changefeeds_that_nobody_can_move_are_named_whole(void **state)
 	(void)state;
 	td_drain_status_compute(&core, POD, two, 0, &summary);
 	assert_null(strstr(summary.message, "orders")); /* they can be moved */
-	core.unmovable_ms = 1;
+	end_for(&core, TD_ENDING_NO_MAINTAINER);
 	td_drain_status_compute(&core, POD, two, 0, &summary);
 	assert_non_null(strstr(summary.message, "cannot move (check them with cdc cli changefeed query): orders, bills"));
 
@@ -533,11 +538,15 @@ static void lost_or_stopping_peers_are_named_as_the_cause(void **state)
 	struct td_core core = core_in(TD_STATE_NOWHERE_TO_GO);
 
 	(void)state;
-	core.peer_loss.since_ms = 1;
+	core.peer_loss.since_ms = 1; /* a single failed probe is not why the drain has ended */
+	assert_null(strstr(words_for(&core, POD).message, "do not respond"));
+	end_for(&core, TD_ENDING_PEERS_LOST);
 	assert_non_null(strstr(words_for(&core, POD).message, "(the other captures do not respond)"));
-	core.no_successor_ms = core.polls[TD_REQUEST_PODS].fresh_ms = 1;
-	assert_non_null(strstr(words_for(&core, POD).message, "(the other captures do not respond)"));
-	core.polls[TD_REQUEST_PODS].fresh_ms += 30000;
+	end_for(&core, TD_ENDING_NO_COORDINATOR);
+	assert_non_null(strstr(words_for(&core, POD).message, "(TiCDC has no coordinator)"));
+	end_for(&core, TD_ENDING_NAMESPACE_DELETED);
+	assert_non_null(strstr(words_for(&core, POD).message, "(its namespace is being deleted)"));
+	end_for(&core, TD_ENDING_ALL_PODS_STOP);
 	assert_non_null(strstr(words_for(&core, POD).message, "(all TiCDC pods are terminating, and no new pod has come)"));
 }
 
@@ -593,6 +602,7 @@ static void giving_up_between_two_marks_names_the_other_pod(void **state)
 	(void)state;
 	core.desired.pod_terminating = true;
 	core.status.liveness = TD_DRAINING;
+	end_for(&core, TD_ENDING_TWO_DRAINING);
 	assert_non_null(strstr(words_for(&core, POD).message, "draining it and ticdc-0 at the same time"));
 	assert_null(strstr(words_for(&core, POD).message, "TiCDC's log"));
 }
@@ -617,10 +627,20 @@ static void incompatible_versions_are_named_with_their_cure(void **state)
 	core.family = TD_FAMILY_CLASSIC;
 	core.desired.pod_terminating = true;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
-	core.incompatible_ms = 1000;
-	core.last_incompatible_ms = 61000;
+	end_for(&core, TD_ENDING_TIKV_VERSION);
 	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses drains, because it does not support TiKV's version. 3 "
 			   "tables were not moved. Give TiCDC and TiKV the same version");
+}
+
+static void every_ending_has_a_message(void **state)
+{
+	struct td_core core = core_in(TD_STATE_MOVING);
+
+	(void)state;
+	for (enum td_ending ending = TD_ENDING_NONE + 1; ending < TD_ENDING_COUNT; ending++) {
+		end_for(&core, ending);
+		assert_non_null(strstr(words_for(&core, POD).message, POD));
+	}
 }
 
 int main(void)
@@ -653,6 +673,7 @@ int main(void)
 		cmocka_unit_test(giving_up_between_two_marks_names_the_other_pod),
 		cmocka_unit_test(only_a_marked_pod_is_promised_to_stay_empty),
 		cmocka_unit_test(incompatible_versions_are_named_with_their_cure),
+		cmocka_unit_test(every_ending_has_a_message),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,20 @@
+/* Every way in which a drain ends without a proof that its capture is empty. Only coordinator/
+ * includes this file. */
+#ifndef TD_COORDINATOR_ENDINGS_H
+#define TD_COORDINATOR_ENDINGS_H
+
+#include "coordinator/core.h"
+
+/* Ends the drain if a cause holds, and stores that cause. Otherwise schedules the requests that the
+ * tests of the causes need. */
+void td_endings_check(struct td_core *core);
+
+/* Returns the state to which a cause leads. */
+enum td_core_state td_ending_result(enum td_ending ending);
+
+/* Keeps polling a terminating pod after its drain has ended. If the capture was not in the TiCDC
+ * cluster and joins later, this restarts the drain. A helper that has given up also reads how much
+ * work is left when the pod stops. */
+void td_endings_watch_pod(struct td_core *core);
+
+#endif
