@@ -5,6 +5,9 @@
 
 #include "coordinator/core.h"
 
+/* Returns the number of maintainers and tables, which is what a drain moves. */
+uint32_t td_work_total(const struct td_work_counts *counts);
+
 /* True if the pod is terminating, or a DrainRequest asks to drain it. */
 bool td_core_wants_drain(const struct td_core *core);
 

@@ -6,7 +6,8 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # A test program runs many loops, so it must close their sockets, and find the ports that the kernel has chosen.
-FOR_TESTS = {"td_loop_free", "td_http_client_free", "td_http_server_port"}
+# Only tests check the invariants of the core.
+FOR_TESTS = {"td_core_broken_invariant", "td_loop_free", "td_http_client_free", "td_http_server_port"}
 COMMENT_OR_STRING = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.DOTALL)
 # A declaration or definition begins in the first column. A call never does.
 DECLARATION = re.compile(r"^(?!typedef)(?:\w[\w *]*[ *])?(td_\w+)\(", re.MULTILINE)

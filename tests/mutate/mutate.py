@@ -119,6 +119,8 @@ def first_failure(tree, mutation):
     """What notices it, or None."""
     for binary, command in tests_of(mutation):
         status, output = run(["make", "-s", "MODE=mutate", binary], tree)
+        if status and "static assertion failed" in output:
+            return "a static assertion"
         if status:
             sys.exit("mutate: %s does not build with a mutation of %s:\n%s" % (binary, mutation.file, output))
         status, output = run(command, tree)

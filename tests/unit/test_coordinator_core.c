@@ -1,6 +1,8 @@
 /* The core's contract: questions, answers, time, and whose process it is about. */
 #include "base_test.h"
+#include "coordinator/invariants.h"
 #include "coordinator_script.h"
+#include "core_state.h"
 
 #include "coordinator/polling.h"
 
@@ -218,8 +220,10 @@ static enum td_core_state next_state(enum td_core_state from, const struct td_de
 	struct td_request question;
 	struct td_core core;
 
-	td_core_init(&core, NULL, 1000);
+	td_core_init(&core, &(struct td_core_snapshot){.capture = "mine"}, 1000);
 	td_core_become(&core, from);
+	core.ending = usual_ending(from);
+	core.proof_ms = 1000;
 	td_core_set_desired(&core, goal, 1000);
 	(void)td_core_next_request(&core, 1000, &question);
 	return core.state;
@@ -475,6 +479,20 @@ static void it_is_remembered_when_the_sidecar_is_started_again(void **state)
 	assert_int_equal(s.core.initial.dispatchers, 200);
 }
 
+static void the_first_broken_invariant_is_named(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	assert_null(td_core_broken_invariant(&s.core));
+	s.core.empty_ms = s.now_ms;
+	assert_non_null(strstr(td_core_broken_invariant(&s.core), "empty_ms"));
+	s.core.ending = TD_ENDING_DEADLINE;
+	assert_non_null(strstr(td_core_broken_invariant(&s.core), "ending"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -503,6 +521,7 @@ int main(void)
 		cmocka_unit_test(old_answers_after_a_pause_end_nothing),
 		cmocka_unit_test(time_that_stands_still_makes_no_busy_loop),
 		cmocka_unit_test(every_state_has_a_name),
+		cmocka_unit_test(the_first_broken_invariant_is_named),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

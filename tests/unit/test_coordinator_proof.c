@@ -426,6 +426,39 @@ static void any_kind_of_work_keeps_a_capture_from_being_empty(void **state)
 		assert_true(td_work_counts_nonzero(&works[i]));
 }
 
+/* TiCDC has responded 0 for long, but after an error the next 0 may be a new owner's, which has yet to place tables. */
+static void a_zero_after_an_error_waits_for_tables_that_are_being_placed(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_CLASSIC);
+	s.left = 0;
+	script_delete(&s);
+	script_pass(&s, 3000);
+	s.fails[TD_REQUEST_DRAIN] = "election: no leader";
+	script_pass(&s, 1000);
+	s.counts.dispatchers = 0;
+	script_pass(&s, 3000);
+	s.fails[TD_REQUEST_DRAIN] = NULL;
+	assert_in_range(script_until(&s, TD_STATE_EMPTY, 3000), 1000, 3000);
+}
+
+static void a_late_read_with_work_voids_the_proof(void **state)
+{
+	struct td_response read;
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	read = s.answers[TD_REQUEST_COUNTS];
+	script_leave_nothing(&s);
+	script_until(&s, TD_STATE_EMPTY, 10000);
+	td_core_handle_response(&s.core, &read, s.now_ms);
+	assert_false(script_is_empty(&s));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -456,6 +489,8 @@ int main(void)
 		cmocka_unit_test(metrics_that_take_eleven_seconds_are_read_all_the_same),
 		cmocka_unit_test(tables_that_follow_the_first_zero_are_seen),
 		cmocka_unit_test(a_draining_classic_process_is_read_twice_too),
+		cmocka_unit_test(a_zero_after_an_error_waits_for_tables_that_are_being_placed),
+		cmocka_unit_test(a_late_read_with_work_voids_the_proof),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
