@@ -15,7 +15,7 @@ struct td_context {
 	struct td_kube_client *kube;
 	struct td_ticdc_client *ticdc;
 	/* The caches. Their values are struct td_pod and struct td_drainrequest. */
-	const struct td_informer *pods, *drains;
+	struct td_informer *pods, *drains;
 	const char *namespace_;
 	/* The pod to drain, and its TiCDC process. That is this program's own pod, unless is_remote
 	 * is true. */

@@ -13,8 +13,7 @@ void td_endings_check(struct td_core *core);
 enum td_core_state td_ending_result(enum td_ending ending);
 
 /* Keeps polling a terminating pod after its drain has ended. If the capture was not in the TiCDC
- * cluster and joins later, this restarts the drain. A helper that has given up also reads how much
- * work is left when the pod stops. */
+ * cluster and joins later, this restarts the drain. */
 void td_endings_watch_pod(struct td_core *core);
 
 #endif

@@ -49,13 +49,12 @@ void td_marked_pod_append_advice(enum td_restart_advice advice, const char *pod,
 		append_command(advice, "that pod", pod, message);
 }
 
-/* True if TiCDC has begun the drain. Its response can show that before the capture's status does.
- */
+/* True if TiCDC has begun the drain. In the new architecture, its response can show that before the
+ * capture's status does. A classic owner that is starting counts work, and begins nothing. */
 static bool has_begun(const struct td_core *core)
 {
-	bool has_own_drain = core->family == TD_FAMILY_NATIVE || core->family == TD_FAMILY_CLASSIC;
-
-	return core->status.liveness > TD_ALIVE || (has_own_drain && core->has_slot);
+	return core->status.liveness > TD_ALIVE ||
+	       (core->family == TD_FAMILY_NATIVE && core->has_slot);
 }
 
 /* True if the capture's status is known from a response, and TiCDC has not failed to give it since.

@@ -298,6 +298,15 @@ struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client 
 	return informer;
 }
 
+void td_informer_relist(struct td_informer *informer)
+{
+	if (informer->reflector.state == TD_REFLECTOR_LISTING)
+		return;
+	informer->call = td_kube_cancel(informer->call);
+	td_reflector_relist(&informer->reflector);
+	td_timer_arm(informer->timer, 0);
+}
+
 int64_t td_informer_staleness_ms(const struct td_informer *informer)
 {
 	int64_t confirmed_ms = informer->reflector.confirmed_ms;

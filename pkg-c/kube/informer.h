@@ -44,6 +44,9 @@ struct td_informer_options {
 struct td_informer *td_informer_new(struct td_loop *loop, struct td_kube_client *client,
 				    const struct td_informer_options *options);
 
+/* Replaces the watch by a new list and watch, for a caller that has found the cache behind. */
+void td_informer_relist(struct td_informer *informer);
+
 /* Returns the age of the cache: the time since the last list, watch event or bookmark. Returns -1
  * until the first list is complete. Bookmarks normally keep the age below 75 s. Without bookmarks,
  * repeated lists keep it below three minutes. */

@@ -45,6 +45,11 @@ void td_reflector_init(struct td_reflector *reflector, uint64_t seed)
 {
 	*reflector = (struct td_reflector){.confirmed_ms = -1};
 	memcpy(reflector->random, &seed, sizeof(reflector->random));
+	td_reflector_relist(reflector);
+}
+
+void td_reflector_relist(struct td_reflector *reflector)
+{
 	set_state(reflector, TD_REFLECTOR_LIST_DUE, INT64_MIN);
 }
 

@@ -71,6 +71,9 @@ void td_reflector_init(struct td_reflector *reflector, uint64_t seed);
  * once, so the caller must start it immediately. */
 struct td_reflector_action td_reflector_next(struct td_reflector *reflector, int64_t now_ms);
 
+/* Makes a list due now. The caller must have cancelled its list or watch. */
+void td_reflector_relist(struct td_reflector *reflector);
+
 /* These two functions report progress to the reflector. Call the first after storing a complete
  * list, and the second after a watch event or bookmark.
  *

@@ -1550,7 +1550,7 @@ static void a_process_that_never_said_who_it_is_is_let_go_after_30_seconds(void 
 	assert_in_range(script_until(&s, TD_STATE_UNRESPONSIVE, 40000), 29000, 33000);
 }
 
-static void a_remote_drain_that_gave_up_keeps_the_counts_current(void **state)
+static void a_drain_that_gave_up_keeps_the_counts_current(void **state)
 {
 	(void)state;
 	for (int is_remote = 0; is_remote < 2; is_remote++) {
@@ -1563,7 +1563,7 @@ static void a_remote_drain_that_gave_up_keeps_the_counts_current(void **state)
 		script_until(&s, TD_STATE_TIMED_OUT, 10000);
 		s.counts.dispatchers = 30;
 		script_pass(&s, 3100);
-		assert_int_equal(s.core.counts.dispatchers, is_remote ? 30 : 10);
+		assert_int_equal(s.core.counts.dispatchers, 30);
 	}
 }
 
@@ -1753,7 +1753,7 @@ int main(void)
 		cmocka_unit_test(slow_moves_of_a_hand_off_are_waited_for_without_a_third_request),
 		cmocka_unit_test(a_round_of_a_hand_off_can_take_several_passes),
 		cmocka_unit_test(a_restart_of_the_sidecar_adds_no_round),
-		cmocka_unit_test(a_remote_drain_that_gave_up_keeps_the_counts_current),
+		cmocka_unit_test(a_drain_that_gave_up_keeps_the_counts_current),
 		cmocka_unit_test(a_drain_begins_again_when_the_process_registers_late),
 		cmocka_unit_test(the_first_proof_is_not_delayed_by_a_terminating_peer),
 		cmocka_unit_test(a_remote_coordinator_does_not_wait_long_for_a_drained_pod),

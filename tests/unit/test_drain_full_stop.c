@@ -5,6 +5,7 @@
 #include "kube_peer.h"
 
 #include "drain/full_stop.h"
+#include "drain/live_pods.h"
 
 struct test {
 	struct peer peer;
@@ -137,11 +138,36 @@ static void only_a_whole_list_and_a_working_watch_confirm(void **state)
 	assert_false(is_confirmed(list_of("a-1 a-2"), false, 90000));
 }
 
+static void a_list_shows_whether_the_cache_is_behind(void **state)
+{
+	static const char *const changed[] = {"a-1", "a-1 a-2", "a-1 +a-3", "+a-0 a-1 +a-2"};
+	struct test test = {0};
+	struct td_informer *pods;
+
+	(void)state;
+	peer_start(&test.peer, on_request, &test);
+	pods = cache_of(&test, "a-1 +a-2");
+	assert_int_equal(td_live_pods_compare(pods, NULL), TD_POD_CACHE_UNCHECKED);
+	for (size_t i = 0; i < COUNT(changed); i++) {
+		test.list = list_of(changed[i]);
+		assert_int_equal(td_live_pods_compare(pods, test.list), TD_POD_CACHE_BEHIND);
+		json_decref(test.list);
+	}
+	test.list = list_of("+a-0");
+	td_informer_relist(pods);
+	peer_run_for(&test.peer, 100);
+	assert_int_equal(td_live_pods_compare(pods, test.list), TD_POD_CACHE_CURRENT);
+	json_decref(test.list);
+	KEEP_UNTIL_EXIT(pods);
+	peer_stop(&test.peer);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_successor_is_due_when_its_owner_could_create_it),
 		cmocka_unit_test(only_a_whole_list_and_a_working_watch_confirm),
+		cmocka_unit_test(a_list_shows_whether_the_cache_is_behind),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

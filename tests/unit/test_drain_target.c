@@ -174,6 +174,7 @@ static void whether_ticdc_runs_is_told_by_the_kubelet_and_by_its_hook(void **sta
 		struct test test;
 
 		start(&test, cases[i].pod, "", NULL, true);
+		test.ending.hooks_run_ms = test.ending.since_ms;
 		test.ending.sidecar_hook_alone_ms =
 			cases[i].is_alone ? td_loop_now_ms(test.cluster.peer.loop) - TD_HOOK_ALONE_MS : 0;
 		reconcile(&test);

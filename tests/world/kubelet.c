@@ -225,7 +225,7 @@ static void assign_address(struct pod *pod)
 	FOR_EACH_POD (other)
 		if (other->is_gone && other->owner == pod->owner && other->ordinal == pod->ordinal)
 			predecessor = other;
-	if (predecessor && !is_address_taken(predecessor->ip) && sim_chance(300))
+	if (predecessor && !is_address_taken(predecessor->ip) && (world.traits.keeps_addresses || sim_chance(300)))
 		(void)td_strlcpy_utf8(pod->ip, sizeof(pod->ip), predecessor->ip);
 	else
 		(void)snprintf(pod->ip, sizeof(pod->ip), "10.0.0.%d", (unsigned char)(pod - world.pods + 1));
@@ -286,6 +286,8 @@ void pod_delete_within(struct pod *pod, int64_t grace_s)
 		pod->deleted_ms = sim_now_ms();
 	pod->grace_ms = grace_s * SECOND;
 	pod->noticed_ms = sim_now_ms() + sim_range(0, sim_chance(100) ? 8 * SECOND : SECOND);
+	if (world.traits.kubelet_delay_ms)
+		pod->noticed_ms = sim_now_ms() + world.traits.kubelet_delay_ms;
 	if (grace_s)
 		(void)api_patch("pods", pod->name, pod_deletion_patch(pod));
 	else

@@ -24,11 +24,19 @@ static bool can_sidecar_tell(const struct pod *pod)
 	return has_been_sound(pod, CAUSE_MS) && !is_recent(truth->blind_ms, CAUSE_MS);
 }
 
+/* A native coordinator keeps work off its target at once, and the mark follows. */
+static bool has_drain_begun(const struct pod *pod)
+{
+	bool is_target = is_serving(&pod->ticdc) && world.ticdc.target == pod->capture;
+
+	return is_draining(pod) || (world.ticdc.arch == NATIVE && is_target);
+}
+
 void judge_marked_pods(void)
 {
 	FOR_EACH_REPLICA (pod) {
 		struct marked_pod *marked = &marked_pods[pod - world.pods];
-		bool stays = is_draining(pod) && !pod_is_terminating(pod);
+		bool stays = has_drain_begun(pod) && !pod_is_terminating(pod);
 
 		if (stays)
 			marked->stayed_ms = sim_now_ms();
@@ -65,6 +73,7 @@ static void judge_named_pod(const struct pod *pod, const struct pod *sender, con
 
 void judge_drained_pod_warning(const json_t *event, const struct pod *sender)
 {
+	judge_marked_pods(); /* the drain may have begun since the last look */
 	sim_trace("event", "%s", text_at(event, "message"));
 	FOR_EACH_POD (pod)
 		if (is_equal(pod->uid, text_at(event, "involvedObject.uid")))
