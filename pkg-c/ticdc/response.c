@@ -171,6 +171,7 @@ bool td_ticdc_parse_status(const struct td_http_response *response, struct td_ca
 {
 	json_t *root = td_ticdc_response_json(response, 200, 0, err);
 	const char *id = td_ticdc_text(root, "id");
+	const char *version = td_ticdc_text(root, "version");
 	bool is_classic = ret_is_classic && !json_object_get(root, "liveness");
 	/* The ID is empty while a process is starting. */
 	bool has_id = id && (id[0] == '\0' || td_ticdc_is_id(id));
@@ -182,6 +183,8 @@ bool td_ticdc_parse_status(const struct td_http_response *response, struct td_ca
 	if (is_valid) {
 		(void)td_strlcpy_utf8(ret->id, sizeof(ret->id), id);
 		ret->liveness = (int)liveness;
+		if (!version || !td_strlcpy_utf8(ret->version, sizeof(ret->version), version))
+			ret->version[0] = '\0';
 		if (ret_is_classic)
 			*ret_is_classic = is_classic;
 	} else if (root) {

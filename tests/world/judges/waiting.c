@@ -2,7 +2,7 @@
  *
  *  - A coordinator does not resign for peers that do not respond.
  *  - When all pods are terminating, they give up their drains once a successor is overdue.
- *  - A pod gives up its drain if TiCDC refuses it for TiKV's version. */
+ *  - A pod gives up its drain if TiCDC refuses it for TiKV's version, or stands still for its own versions. */
 #include "truth.h"
 
 #include <string.h>
@@ -24,9 +24,11 @@ static bool waits_in_hook(const struct pod *pod)
 
 void judge_refused_drains(void)
 {
+	bool is_futile = world.traits.has_newer_tikv || cluster_has_version_conflict();
+
 	FOR_EACH_REPLICA (pod)
-		if (world.traits.has_newer_tikv && waits_in_hook(pod) && !is_recent(pod->deleted_ms, REFUSED_MS))
-			sim_fail("%s still waits for a drain that TiCDC refuses for TiKV's version", pod->name);
+		if (is_futile && waits_in_hook(pod) && !is_recent(pod->deleted_ms, REFUSED_MS))
+			sim_fail("%s still waits for a drain that the cluster's versions rule out", pod->name);
 }
 
 /* ---- all pods stop ---- */
