@@ -643,6 +643,20 @@ static void every_ending_has_a_message(void **state)
 	}
 }
 
+static void conflicting_versions_are_named(void **state)
+{
+	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
+
+	(void)state;
+	end_for(&core, TD_ENDING_VERSION_CONFLICT);
+	core.family = TD_FAMILY_CLASSIC;
+	core.counts.dispatchers = 1;
+	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	core.peers = (struct td_peers){.conflicting_versions = "v6.5.12, v8.1.2"};
+	assert_says(&core, "ticdc-1 was NOT drained: TiCDC stops all changefeeds while these versions run together: "
+			   "v6.5.12, v8.1.2. 1 table was not moved. Replace pods until all run the same version");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -674,6 +688,7 @@ int main(void)
 		cmocka_unit_test(only_a_marked_pod_is_promised_to_stay_empty),
 		cmocka_unit_test(incompatible_versions_are_named_with_their_cure),
 		cmocka_unit_test(every_ending_has_a_message),
+		cmocka_unit_test(conflicting_versions_are_named),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -122,10 +122,22 @@ static bool must_free_slot(const struct pod *helper)
 	return false;
 }
 
+/* The version of such a capture cannot be read, and stops to count in a moment. */
+static bool is_dead_capture_listed(void)
+{
+	for (int c = 0; c < world.ticdc.capture_count; c++)
+		if (world.ticdc.captures[c].listed && !world.ticdc.captures[c].runs)
+			return true;
+	return false;
+}
+
 void judge_own_resignation(const struct pod *pod)
 {
 	bool has_heard_peer = has_responding_peer(pod) || is_recent(truth_of(pod)->peer_ms, UNHEARD_MS);
 
+	/* Such an owner never finishes its resignation, and refuses all requests from then on. */
+	if (cluster_has_version_conflict() && !is_dead_capture_listed())
+		sim_fail("%s asks the owner to resign, although the versions conflict", pod->name);
 	if (pod->capture == world.ticdc.coordinator && !has_heard_peer && !must_free_slot(pod))
 		sim_fail("%s resigns as the coordinator, although no peer responds", pod->name);
 }
