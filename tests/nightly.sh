@@ -21,6 +21,7 @@ echo "The seeds begin at $first."
 for simulation in simulate simulate-controller simulate-reports; do
   step "$simulation" FIRST="$first" SEEDS="$seeds"
 done
+step costs
 step unit-arm64
 step test-cluster CLUSTERS=2
 # That step has run each of these scenarios on the other version of Kubernetes.
