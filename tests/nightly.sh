@@ -21,6 +21,7 @@ echo "The seeds begin at $first."
 for simulation in simulate simulate-controller simulate-reports; do
   step "$simulation" FIRST="$first" SEEDS="$seeds"
 done
+step simulate-moves FIRST="$first" SEEDS=$((seeds / 10 + 1)) # its lives take ten times as long
 step costs
 step unit-arm64
 step test-cluster CLUSTERS=2

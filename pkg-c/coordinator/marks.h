@@ -5,14 +5,22 @@
  * process's life, and the tables of each marked capture go to the emptiest other capture, marked or
  * not. So two marked captures fill each other forever. The rules are:
  *  1. The sidecar requests a drain only if it has just seen that no other capture is marked.
- *  2. Beside a marked capture, a terminating pod moves its tables one by one. That mark keeps
- *     TiCDC's balancer from returning them. A DrainRequest waits instead.
- *  3. If two captures are marked anyway, both move their tables one by one. If that gains nothing,
+ *  2. Beside the mark of a terminating pod, a drain waits while it has time. Any single move would
+ *     pause TiCDC's drain of that pod.
+ *  3. Otherwise a terminating pod moves its tables one by one. The other mark keeps TiCDC's
+ *     balancer from returning them. A DrainRequest waits instead.
+ *  4. If two captures are marked anyway, both move their tables one by one. If that gains nothing,
  *     the most urgent pod stops, so that the others can be drained. */
 #ifndef TD_COORDINATOR_MARKS_H
 #define TD_COORDINATOR_MARKS_H
 
 #include "coordinator/core.h"
+
+/* True if a classic drain must wait for another mark to end. */
+bool td_marks_must_wait(const struct td_core *core);
+
+/* True if the local capture and another are both marked. */
+bool td_marks_are_two(const struct td_core *core);
 
 /* Withholds a scheduled drain request that might mark a second capture, and schedules the list of
  * captures that decides that. */

@@ -1,4 +1,4 @@
-/* Chooses how many tables move at a time in a drain that would miss its deadline. Each moved table
+/* Chooses how many tables move at a time in a drain that gets batches. Each moved table
  * is scanned anew, and TiKV limits the number of concurrent scans. Beyond that, more moves make
  * each table stand still for longer. So the batch grows while moves stay quick, and shrinks when
  * they slow down. */

@@ -108,6 +108,14 @@ void td_budget_spend(struct td_budget *budget, unsigned connections, int64_t now
 	spending->connections += connections;
 }
 
+void td_budget_refund(struct td_budget *budget, unsigned connections, int64_t spent_ms)
+{
+	int64_t second = spent_ms / 1000;
+
+	if (budget && budget->spent[second % TD_BUDGET_SECONDS].second == second)
+		budget->spent[second % TD_BUDGET_SECONDS].connections -= connections;
+}
+
 void td_budget_exhaust(struct td_budget *budget, int64_t now_ms)
 {
 	td_budget_spend(budget, CONNECTIONS_MAX, now_ms);

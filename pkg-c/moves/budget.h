@@ -16,7 +16,7 @@
 #define TD_COST_DIRECT 1
 #define TD_COST_FORWARDED 2
 /* The most that listing a changefeed's tables can cost. With a redo log it has two lists. */
-#define TD_COST_LISTING (2 * TD_COST_FORWARDED)
+#define TD_COST_LISTING 4
 
 /* Initialize it with {0}. */
 struct td_budget {
@@ -39,9 +39,11 @@ unsigned td_budget_share(const struct td_context *context);
 /* Returns how many more connections may be left now. */
 unsigned td_budget_left(const struct td_budget *budget, int64_t now_ms);
 
-/* For these two functions, a budget of NULL means that requests cost nothing. */
+/* For these three functions, a budget of NULL means that requests cost nothing. */
 bool td_budget_covers(const struct td_budget *budget, size_t connections, int64_t now_ms);
 void td_budget_spend(struct td_budget *budget, unsigned connections, int64_t now_ms);
+/* Takes back what was spent at spent_ms, for a request that has left no connection. */
+void td_budget_refund(struct td_budget *budget, unsigned connections, int64_t spent_ms);
 
 /* Leaves nothing to spend for TD_BUDGET_SECONDS, whatever the share is. */
 void td_budget_exhaust(struct td_budget *budget, int64_t now_ms);

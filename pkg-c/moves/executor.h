@@ -1,11 +1,10 @@
 /* Moves work off one capture (the "source"). It reads the source's metrics, lists its tables, and
- * asks TiCDC for the moves that moves/drain_scheduler.h chooses. */
+ * asks TiCDC for the moves that moves/drain_scheduler.h chooses. No other code moves work. */
 #ifndef TD_MOVES_EXECUTOR_H
 #define TD_MOVES_EXECUTOR_H
 
 #include "coordinator/core.h"
 #include "moves/budget.h"
-#include "moves/move_set.h"
 #include "moves/node_manager.h"
 #include "api/context.h"
 
@@ -26,19 +25,16 @@ struct td_executor_options {
 	/* An array, indexed by enum td_work_kind, of how much work stays on the source capture. If
 	 * NULL, all work is moved. */
 	const uint32_t *keep;
-	/* Optional. The executor skips the tables in this set, and adds each table whose move TiCDC
-	 * accepts. */
-	struct td_move_set *moved;
 	/* Optional. The executor pays for each request from this budget, and sends none that it
 	 * cannot pay for. */
 	struct td_budget *budget;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);
-	/* Optional. If set, the executor requests each move once, without waiting for the work to
-	 * leave, and then calls this function with the result. The function may free the executor.
-	 * If NULL, the executor retries until the work has left. */
-	void (*pass_finished)(const struct td_response *response, void *userdata);
+	/* Optional. If set, the caller begins each pass, and this function gets its result once the
+	 * pass is over or has to wait. If NULL, the executor makes steady passes until the work has
+	 * left. */
+	void (*pass_settled)(const struct td_response *response, void *userdata);
 	void *userdata;
 };
 
@@ -50,6 +46,19 @@ struct td_executor *td_executor_free(struct td_executor *executor);
 void td_executor_set_destinations(struct td_executor *executor, const struct td_node *nodes,
 				  size_t count);
 void td_executor_observe(struct td_executor *executor, const struct td_capture_load *load);
+
+/* Replaces the current pass. `kinds` is a set of enum td_move_kind. unaided_move_ms is the mean
+ * duration of a move in TiCDC's own drain, for batches. */
+void td_executor_begin_pass(struct td_executor *executor, unsigned kinds, int64_t unaided_move_ms);
+
+/* Stops the current pass if it makes moves that are not among `kinds`. Each table may then get a
+ * new request. */
+void td_executor_restrict(struct td_executor *executor, unsigned kinds);
+
+/* True if the executor was made for this capture and this family. */
+bool td_executor_fits(const struct td_executor *executor, const char *capture,
+		      enum td_family family);
+
 bool td_executor_is_done(const struct td_executor *executor);
 
 #endif

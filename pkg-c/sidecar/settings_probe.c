@@ -92,8 +92,8 @@ static void on_family(const struct td_response *response, const struct td_error 
 		return;
 	}
 	(void)td_ticdc_post_move_table(context->ticdc, response->family, &context->process,
-				       "default/" PROBE_NAME, (struct td_table){1, 0}, PROBE_NAME,
-				       on_moved, probe);
+				       "default/" PROBE_NAME, (struct td_table){.id = 1},
+				       PROBE_NAME, on_moved, probe);
 }
 
 /* ---- TiCDC's address ---- */

@@ -229,7 +229,7 @@ static void format_move_path(struct td_table table, const char *to_capture, bool
 
 /* Asks TiCDC to move one table to another capture.
  *
- * TiCDC rejects this request for a table that is split into several key ranges. Its endpoint for
+ * This request cannot move a table that is split into several key ranges. TiCDC's endpoint for
  * split tables is deliberately not used: if that endpoint collides with another move, it rolls back
  * and may lose a key range. */
 struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
@@ -240,9 +240,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 					       void *userdata)
 {
 	bool is_classic = family == TD_FAMILY_CLASSIC;
-	/* TiCDC's classic architecture can move tables only for changefeeds named "default/...". */
-	bool has_movable_keyspace = !is_classic || strncmp(changefeed, "default/", 8) == 0;
-	bool is_valid = td_ticdc_is_id(to_capture) && has_movable_keyspace;
+	bool is_valid = td_ticdc_is_id(to_capture) && td_ticdc_can_move_tables(family, changefeed);
 	char path[MOVE_PATH_MAX];
 	char body[TD_ID_MAX + 64];
 	struct td_ticdc_request request = {

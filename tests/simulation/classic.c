@@ -1,11 +1,12 @@
 /* The scheduler of TiCDC's classic architecture. Each changefeed has its own, and they share only the captures' marks.
  * A tick tries to place, to drain, to move and to balance, and ends with the first of these that starts a move.
  *
- * The claims are tests in tests/contract. A changefeed has only ten tables here, so the limit of ten moves never binds. */
+ * The claims are tests in tests/contract. */
 #include "model.h"
 
 #define HEARTBEAT_MS (2 * TICK_MS)
 #define BALANCE_MS 60000
+#define TASKS_MAX 10 /* debug.scheduler.max-task-concurrency */
 
 static struct piece *tables_of(struct ticdc *t, const struct feed *feed)
 {
@@ -15,6 +16,15 @@ static struct piece *tables_of(struct ticdc *t, const struct feed *feed)
 static bool replicates(const struct piece *table)
 {
 	return table->at != NOBODY && table->to == NOBODY;
+}
+
+static bool has_free_task(const struct piece *tables)
+{
+	int tasks = 0;
+
+	for (int i = 0; i < TABLES; i++)
+		tasks += tables[i].to != NOBODY;
+	return tasks < TASKS_MAX;
 }
 
 static bool is_marked(const struct ticdc *t, int capture)
@@ -104,7 +114,7 @@ static bool drain(struct ticdc *t, struct feed *feed, struct piece *tables)
 		if (!replicates(&tables[i]))
 			return false;
 	for (int i = 0; i < TABLES; i++) {
-		if (tables[i].at != feed->target)
+		if (tables[i].at != feed->target || !has_free_task(tables))
 			continue;
 		send(t, &tables[i], least_loaded(t, tables, feed->target));
 		has_started |= tables[i].to != NOBODY;
@@ -122,7 +132,10 @@ static bool move(struct ticdc *t, struct piece *tables)
 
 	for (struct piece *table = tables; table < tables + TABLES; table++) {
 		if (table->wish != NOBODY && replicates(table) && is_unmarked(t, table->wish)) {
+			if (!has_free_task(tables))
+				continue; /* the wish stays queued */
 			send(t, table, table->wish);
+			table->is_single = true;
 			has_started |= table->to != NOBODY;
 		}
 		table->wish = NOBODY;
@@ -150,7 +163,7 @@ static void balance(struct ticdc *t, struct feed *feed, struct piece *tables)
 	for (struct piece *table = tables; table < tables + TABLES; table++) {
 		bool is_surplus = replicates(table) && (load_of(tables, table->at) - 1) * captures >= TABLES;
 
-		if (!is_surplus)
+		if (!is_surplus || !has_free_task(tables))
 			continue;
 		send(t, table, least_loaded(t, tables, table->at));
 		feed->keeps_balancing = true;

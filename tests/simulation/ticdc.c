@@ -294,7 +294,7 @@ static enum verdict drain_native(struct ticdc *t, int capture, int *ret_left)
 		}
 		begin_drain(t, capture);
 		for (int i = 0; i < PIECES; i += 1 + TABLES)
-			feed_of(t, i)->tracked = is_led(t, i) && t->pieces[i].to == NOBODY;
+			feed_of(t, i)->tracked = is_led(t, i) && t->pieces[i].to == NOBODY && !feed_of(t, i)->is_forgotten;
 	}
 	*ret_left = count_left(t, capture);
 	if (*ret_left == 0 && t->captures[capture].liveness < 2)
@@ -315,10 +315,12 @@ enum verdict ticdc_drain(struct ticdc *t, int capture, int *ret_left)
 void ticdc_move_table(struct ticdc *t, struct piece *table, int to)
 {
 	t->single_moves++;
-	if (t->arch != CLASSIC && table->to == NOBODY)
+	if (t->arch != CLASSIC && table->to == NOBODY) {
 		send(t, table, to);
-	else if (t->arch == CLASSIC && table->wish == NOBODY)
+		table->is_single = true;
+	} else if (t->arch == CLASSIC && table->wish == NOBODY) {
 		table->wish = to;
+	}
 }
 
 bool ticdc_move(struct ticdc *t, int capture, int classic_to)
@@ -376,7 +378,12 @@ void ticdc_tick(struct ticdc *t, int64_t now_ms)
 
 void ticdc_init(struct ticdc *t, enum arch arch, struct rng *rng)
 {
-	*t = (struct ticdc){.arch = arch, .rng = rng, .coordinator = NOBODY, .target = NOBODY, .slowest_move_ms = 1000};
+	*t = (struct ticdc){.arch = arch,
+			    .rng = rng,
+			    .coordinator = NOBODY,
+			    .target = NOBODY,
+			    .fastest_move_ms = TICK_MS,
+			    .slowest_move_ms = 1000};
 	for (int i = 0; i < PIECES; i++)
 		t->pieces[i].at = t->pieces[i].to = t->pieces[i].wish = NOBODY;
 	for (int i = 0; i < FEEDS; i++)

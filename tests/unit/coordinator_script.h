@@ -28,6 +28,7 @@ struct script {
 	bool is_cut_off;   /* from the API server */
 	bool is_full_stop; /* a list of the pods confirms it */
 	enum td_pod_cache pod_cache;
+	struct td_skipped_tables skipped;
 	enum td_family family;
 	int64_t left;
 	bool shares_data, all_paused;
@@ -82,6 +83,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.shares_data = s->shares_data,
 		.all_paused = s->all_paused,
 		.moved = s->moved,
+		.skipped = s->skipped,
 		.unmovable = s->unmovable};
 }
 

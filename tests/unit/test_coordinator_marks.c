@@ -81,7 +81,7 @@ static void a_terminating_pod_beside_a_mark_moves_its_tables_itself(void **state
 	script_delete(&s);
 	script_pass(&s, 10000);
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-	assert_in_range(s.asked[TD_REQUEST_MOVE], 4, 6);
+	assert_in_range(s.asked[TD_REQUEST_MOVE], 9, 11);
 	script_leave_nothing(&s);
 	script_until(&s, TD_STATE_EMPTY, 5000);
 }
@@ -178,7 +178,7 @@ static void a_mark_ends_with_its_pod_while_the_captures_cannot_be_listed(void **
 	s.others.has_draining = s.others.has_terminating = true;
 	s.goal.peers_terminating = 1;
 	script_delete(&s);
-	script_until(&s, TD_STATE_MOVING, 500);
+	script_until(&s, TD_STATE_ASKING, 500);
 	s.fails[TD_REQUEST_CAPTURES] = "an odd answer";
 	script_pass(&s, 30000);
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
@@ -414,6 +414,27 @@ static void a_marked_pod_that_is_not_terminating_slows_down_but_goes_on(void **s
 	assert_in_range(s.asked[TD_REQUEST_MOVE], 90, 101);
 }
 
+static void a_pod_waits_beside_a_terminating_mark_until_it_is_short_of_time(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int is_remote = 0; is_remote < 2; is_remote++) {
+		int64_t patience_ms = is_remote ? 10000 : 150000;
+
+		begin_beside_a_mark(&s, TD_FAMILY_CLASSIC);
+		s.others.has_draining = s.others.has_terminating = true;
+		s.goal.is_remote = is_remote;
+		s.goal.deadline_ms = s.now_ms + 300000;
+		script_delete(&s);
+		script_pass(&s, patience_ms - 100);
+		assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+		script_pass(&s, 1000);
+		assert_int_equal(s.asked[TD_REQUEST_MOVE], 1);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -441,6 +462,7 @@ int main(void)
 		cmocka_unit_test(work_that_returns_to_a_drained_capture_gets_a_new_minute),
 		cmocka_unit_test(work_that_returns_to_a_terminating_pod_gets_a_new_minute),
 		cmocka_unit_test(a_marked_pod_that_is_not_terminating_slows_down_but_goes_on),
+		cmocka_unit_test(a_pod_waits_beside_a_terminating_mark_until_it_is_short_of_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1511,7 +1511,8 @@ static void a_silent_process_is_waited_for_while_its_tables_are_moved_by_us(void
 	script_pass(&s, 30000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 	s.moved = false;
-	assert_in_range(script_until(&s, TD_STATE_UNRESPONSIVE, 40000), 17000, 23000);
+	script_until(&s, TD_STATE_UNRESPONSIVE, 40000);
+	assert_in_range(s.now_ms - s.core.moved_ms, 20000, 21000);
 }
 
 /* That is known, and a better reason. */

@@ -17,6 +17,7 @@ struct world {
 	struct item {
 		int at, to; /* nodes */
 		int64_t leaves_ms;
+		struct td_move *request;			     /* of a table: it waits for the move */
 	} maintainers[CHANGEFEEDS], tables[CHANGEFEEDS][TABLES + 1]; /* a table's id is its index; 0: the trigger */
 	unsigned refuse, hang;					     /* percent */
 	int64_t now_ms;
@@ -47,7 +48,7 @@ static void begin(struct world *world, uint64_t seed, const uint32_t *keep)
 		for (int t = 1; t <= TABLES; t++)
 			world->tables[c][t].at = (int)rng_below(&world->random, NODES);
 	}
-	td_drain_scheduler_init(&world->scheduler, keep);
+	td_drain_scheduler_init(&world->scheduler, TD_FAMILY_MANAGED, keep, TD_BATCH_MAX);
 }
 
 static uint32_t count(const struct world *world, enum td_work_kind work, int node)
@@ -92,6 +93,8 @@ static void see(struct world *world, int source)
 	load.counts.maintainers = count(world, TD_WORK_MAINTAINERS, source);
 	load.counts.dispatchers = count(world, TD_WORK_DISPATCHERS, source);
 	td_drain_scheduler_observe(&world->scheduler, &load, world->now_ms);
+	if (td_drain_scheduler_is_pass_due(&world->scheduler, world->now_ms))
+		td_drain_scheduler_begin_pass(&world->scheduler, TD_MOVES_STEADY, 0, world->now_ms);
 }
 
 static struct item *item_of(struct world *world, const struct td_move *move)
@@ -106,14 +109,15 @@ static struct item *item_of(struct world *world, const struct td_move *move)
 
 static void list(struct world *world, int source, const struct td_drain_action *order)
 {
-	const char *changefeed = order->move.changefeed;
+	const char *changefeed = order->list->changefeed;
 	struct td_table tables[TABLES];
 	size_t found = 0;
 
 	for (int t = 1; t <= TABLES; t++)
 		if (world->tables[number_at(strchr(changefeed, '/') + 1)][t].at == source)
 			tables[found++] = (struct td_table){.id = t};
-	td_drain_scheduler_listed(&world->scheduler, order->list, tables, found);
+	td_drain_scheduler_listed(&world->scheduler, order->list, &(struct td_table_list){.tables = tables, .count = found},
+				  world->now_ms);
 }
 
 /* The dumb twin: nobody that may get work has less. */
@@ -125,7 +129,12 @@ static void check_least_loaded(struct world *world, enum td_work_kind work, int 
 	world->loads[work][to]++;
 }
 
-static void obey(struct world *world, int source, const struct td_move *move)
+static void respond(struct world *world, struct td_move *move, enum td_move_state state)
+{
+	td_drain_scheduler_responded(&world->scheduler, move, state, world->now_ms);
+}
+
+static void obey(struct world *world, int source, struct td_move *move)
 {
 	struct item *item = item_of(world, move);
 	int to = number_at(move->to + 5);
@@ -137,11 +146,17 @@ static void obey(struct world *world, int source, const struct td_move *move)
 	if (!world->refuse && !world->hang)
 		check_least_loaded(world, move->work, source, to);
 	if (rng_below(&world->random, 100) < world->refuse) {
-		td_drain_scheduler_move_failed(&world->scheduler, move, world->now_ms);
+		respond(world, move, TD_MOVE_REFUSED);
 		return;
 	}
-	if (rng_below(&world->random, 100) < world->hang)
+	if (rng_below(&world->random, 100) < world->hang) {
+		respond(world, move, move->work == TD_WORK_MAINTAINERS ? TD_MOVE_ACCEPTED : TD_MOVE_OVERDUE);
 		return;
+	}
+	if (move->work == TD_WORK_MAINTAINERS)
+		respond(world, move, TD_MOVE_ACCEPTED);
+	else
+		item->request = move;
 	world->moves++;
 	item->to = to;
 	item->leaves_ms = world->now_ms + 100 + (int64_t)rng_below(&world->random, 800);
@@ -153,21 +168,28 @@ static void arrive(struct world *world, struct item *item)
 		return;
 	item->at = item->to;
 	item->leaves_ms = 0;
+	if (item->request)
+		respond(world, item->request, TD_MOVE_FINISHED);
 }
 
 /* At the same time: 10 maintainers, or 10 tables of each changefeed; 100 in all. */
 static void check_batch(struct world *world)
 {
-	const struct td_drain_scheduler *scheduler = &world->scheduler;
-	unsigned tables[CHANGEFEEDS] = {0};
+	size_t moving[TD_WORK_COUNT] = {0};
 
-	for (size_t i = 0; i < scheduler->move_count; i++) {
-		assert_int_equal(scheduler->moves[i].work, scheduler->phase);
-		if (scheduler->phase == TD_WORK_DISPATCHERS)
-			assert_true(++tables[number_at(strchr(scheduler->moves[i].changefeed, '/') + 1)] <= 10);
+	for (int c = 0; c < CHANGEFEEDS; c++) {
+		size_t tables = 0;
+
+		for (int t = 1; t <= TABLES; t++)
+			tables += world->tables[c][t].leaves_ms != 0;
+		assert_true(tables <= 10);
+		moving[TD_WORK_DISPATCHERS] += tables;
+		moving[TD_WORK_MAINTAINERS] += world->maintainers[c].leaves_ms != 0;
 	}
-	if (scheduler->move_count > world->most[scheduler->phase])
-		world->most[scheduler->phase] = scheduler->move_count;
+	assert_false(moving[TD_WORK_MAINTAINERS] && moving[TD_WORK_DISPATCHERS]);
+	for (int work = 0; work < TD_WORK_COUNT; work++)
+		if (moving[work] > world->most[work])
+			world->most[work] = moving[work];
 }
 
 /* Until it is done; how long that took. */
@@ -189,10 +211,10 @@ static int64_t run(struct world *world, int source, int64_t at_most_ms)
 				return world->now_ms - start_ms;
 		}
 		while (td_drain_scheduler_next(&world->scheduler, world->now_ms, &order)) {
-			if (order.lists_tables)
+			if (!order.move)
 				list(world, source, &order);
 			else
-				obey(world, source, &order.move);
+				obey(world, source, order.move);
 			check_batch(world);
 		}
 	}
@@ -251,13 +273,15 @@ static void what_hangs_does_not_keep_the_others(void **state)
 		world.maintainers[c].at = 0;
 	assert_int_equal(place(&world, 0), NODES - 1);
 	see(&world, 0);
-	for (int i = 0; i < 10; i++)
+	for (int i = 0; i < 10; i++) {
 		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order)); /* nobody carries these out */
+		respond(&world, order.move, TD_MOVE_ACCEPTED);
+	}
 	assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms + 4999, &order));
 	world.now_ms += 5000;
 	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
-	assert_string_equal(order.move.changefeed, "default/10");
-	obey(&world, 0, &order.move);
+	assert_string_equal(order.move->changefeed, "default/10");
+	obey(&world, 0, order.move);
 	(void)run(&world, 0, 200000); /* and the first ones in the next pass */
 	assert_int_equal(count(&world, TD_WORK_MAINTAINERS, 0), 0);
 	td_drain_scheduler_done(&world.scheduler);
@@ -272,8 +296,7 @@ static int count_futile_moves(struct world *world, int seconds, bool are_refused
 	for (int64_t end_ms = world->now_ms + seconds * 1000L; world->now_ms < end_ms; world->now_ms += READ_MS) {
 		see(world, 0);
 		for (; td_drain_scheduler_next(&world->scheduler, world->now_ms, &order); moves++)
-			if (are_refused)
-				td_drain_scheduler_move_failed(&world->scheduler, &order.move, world->now_ms);
+			respond(world, order.move, are_refused ? TD_MOVE_REFUSED : TD_MOVE_ACCEPTED);
 	}
 	return moves;
 }
@@ -309,10 +332,10 @@ static void maintainers_go_first(void **state)
 	(void)place(&world, 1);
 	see(&world, 1);
 	while (td_drain_scheduler_next(&world.scheduler, world.now_ms, &order)) {
-		assert_false(order.lists_tables);
-		assert_int_equal(order.move.work, TD_WORK_MAINTAINERS);
+		assert_non_null(order.move);
+		assert_int_equal(order.move->work, TD_WORK_MAINTAINERS);
 	}
-	assert_int_equal(world.scheduler.move_count, count(&world, TD_WORK_MAINTAINERS, 1));
+	assert_int_equal(td_limiter_count(&world.scheduler.limiter), count(&world, TD_WORK_MAINTAINERS, 1));
 	td_drain_scheduler_done(&world.scheduler);
 }
 
@@ -332,7 +355,7 @@ static void nothing_moves_without_a_place(void **state)
 	world.nodes[3] = (struct td_node){.id = "node-3", .terminating = true}; /* better than nobody */
 	assert_int_equal(place(&world, 0), 1);
 	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
-	assert_string_equal(order.move.to, "node-3");
+	assert_string_equal(order.move->to, "node-3");
 	td_drain_scheduler_done(&world.scheduler);
 }
 
@@ -350,8 +373,8 @@ static void work_survives_a_destination_that_fails(void **state)
 	(void)place(&world, 0);
 	see(&world, 0);
 	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
-	world.nodes[number_at(order.move.to + 5)].liveness = TD_STOPPING;
-	td_drain_scheduler_move_failed(&world.scheduler, &order.move, world.now_ms);
+	world.nodes[number_at(order.move->to + 5)].liveness = TD_STOPPING;
+	respond(&world, order.move, TD_MOVE_REFUSED);
 	(void)place(&world, 0);
 	(void)run(&world, 0, 200000);
 	td_drain_scheduler_done(&world.scheduler);
@@ -378,13 +401,14 @@ static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 		world.maintainers[c].at = 1;
 	(void)place(&world, 0);
 	see(&world, 0);
+	td_drain_scheduler_begin_pass(&world.scheduler, TD_MOVES_HAND_OFF, 0, world.now_ms);
 	while (td_drain_scheduler_next(&world.scheduler, world.now_ms, &order)) {
-		if (order.lists_tables) {
+		if (!order.move) {
 			list(&world, 0, &order);
 			continue;
 		}
-		check_least_loaded(&world, order.move.work, 0, number_at(order.move.to + 5));
-		td_drain_scheduler_forget(&world.scheduler, &order.move);
+		check_least_loaded(&world, order.move->work, 0, number_at(order.move->to + 5));
+		respond(&world, order.move, TD_MOVE_ACCEPTED);
 		moved++;
 	}
 	assert_int_equal(moved, count(&world, TD_WORK_DISPATCHERS, 0));
@@ -409,7 +433,7 @@ static void what_shall_stay_stays(void **state)
 	td_drain_scheduler_done(&world.scheduler);
 }
 
-static void changefeeds_are_listed_side_by_side_on_request(void **state)
+static void changefeeds_are_listed_side_by_side(void **state)
 {
 	struct td_drain_action listings[TD_LISTS_MAX], order;
 	struct world world;
@@ -420,24 +444,35 @@ static void changefeeds_are_listed_side_by_side_on_request(void **state)
 		world.maintainers[c].at = 1;
 		world.tables[c][1].at = 0;
 	}
-	world.scheduler.listings_max = TD_LISTS_MAX;
 	(void)place(&world, 0);
 	see(&world, 0);
 	for (int i = 0; i < TD_LISTS_MAX; i++)
-		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &listings[i]) &&
-			    listings[i].lists_tables);
+		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &listings[i]) && !listings[i].move);
 	assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
-	assert_false(world.scheduler.pass_is_over);
+	assert_true(world.scheduler.pass.is_open);
 	list(&world, 0, &listings[3]);
 	assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
-	assert_false(order.lists_tables);
-	assert_string_equal(order.move.changefeed, listings[3].move.changefeed);
-	obey(&world, 0, &order.move);
+	assert_non_null(order.move);
+	assert_string_equal(order.move->changefeed, listings[3].list->changefeed);
+	obey(&world, 0, order.move);
 	for (int i = 0; i < TD_LISTS_MAX; i++)
 		if (i != 3)
 			list(&world, 0, &listings[i]);
 	(void)run(&world, 0, 100000);
 	assert_int_equal(count(&world, TD_WORK_DISPATCHERS, 0), 0);
+	td_drain_scheduler_done(&world.scheduler);
+}
+
+static void without_batches_ten_tables_move_in_all(void **state)
+{
+	struct world world;
+
+	(void)state;
+	begin(&world, 9, NULL);
+	world.scheduler.limiter.size_max = 0;
+	(void)place(&world, 0);
+	(void)run(&world, 0, 100000);
+	assert_int_equal(world.most[TD_WORK_DISPATCHERS], 10);
 	td_drain_scheduler_done(&world.scheduler);
 }
 
@@ -453,7 +488,8 @@ int main(void)
 		cmocka_unit_test(work_survives_a_destination_that_fails),
 		cmocka_unit_test(what_is_entrusted_to_ticdc_is_not_waited_for),
 		cmocka_unit_test(what_shall_stay_stays),
-		cmocka_unit_test(changefeeds_are_listed_side_by_side_on_request),
+		cmocka_unit_test(changefeeds_are_listed_side_by_side),
+		cmocka_unit_test(without_batches_ten_tables_move_in_all),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -175,7 +175,7 @@ static void names_cannot_become_other_requests(void **state)
 
 	peer->rules = rules;
 	assert_non_null(td_ticdc_post_move_table(peer->client, TD_FAMILY_MANAGED, &to, "k&s/../a?b#c\xc3\xa4",
-						 (struct td_table){INT64_MAX, 1}, ID, on_accepted, peer));
+						 (struct td_table){.id = INT64_MAX, .mode = 1}, ID, on_accepted, peer));
 	peer_run(peer);
 	assert_string_equal(td_buf_str(&peer->log),
 			    "POST /api/v2/changefeeds/..%2Fa%3Fb%23c%C3%A4/move_table?keyspace=k%26s&namespace=k%26s"
@@ -186,7 +186,7 @@ static void requests_that_cannot_be_made_fail_later(void **state)
 {
 	struct peer *peer = *state;
 	const struct td_ticdc_endpoint to = {.name = peer->address}, odd = {.name = "evil/path:80"}, none = {.name = "host"};
-	const struct td_table table = {1, 0};
+	const struct td_table table = {.id = 1};
 	char long_name[400] = "";
 	int started = 0;
 

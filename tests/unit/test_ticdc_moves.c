@@ -18,8 +18,9 @@
 	{                                                                                                                   \
 		"POST /api/v2/changefeeds/" name "/move_table?*", status, JSON, body                                        \
 	}
-#define TEN_SPANS "7,7,7,7,7,7,7,7,7,7,"
-#define HUNDRED_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS TEN_SPANS
+#define TEN(p) p "0," p "1," p "2," p "3," p "4," p "5," p "6," p "7," p "8," p "9,"
+#define HUNDRED(p)                                                                                                          \
+	TEN(p "0") TEN(p "1") TEN(p "2") TEN(p "3") TEN(p "4") TEN(p "5") TEN(p "6") TEN(p "7") TEN(p "8") TEN(p "9")
 
 static void on_passed(const struct td_response *answer, void *userdata)
 {
@@ -34,14 +35,14 @@ static void on_passed(const struct td_response *answer, void *userdata)
 static const char *pass(struct peer *peer, const struct rule *rules)
 {
 	static const char *const changefeeds[] = {"default/orders", "default/search"};
-	const struct td_context context = {.loop = peer->loop, .ticdc = peer->client};
+	const struct td_context context = {.config = &(struct td_config){0}, .loop = peer->loop, .ticdc = peer->client};
 	const struct td_ticdc_endpoint process = {.name = peer->address};
 	const struct td_node place = {.id = OTHER};
 	struct td_executor *moves = td_executor_new(&(struct td_executor_options){.context = &context,
 										  .process = &process,
 										  .capture = ID,
 										  .family = TD_FAMILY_NATIVE,
-										  .pass_finished = on_passed,
+										  .pass_settled = on_passed,
 										  .userdata = peer});
 
 	peer->rules = rules;
@@ -50,17 +51,17 @@ static const char *pass(struct peer *peer, const struct rule *rules)
 	td_executor_observe(moves, &(struct td_capture_load){.changefeeds = {NULL, changefeeds},
 							     .changefeed_counts = {0, 2},
 							     .counts = {0, 200}});
+	td_executor_begin_pass(moves, TD_MOVES_HAND_OFF, 0);
 	peer_run(peer);
 	td_executor_free(moves);
 	return peer->got;
 }
 
-/* TiCDC refuses to move a table that it has split. */
 static void refused_tables_keep_nothing_waiting(void **state)
 {
 	static const struct rule rules[] = {LED("orders"),
 					    LED("search"),
-					    LIST("orders", HUNDRED_SPANS HUNDRED_SPANS "7"),
+					    LIST("orders", HUNDRED("1") HUNDRED("2") "7"),
 					    LIST("search", "20"),
 					    MOVE("orders", 500, FAULT("CDC:ErrTableIsNotFounded", "x")),
 					    MOVE("search", 200, "{}"),
@@ -78,7 +79,7 @@ static void garbage_is_an_error_and_ends_the_pass_early(void **state)
 {
 	static const struct rule rules[] = {LED("orders"),
 					    LED("search"),
-					    LIST("orders", HUNDRED_SPANS HUNDRED_SPANS HUNDRED_SPANS HUNDRED_SPANS "7"),
+					    LIST("orders", HUNDRED("1") HUNDRED("2") HUNDRED("3") HUNDRED("4") "7"),
 					    LIST("search", ""),
 					    MOVE("orders", 200, "garbage"),
 					    {0}};

@@ -287,8 +287,8 @@ static inline struct td_ticdc_call *start(struct peer *peer, enum what what)
 	case MOVE:
 	case MOVE_CLASSIC:
 		return td_ticdc_post_move_table(client, what == MOVE ? TD_FAMILY_NATIVE : TD_FAMILY_CLASSIC, &to,
-						"default/orders", (struct td_table){20, what == MOVE}, ID, on_accepted,
-						peer);
+						"default/orders", (struct td_table){.id = 20, .mode = what == MOVE}, ID,
+						on_accepted, peer);
 	case TABLES:
 	case TABLES_CLASSIC:
 		return td_ticdc_get_tables(client, what == TABLES ? TD_FAMILY_NATIVE : TD_FAMILY_CLASSIC, &to,

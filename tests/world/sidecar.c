@@ -25,6 +25,8 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 			td_strdup("--pod-selector=" SELECTOR),
 			td_asprintf("--ticdc-address=127.0.0.1:%d", pod->flaw == FLAW_TICDC_PORT ? 1 : TICDC_PORT),
 			td_asprintf("--listen=0.0.0.0:%d", metrics_port(pod)),
+			td_asprintf("--max-batch-size=%d", world.traits.has_batches_off ? 0 : 100),
+			td_asprintf("--quick-drain=%s", world.traits.has_quick_drain ? "true" : "false"),
 			td_asprintf("--preflight=%s", is_controller(pod) ? "true" : "false")};
 	const int argc = sizeof(argv) / sizeof(argv[0]);
 	bool show_help, show_version;

@@ -85,8 +85,12 @@ void traits_trace(void)
 			  world.traits.min_ready_s);
 	sim_trace("world", "family %s, moves take up to %lld ms, the grace period is %lld s", families[world.traits.arch],
 		  (long long)world.traits.slowest_move_ms, (long long)world.traits.grace_s);
+	if (world.traits.scan_ms)
+		sim_trace("world", "later moves take about %lld ms", (long long)world.traits.scan_ms);
 	TRACE_TRAIT(has_merged_sidecars);
 	TRACE_TRAIT(has_foreign_capture);
+	TRACE_TRAIT(has_batches_off);
+	TRACE_TRAIT(has_quick_drain);
 	TRACE_TRAIT(has_budget);
 	TRACE_TRAIT(has_exact_quota);
 	TRACE_TRAIT(has_scoped_quota);

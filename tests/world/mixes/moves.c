@@ -1,0 +1,55 @@
+/* simulate-moves [--first S] [--seeds N] [--all-failures] | --seed S
+ *
+ * One life for each seed: pods with hundreds of tables are drained. The changefeeds have split tables or a redo log,
+ * or TiCDC's drain forgets them, and a scan can take more than a minute. Nothing else goes wrong. */
+#include "../world.h"
+
+#define FIRST_MS SECONDS(40)
+#define REQUEST_SPAN_MS SECONDS(100000) /* as a timeout, it puts no drain at risk */
+
+static void draw_changefeed(struct feed *feed, enum arch arch)
+{
+	feed->has_redo = arch == NATIVE && sim_chance(300);
+	feed->split_tables = !feed->has_redo && sim_chance(300) ? (int)sim_range(1, TABLES / PARTS) : 0;
+	feed->is_forgotten = arch == NATIVE && sim_chance(200);
+}
+
+static void live(void)
+{
+	struct traits *traits = &world.traits;
+	enum incident_kind first = sim_chance(500) ? INCIDENT_DELETION : INCIDENT_REQUEST;
+
+	world.owners[world.owner_count++] = (struct owner){.name = "ticdc", .replicas = (int)sim_range(3, 4)};
+	traits->arch = sim_chance(600) ? NATIVE : CLASSIC;
+	traits->has_merged_sidecars = true;
+	traits->first_version = (struct version){FIRST_VERSION, FIRST_VERSION};
+	traits->slowest_move_ms = SECOND;
+	traits->scan_ms = sim_chance(150) ? SECONDS(75) : sim_range(SECOND, SECONDS(8));
+	traits->latency_ms = 20;
+	traits->grace_s = sim_chance(500) ? sim_range(60, 200) : 600;
+	traits->has_batches_off = sim_chance(300);
+	traits->has_quick_drain = sim_chance(300);
+	for (int i = 0; i < FEEDS; i++)
+		draw_changefeed(&traits->feeds[i], traits->arch);
+	world.mishap_until_ms[MISHAP_MOVES] = NEVER; /* a drain may outlast the grace period */
+	incidents_add((struct incident){.kind = first, .at_ms = FIRST_MS, .span_ms = REQUEST_SPAN_MS});
+	if (traits->arch == CLASSIC)
+		incidents_add((struct incident){
+			.kind = INCIDENT_DELETION, .ordinal = 1, .at_ms = FIRST_MS + sim_range(0, SECONDS(20))});
+	world_live();
+}
+
+int main(int argc, char **argv)
+{
+	static const char *const required_counts[] = {
+		"moves: a table was moved in a batch",
+		"moves: a redo dispatcher was moved in a batch",
+		"moves: a forgotten table was moved",
+		"moves: a classic table was moved singly",
+		NULL,
+	};
+	const struct simulation simulation = {
+		.make_target = "simulate-moves", .live = live, .usual_lives = 100, .required_counts = required_counts};
+
+	return sim_main(argc, argv, &simulation);
+}
