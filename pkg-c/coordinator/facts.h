@@ -33,7 +33,4 @@ bool td_core_is_identified(const struct td_core *core);
 /* True if another capture can take the work, and keep it. */
 bool td_core_has_destination(const struct td_core *core);
 
-/* True if the last list of the captures showed versions for which their classic owner stops. */
-bool td_core_has_version_conflict(const struct td_core *core);
-
 #endif

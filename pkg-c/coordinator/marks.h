@@ -26,8 +26,8 @@ bool td_marks_are_two(const struct td_core *core);
  * captures that decides that. */
 void td_marks_guard_drain_request(struct td_core *core);
 
-/* Copies the known marks and contenders into a new list that lacks an owner. Such a list is empty,
- * but a mark outlasts an election. */
+/* Copies the known marks, contenders and versions into a new list that lacks an owner. Such a list
+ * is empty, but they outlast an election. */
 void td_marks_carry_over(const struct td_core *core, struct td_peers *peers);
 
 /* Schedules lists of the captures during a classic drain, to notice other marks. */

@@ -13,6 +13,9 @@
  * inputs `probed`, `count` and `err` come from fetching the captures. `capture` is the local
  * capture's ID, or "" if it is not known.
  *
+ * If doubts_pods is set, a capture can take work although the cache says that its pod stops first.
+ * It may be the successor of that pod.
+ *
  * ret_nodes receives the captures that are not down, and must have room for `count` entries. This
  * includes draining captures, so give work only to those with the liveness TD_ALIVE.
  *
@@ -20,7 +23,7 @@
  * coordinator" does not count as a failure. */
 bool td_peers_summarize(const struct td_context *context, const char *capture,
 			const struct td_probed_capture *probed, size_t count,
-			const struct td_error *err, struct td_nodes *ret_nodes,
+			const struct td_error *err, bool doubts_pods, struct td_nodes *ret_nodes,
 			struct td_peers *ret);
 
 /* Updates *started, the set of TiCDC processes that have completed their start. Adds the processes

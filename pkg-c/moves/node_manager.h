@@ -8,7 +8,7 @@
 #define TD_SCHEDULABLE_MAX 100
 
 struct td_node {
-	char id[TD_ID_MAX], address[TD_ADDRESS_MAX];
+	char id[TD_ID_MAX], address[TD_ADDRESS_MAX], version[TD_VERSION_MAX];
 	enum td_liveness liveness;
 	/* The liveness that the capture itself reported. The sidecar adjusts `liveness` above, for
 	 * example to Stopping to keep work off a pod that will stop before the local pod. */

@@ -27,7 +27,7 @@ struct script {
 	struct td_peer_probe peers;
 	bool is_cut_off;   /* from the API server */
 	bool is_full_stop; /* a list of the pods confirms it */
-	enum td_pod_cache pod_cache;
+	bool is_watch_behind;
 	struct td_skipped_tables skipped;
 	enum td_family family;
 	int64_t left;
@@ -73,7 +73,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.probe = s->peers,
 		.connected = !s->is_cut_off,
 		.all_terminating = s->is_full_stop,
-		.pod_cache = s->pod_cache,
+		.is_watch_behind = s->is_watch_behind,
 		.covers_all = !s->has_more_tables,
 		.status = s->status,
 		.counts = s->counts,
@@ -108,7 +108,6 @@ static inline void script_begin(struct script *s, enum td_family family)
 			     .counts = {.maintainers = 1, .dispatchers = 10, .triggers = 1, .brokers = 11},
 			     .others = {.registered = true, .coordinator = "other", .available = 2},
 			     .peers = {.alive = true},
-			     .pod_cache = TD_POD_CACHE_CURRENT,
 			     .family = family,
 			     .left = 10,
 			     .shares_data = true};

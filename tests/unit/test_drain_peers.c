@@ -32,7 +32,8 @@ static bool drained_pod_stays(bool responds, int64_t age_ms)
 		       age_ms == NOT_STARTED ? "" : started);
 	cluster_put(&cluster, cluster.pods, pod);
 	(void)cluster_run(&cluster, 100);
-	assert_true(td_peers_summarize(&cluster.context, "local", &drained, 1, &(struct td_error){0}, &nodes, &peers));
+	assert_true(
+		td_peers_summarize(&cluster.context, "local", &drained, 1, &(struct td_error){0}, false, &nodes, &peers));
 	assert_string_equal(peers.slot_pod, "ticdc-1");
 	cluster_stop(&cluster);
 	return peers.slot_pod_stays;
@@ -69,7 +70,7 @@ static struct td_peers summarize_peer(const char *pods, const char *drains, stru
 
 	cluster_start(&cluster, pods, drains, on_changed, NULL);
 	(void)cluster_run(&cluster, 100);
-	assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, &nodes, &peers));
+	assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, false, &nodes, &peers));
 	cluster_stop(&cluster);
 	return peers;
 }

@@ -654,7 +654,12 @@ static void conflicting_versions_are_named(void **state)
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	core.peers = (struct td_peers){.conflicting_versions = "v6.5.12, v8.1.2"};
 	assert_says(&core, "ticdc-1 was NOT drained: TiCDC stops all changefeeds while these versions run together: "
-			   "v6.5.12, v8.1.2. 1 table was not moved. Replace pods until all run the same version");
+			   "v6.5.12, v8.1.2. Replace pods until all run the same version. 1 table was not moved");
+	core.conflict_ms = 1;
+	end_for(&core, TD_ENDING_DEADLINE);
+	assert_non_null(strstr(words_for(&core, POD).message, "v6.5.12, v8.1.2"));
+	core.state = TD_STATE_MOVING_OWNERSHIP;
+	assert_non_null(strstr(words_for(&core, POD).message, "v6.5.12, v8.1.2"));
 }
 
 int main(void)
