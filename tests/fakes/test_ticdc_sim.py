@@ -567,7 +567,7 @@ class Managed(unittest.TestCase):
         self.assertEqual(move("changefeed-000", NOBODY), (500, "CDC:ErrNodeIsNotFound"))
         sim.fault("auth_401", user="root", password="secret")
         self.assertEqual(move("nobody", here), (401, "CDC:ErrCredentialNotFound"))
-        self.assertEqual(move("nobody", here, Authorization="Basic bm8="), (401, "CDC:ErrUnauthorized"))
+        self.assertEqual(move("nobody", here, Authorization="Basic bm86bm8="), (401, "CDC:ErrUnauthorized"))
         self.assertEqual(move("nobody", here, Authorization="Basic cm9vdDpzZWNyZXQ="), (400, "CDC:ErrChangeFeedNotExists"))
 
     def test_move_table_refusals(self):

@@ -6,7 +6,7 @@ shares no code and no reading with the product.
 connection to the central one.
 
 Reading order: families (what differs), capture (truth), work (belief), operators and scans (how work moves), election, native_drain, schedulers,
-cluster (puts them together), then listener, routes, endpoints and views (HTTP), metrics, faults, judge, control. Family C: classic and the files that it names.
+cluster (puts them together), then listener, routes, endpoints and views (HTTP), tidb, metrics, faults, judge, control. Family C: classic and the files that it names.
 
 Not simulated anywhere: HTTP/2, gRPC, split spans, data itself.
 """

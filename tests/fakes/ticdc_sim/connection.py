@@ -23,7 +23,8 @@ def serve_connection(sock, cluster, capture):
     sock.settimeout(_FIRST_BYTE_SECONDS)
     try:
         with capture.listener.connection():
-            _Handler(sock, cluster, capture)
+            if sock.recv(1, socket.MSG_PEEK).isalpha():  # the sniffing closes what begins with no method, such as TLS
+                _Handler(sock, cluster, capture)
     except (OSError, ValueError):
         pass  # the other side is gone, which is its right
     finally:

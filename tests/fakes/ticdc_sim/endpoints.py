@@ -3,12 +3,11 @@
 Claims: codes, order of checks and bodies of sections 2 to 4, 6.3, 6.4, 7, 8, 12. The handlers get (cluster, capture, request).
 """
 
-import base64
 import json
 import re
 from dataclasses import dataclass
 
-from . import errors, metrics, views
+from . import errors, metrics, tidb, views
 from .errors import ApiError
 
 _NAME = re.compile(r"[a-zA-Z0-9]+(-[a-zA-Z0-9]+)*")
@@ -37,14 +36,8 @@ def authenticate(cluster, capture, request):
     """Basic auth, when the fault auth_401 asks for it. Only its own user and password pass, if it has any."""
     with cluster.lock:
         fault = cluster.faults.take("auth_401", capture)
-    if not fault:
-        return
-    given = request.headers.get("authorization", "")
-    if not given:
-        raise ApiError("CDC:ErrCredentialNotFound", "credential not found: no credential provided", 401)
-    wanted = f"{fault.get('user', '')}:{fault.get('password', '')}".encode()
-    if "user" not in fault or given != "Basic " + base64.b64encode(wanted).decode():
-        raise ApiError("CDC:ErrUnauthorized", "user unauthorized: access denied", 401)
+    if fault:
+        tidb.verify(cluster, fault, request.headers.get("authorization", ""))
 
 
 def coordinator_of(capture):

@@ -4,6 +4,8 @@ A fault is a dict with a name, its own arguments, and optionally `count` (how of
 id; absent means every capture). Names and arguments that are not in KNOBS are refused, so that a typing error cannot pass for a test.
 """
 
+from . import tidb
+
 KNOBS = {  # name: its arguments. `capture` is the process that answers, unless it says otherwise.
     "http": {"method", "path_prefix", "action", "status", "body", "delay_ms", "after_n"},  # forwards meet it at the owner too
     "captures_empty": set(),
@@ -15,7 +17,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "duplicate_address": set(),  # capture: the one with a twin
     "stale_maintainer_addr": {"changefeed", "address"},  # default: where it was before its last move
     "maintainer_not_found": {"ms", "changefeed"},
-    "auth_401": {"user", "password"},  # without user nobody passes
+    "auth_401": {"user", "password", "locks_after"},  # without user nobody passes; so many failed logins in a row lock the account
+    "tidb": {"state"},  # one of tidb.STATES
     "metrics_fail": {"status"},
     "metrics_absent_series": {"names"},  # default: all that start with ticdc_
     "old_metric_names": set(),
@@ -67,6 +70,8 @@ class Faults:
             raise ValueError(f"{fault['name']} takes no argument {', '.join(sorted(unknown))}")
         if fault["name"] == "http" and fault.get("action") not in HTTP_ACTIONS:
             raise ValueError(f"http needs an action out of {', '.join(HTTP_ACTIONS)}")
+        if fault["name"] == "tidb" and fault.get("state") not in tidb.STATES:
+            raise ValueError(f"tidb needs a state out of {', '.join(tidb.STATES)}")
         self._faults.append({**fault, "since_ms": self._now(), "acted": 0})
 
     def remove(self, name):
