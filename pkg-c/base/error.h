@@ -60,10 +60,14 @@ enum td_error_cause {
 	TD_ERROR_CAUSE_CREDENTIALS_FILE,
 	/* TiCDC responded 401, and no user is configured. */
 	TD_ERROR_CAUSE_NO_CREDENTIALS,
-	/* TiCDC has refused the configured user. */
+	/* TiCDC responded 401: it does not allow the user, or TiDB has refused the password. */
 	TD_ERROR_CAUSE_LOGIN_REFUSED,
+	/* TiCDC responded 401, because TiDB has locked the account. */
+	TD_ERROR_CAUSE_ACCOUNT_LOCKED,
 	/* TiCDC responded 401 without a verdict on the user, as it does when no TiDB runs. */
 	TD_ERROR_CAUSE_LOGIN_UNCHECKED,
+	/* A request with credentials got no response in time. TiCDC may be waiting for TiDB. */
+	TD_ERROR_CAUSE_LOGIN_SILENCE,
 
 	/* The request was not sent, because an address or a name in it is not valid. */
 	TD_ERROR_CAUSE_INVALID_REQUEST,

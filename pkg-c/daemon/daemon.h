@@ -39,6 +39,9 @@ struct td_shared_state {
 	struct td_ticdc_hints ticdc_hints;
 	/* The pod's IP, from its status, or "". It is saved for the same reason. */
 	char pod_ip[TD_IP_MAX];
+	struct td_login_pause login_pause;
+	/* A new user that is on trial has its own pause, so its refusal cannot hold up a drain. */
+	struct td_login_pause candidate_login_pause;
 };
 
 /* The arguments for starting a role (the sidecar or the controller). All pointers are borrowed. */
@@ -108,9 +111,10 @@ bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
 bool td_daemon_start(struct td_daemon *daemon, struct td_error *err);
 
 /* Returns a td_context that connects to TiCDC as `config` says, for example to test new settings.
- * The context has no informers. *storage must outlive it. */
+ * The context has no informers. *pause and *storage must outlive it. */
 struct td_context td_daemon_new_context(const struct td_daemon *daemon,
 					const struct td_config *config,
+					struct td_login_pause *pause,
 					struct td_pod_endpoint *storage);
 
 /* Ends the process, so that the supervisor starts the next process with the new settings. */

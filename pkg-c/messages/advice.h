@@ -13,8 +13,8 @@ struct td_advice {
 	const char *fact;
 	/* What to do, as a sentence without its full stop. */
 	const char *cure;
-	/* True if the cause proves that a setting or a Secret is wrong, so that waiting does not
-	 * help. Silence or a closed port proves nothing: TiCDC may be starting. */
+	/* True if the cause proves that the settings and Secrets cannot work until a person acts.
+	 * Silence or a closed port proves nothing: TiCDC may be starting. */
 	bool blames_settings;
 };
 

@@ -98,6 +98,8 @@ struct td_http_client *td_http_client_new(struct td_loop *loop);
  * requests. Accepts NULL. Returns NULL. */
 struct td_http_client *td_http_client_free(struct td_http_client *client);
 
+struct td_loop *td_http_client_loop(const struct td_http_client *client);
+
 /* Starts a request, and never returns NULL. An invalid request, such as a request with a line break
  * in a header, ends with TD_ERR_INVALID. on_data is NULL unless the response is to be streamed. */
 struct td_http_call *td_http_start(struct td_http_client *client,

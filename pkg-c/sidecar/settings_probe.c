@@ -12,9 +12,6 @@
 #include <string.h>
 
 #define RETRY_MS 5000
-/* The pause after TiCDC has rejected the credentials. TiCDC checks them by logging in to TiDB,
- * which may lock the account after too many failures. */
-#define UNAUTHORIZED_RETRY_MS 60000
 #define PROBE_NAME "ticdc-drain-probe"
 
 struct td_settings_probe {
@@ -28,8 +25,7 @@ struct td_settings_probe {
 static void finish(struct td_settings_probe *probe, const struct td_error *err)
 {
 	if (err->code != TD_OK)
-		td_timer_arm(probe->timer,
-			     err->http_status == 401 ? UNAUTHORIZED_RETRY_MS : RETRY_MS);
+		td_timer_arm(probe->timer, RETRY_MS);
 	probe->done(err, probe->userdata);
 }
 

@@ -18,6 +18,8 @@ struct td_ticdc_client *td_ticdc_client_new(struct td_http_client *http,
 	struct td_ticdc_client *client = td_alloc(sizeof(*client));
 
 	*client = (struct td_ticdc_client){.http = http, .options = *options};
+	if (!options->pause)
+		client->options.pause = &client->own_pause;
 	return client;
 }
 

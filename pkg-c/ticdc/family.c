@@ -36,9 +36,8 @@ static void handle_move(struct td_ticdc_call *call, const struct td_http_respons
 	else if (call->result.remaining >= 0 && td_ticdc_response_is_unknown_route(response))
 		call->result.family = TD_FAMILY_UNDRAINABLE;
 	else
-		/* No other response shows whether the endpoint exists. A 401 may be sent before
-		 * routing. A success cannot be right, because the test request names a made-up
-		 * changefeed. */
+		/* No other response shows whether the endpoint exists. A success cannot be right,
+		 * because the test request names a made-up changefeed. */
 		td_ticdc_response_error(response, err);
 }
 

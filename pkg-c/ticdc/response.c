@@ -69,17 +69,46 @@ static const char *describe_plain_response(const struct td_http_response *respon
 	return "TiCDC gave no reason";
 }
 
+/* The words in which a 401 gives a verdict on the user. The first match counts, because TiDB says
+ * "Access denied" for a locked account, too. */
+static const struct {
+	const char *words;
+	enum td_error_cause cause;
+} login_verdicts[] = {
+	/* The account is locked: after failed logins, or by an administrator. */
+	{"Error 3955", TD_ERROR_CAUSE_ACCOUNT_LOCKED},
+	{"Error 3118", TD_ERROR_CAUSE_ACCOUNT_LOCKED},
+	/* The password has expired. */
+	{"Error 1862", TD_ERROR_CAUSE_LOGIN_REFUSED},
+	{"Error 1820", TD_ERROR_CAUSE_LOGIN_REFUSED},
+	/* The password is wrong or missing: errors 1045 and 1698. */
+	{"Access denied", TD_ERROR_CAUSE_LOGIN_REFUSED},
+	/* The user is not in TiCDC's client-allowed-user. */
+	{"The user is not allowed", TD_ERROR_CAUSE_LOGIN_REFUSED},
+	{"Empty username", TD_ERROR_CAUSE_LOGIN_REFUSED},
+};
+
+/* Finds the cause of a 401. TiCDC has one code for a wrong password and for an unreachable TiDB, so
+ * its message is read. */
+static enum td_error_cause classify_login(const struct td_http_response *response,
+					  const char *message)
+{
+	if (td_ticdc_response_has_error_code(response, 401, "CDC:ErrCredentialNotFound"))
+		return TD_ERROR_CAUSE_LOGIN_REFUSED;
+	for (size_t i = 0; i < sizeof(login_verdicts) / sizeof(login_verdicts[0]); i++)
+		if (strcasestr(message, login_verdicts[i].words))
+			return login_verdicts[i].cause;
+	return TD_ERROR_CAUSE_LOGIN_UNCHECKED;
+}
+
 /* Finds the cause of an error response. TiCDC's errors about its coordinator have no code of their
  * own, or are etcd's, so their message is read. */
 static enum td_error_cause classify(const struct td_http_response *response, const char *message)
 {
 	if (response->status < 400)
 		return TD_ERROR_CAUSE_UNKNOWN;
-	if (td_ticdc_response_has_error_code(response, 401, "CDC:ErrUnauthorized") ||
-	    td_ticdc_response_has_error_code(response, 401, "CDC:ErrCredentialNotFound"))
-		return TD_ERROR_CAUSE_LOGIN_REFUSED;
 	if (response->status == 401)
-		return TD_ERROR_CAUSE_LOGIN_UNCHECKED;
+		return classify_login(response, message);
 	if (wants_tls(response))
 		return TD_ERROR_CAUSE_TLS_REQUIRED;
 	if (td_ticdc_response_has_error_code(response, 503, "CDC:ErrVersionIncompatible"))

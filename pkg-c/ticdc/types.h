@@ -4,6 +4,7 @@
 
 #include "coordinator/core.h"
 #include "net/http_client.h"
+#include "ticdc/login.h"
 
 struct td_ticdc_client;
 struct td_ticdc_call;
@@ -17,6 +18,8 @@ struct td_ticdc_options {
 	/* A file that contains the user, in place of `user`. */
 	const char *user_file;
 	const char *password_file;
+	/* Where the pause after a refused login is kept. With NULL, it ends with the client. */
+	struct td_login_pause *pause;
 };
 
 typedef void (*td_ticdc_response_fn)(const struct td_response *response, const struct td_error *err,

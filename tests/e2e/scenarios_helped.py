@@ -56,14 +56,14 @@ def scenario_helped_with_the_address_of_another_pod():
 
 
 def helped_with_an_old_password(family):
-    """The right one when it became ready. Its own process shows it that the work is gone."""
+    """The right one when it became ready, in a file that never changes. Its own process shows it that the work is gone."""
     with tempfile.NamedTemporaryFile("w") as old:
         old.write("old")
         old.flush()
         with cluster_of(family, grace=120, password="new", odd=("--ticdc-password-file", old.name)) as cluster:
             stop = Stop(cluster, cluster.pods[-1])
             wait_for("it is ready", lambda: cluster.is_ready(stop.pod), 30)
-            cluster.fault("auth_401", user="drainer", password="new")
+            cluster.fault("auth_401", user="drainer", password="new", locks_after=2)
             stop.delete().drained(60)
 
 

@@ -46,8 +46,9 @@ static void an_error_names_the_address_that_was_reached(void **state)
 
 static void refused_credentials_are_called_so(void **state)
 {
-	static const struct rule rules[] = {
-		{"PUT *", 401, JSON, FAULT("CDC:ErrUnauthorized", "no")}, {"POST *", 401, JSON, FAULT("", "no TiDB")}, {0}};
+	static const struct rule rules[] = {{"PUT *", 401, JSON, FAULT("CDC:ErrUnauthorized", "Access denied")},
+					    {"POST *", 401, JSON, FAULT("", "no TiDB")},
+					    {0}};
 	struct peer *peer = *state;
 
 	assert_string_equal(ask(peer, DRAIN, rules), "ERR");
@@ -55,6 +56,7 @@ static void refused_credentials_are_called_so(void **state)
 	peer_client(peer, "cdc", NULL);
 	assert_string_equal(ask(peer, DRAIN, rules), "ERR");
 	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_REFUSED);
+	peer_client(peer, "cdc", NULL);
 	assert_string_equal(ask(peer, RESIGN, rules), "ERR");
 	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_UNCHECKED);
 	peer_client(peer, "cdc", "/nowhere/password");

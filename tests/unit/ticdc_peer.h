@@ -122,7 +122,7 @@ static inline int peer_setup(void **state)
 {
 	struct peer *peer = calloc(1, sizeof(*peer));
 	struct evhttp_bound_socket *bound;
-	struct sockaddr_in name;
+	struct sockaddr_in name = {0};
 	socklen_t len = sizeof(name);
 
 	peer->loop = td_loop_new();
