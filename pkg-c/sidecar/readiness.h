@@ -25,7 +25,7 @@ bool td_readiness_ticdc_responds(const struct td_readiness *readiness);
 
 /* Returns why a drain of this pod would fail now, or NULL. The result feeds the metric
  * ticdc_drain_ready and its alert. It can change after the pod is Ready, because the sidecar checks
- * every 5 minutes whether TiCDC still accepts its credentials. */
+ * every 10 minutes whether TiCDC still accepts its credentials. */
 const char *td_readiness_not_drainable_reason(const struct td_readiness *readiness);
 
 #endif

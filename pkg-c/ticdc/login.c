@@ -59,3 +59,8 @@ void td_login_passed(const struct td_login *login, struct td_login_pause *pause)
 	if (login->step == TD_LOGIN_RETRIED && is_paused(login, pause))
 		pause->credentials = 0;
 }
+
+bool td_login_is_unchecked(enum td_error_cause cause)
+{
+	return cause == TD_ERROR_CAUSE_LOGIN_UNCHECKED || cause == TD_ERROR_CAUSE_LOGIN_SILENCE;
+}

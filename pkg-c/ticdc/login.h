@@ -51,4 +51,7 @@ void td_login_refused(const struct td_login *login, struct td_login_pause *pause
 /* Records a response other than 401. */
 void td_login_passed(const struct td_login *login, struct td_login_pause *pause);
 
+/* True if a request has failed as it does when TiCDC cannot reach TiDB. */
+bool td_login_is_unchecked(enum td_error_cause cause);
+
 #endif
