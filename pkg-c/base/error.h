@@ -45,8 +45,12 @@ enum td_error_cause {
 
 	/* The client's CA, certificate or key cannot be loaded. */
 	TD_ERROR_CAUSE_CERTIFICATE_FILE,
-	/* The server's certificate has expired, or another CA has signed it. */
+	/* The server's certificate cannot be verified, as when another CA has signed it. */
 	TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE,
+	/* The server's certificate, or that of its CA, has expired. */
+	TD_ERROR_CAUSE_SERVER_CERTIFICATE_EXPIRED,
+	/* The server's TLS alert says that the client's certificate has expired. */
+	TD_ERROR_CAUSE_CLIENT_CERTIFICATE_EXPIRED,
 	/* The server's certificate is not valid for the requested name. */
 	TD_ERROR_CAUSE_WRONG_NAME,
 	/* The server has refused the client's certificate, or the lack of it, with a TLS alert. */

@@ -18,8 +18,8 @@ struct td_dry_run *td_dry_run_new(struct td_queue *queue);
 struct td_dry_run_scope {
 	/* The pod whose TiCDC is tested, or NULL if no pod is healthy. */
 	const struct td_pod_snapshot *pod;
-	/* A hash of the SidecarTemplate's spec and of the pods' state. When it changes, the dry run
-	 * is repeated. */
+	/* A hash of the SidecarTemplate's spec and of the pods' state. When it or a Secret
+	 * changes, the dry run is repeated. */
 	uint64_t key;
 };
 

@@ -30,8 +30,15 @@ static const struct td_advice table[] = {
 		.blames_settings = true},
 	[TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE] = {
 		.fact = "TiCDC's certificate is not trusted",
-		.cure = "Check that it has not expired, and that " TLS_SECRET " has the ca.crt "
-			"that signed it",
+		.cure = "Check that " TLS_SECRET " has the ca.crt that signed it",
+		.blames_settings = true},
+	[TD_ERROR_CAUSE_SERVER_CERTIFICATE_EXPIRED] = {
+		.fact = "TiCDC's certificate or its CA has expired",
+		.cure = "Renew it. Put a renewed CA into " TLS_SECRET,
+		.blames_settings = true},
+	[TD_ERROR_CAUSE_CLIENT_CERTIFICATE_EXPIRED] = {
+		.fact = "the sidecar's certificate has expired",
+		.cure = "Renew tls.crt in " TLS_SECRET,
 		.blames_settings = true},
 	[TD_ERROR_CAUSE_WRONG_NAME] = {
 		.fact = "TiCDC's certificate is not valid for the host name in use",

@@ -23,7 +23,7 @@ struct td_http_call;
 /* The paths of PEM files, each of which may be NULL. The files are read for each new connection, so
  * rotated certificates take effect without a restart. */
 struct td_http_tls {
-	/* The CA certificates to trust. With NULL, the system's CA certificates are trusted. */
+	/* The CA certificates to trust. With NULL, the system's are trusted, and with "" none. */
 	const char *ca_file;
 	/* The client certificate and its key. */
 	const char *certificate_file;
@@ -60,6 +60,8 @@ struct td_http_request {
 	/* If true, the request has the header "Connection: close", and its connection is not used
 	 * again. */
 	bool closes_connection;
+	/* If true, the request does not reuse an idle connection. */
+	bool needs_new_connection;
 
 	int64_t connect_timeout_ms;
 	/* The time limit of the whole request, or 0 for no limit. */

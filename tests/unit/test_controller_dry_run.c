@@ -2,8 +2,11 @@
  * the pod's sidecar, too. */
 #include "base_test.h"
 #include "controller_caches.h"
+#include "text_file.h"
 
 #include "controller/dry_run.h"
+
+#include <unistd.h>
 
 #define POD "{'metadata': {'name': 'a', 'uid': 'a'}, 'status': {'podIP': '127.0.0.1'}}"
 #define CAUSED_BY(name) .cause = TD_ERROR_CAUSE_##name
@@ -17,10 +20,13 @@ static const struct td_error wrong_certificate = {.code = TD_ERR_TRANSPORT, CAUS
 static const struct td_error closed_port = {.code = TD_ERR_CONNECT, CAUSED_BY(CONNECTION_REFUSED)};
 static const struct td_error silence = {.code = TD_ERR_TIMEOUT, CAUSED_BY(SILENCE)};
 static const struct td_error reset = {.code = TD_ERR_TRANSPORT};
+static const struct td_error closed_handshake = {.code = TD_ERR_CONNECT};
+static const struct td_error untrusted = {.code = TD_ERR_CONNECT, CAUSED_BY(UNTRUSTED_CERTIFICATE)};
+static const struct td_error silent_tidb = {.code = TD_ERR_TIMEOUT, CAUSED_BY(LOGIN_SILENCE)};
 
 /* How the cluster responds to a dry run. */
 struct cluster {
-	const struct td_error *detection, *move;
+	const struct td_error *detection, *move, *other_scheme;
 	enum td_family family;
 	/* How many connections are reset before the detection gets its response. */
 	unsigned resets;
@@ -39,6 +45,7 @@ static struct {
 	struct cluster cluster;
 	/* The callback of the request that TiCDC has yet to respond to, or NULL. */
 	td_ticdc_response_fn done;
+	char secret_file[32];
 } test;
 
 struct td_ticdc_call *td_ticdc_detect_family(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
@@ -57,6 +64,12 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client, e
 	(void)client, (void)family, (void)endpoint, (void)changefeed, (void)table, (void)to_capture, (void)userdata;
 	test.done = done;
 	return NULL;
+}
+
+struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+					  td_ticdc_response_fn done, void *userdata)
+{
+	return td_ticdc_detect_family(client, endpoint, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
@@ -86,6 +99,9 @@ static int setup(void **state)
 
 	(void)state;
 	memset(&test, 0, sizeof(test));
+	(void)snprintf(test.secret_file, sizeof(test.secret_file), "/tmp/ticdc_secret_XXXXXX");
+	(void)close(mkstemp(test.secret_file));
+	write_file(test.secret_file, "old");
 	test.caches.pod_items = POD;
 	caches_start(&test.caches);
 	test.caches.peer.handler = on_request;
@@ -96,7 +112,7 @@ static int setup(void **state)
 					 .ticdc_cert = none,
 					 .ticdc_key = none,
 					 .ticdc_user_file = none,
-					 .ticdc_password_file = none};
+					 .ticdc_password_file = test.secret_file};
 	test.caches.context.config = &test.config;
 	test.caches.context.http = test.caches.peer.http;
 	td_queue_init(&test.queue, &test.caches.context, reconcile, NULL);
@@ -109,6 +125,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
+	(void)unlink(test.secret_file);
 	KEEP_UNTIL_EXIT(test.run);
 	KEEP_UNTIL_EXIT(test.queue);
 	caches_stop(&test.caches);
@@ -136,7 +153,7 @@ static bool play(struct cluster cluster)
 	for (unsigned i = 0; i < cluster.resets; i++)
 		respond(&reset);
 	respond(cluster.detection);
-	respond(cluster.move);
+	respond(cluster.other_scheme ? cluster.other_scheme : cluster.move);
 	peer_run_for(&test.caches.peer, 100);
 	return was_asked;
 }
@@ -190,7 +207,7 @@ static void a_reset_does_not_hide_a_refused_handshake(void **state)
 	for (int i = 0; i < 2; i++) {
 		assert_true(play((struct cluster){.resets = 11, .detection = &wrong_certificate}));
 		assert_result(TD_STATUS_FALSE, "WrongValues", "handshake");
-		wait_s(10);
+		wait_s(60);
 	}
 }
 
@@ -198,7 +215,6 @@ static void a_refused_login_is_evidence_and_is_not_repeated_for_a_minute(void **
 {
 	(void)state;
 	(void)play((struct cluster){.family = TD_FAMILY_CLASSIC, .detection = &success, .move = &wrong_login});
-	test.scope.key++;
 	wait_s(59);
 	assert_false(play(healthy));
 	assert_result(TD_STATUS_FALSE, "WrongValues", "ticdc.basicAuth.secretName");
@@ -212,6 +228,63 @@ static void a_login_that_no_tidb_has_checked_is_no_verdict(void **state)
 	(void)state;
 	(void)play((struct cluster){.family = TD_FAMILY_CLASSIC, .detection = &success, .move = &no_tidb});
 	assert_result(TD_STATUS_UNKNOWN, "NotKnown", "TiDB");
+	test.scope.key++;
+	(void)play((struct cluster){.detection = &no_tidb, .sidecar_refuses_settings = true});
+	assert_result(TD_STATUS_UNKNOWN, "NotKnown", "TiDB");
+	test.scope.key++;
+	(void)play((struct cluster){.detection = &silent_tidb, .sidecar_refuses_settings = true});
+	assert_result(TD_STATUS_UNKNOWN, "NotKnown", "TiDB");
+}
+
+static void a_response_to_the_other_scheme_is_evidence(void **state)
+{
+	(void)state;
+	test.pod.drift = TD_DRIFT_SPEC;
+	(void)play((struct cluster){.resets = 11, .detection = &reset, .other_scheme = &reset});
+	assert_result(TD_STATUS_UNKNOWN, "NotKnown", "");
+	test.scope.key++;
+	(void)play((struct cluster){.resets = 11, .detection = &reset, .other_scheme = &untrusted});
+	assert_result(TD_STATUS_FALSE, "WrongValues", "Set the Helm value ticdc.tls.secretName");
+	test.scope.key++;
+	test.config.ticdc_ca = test.secret_file;
+	(void)play((struct cluster){.detection = &closed_handshake, .other_scheme = &success});
+	assert_result(TD_STATUS_FALSE, "WrongValues", "Clear the Helm value ticdc.tls.secretName");
+}
+
+static void unless_the_pod_is_ready_with_these_values(void **state)
+{
+	(void)state;
+	(void)play((struct cluster){.resets = 11, .detection = &reset, .other_scheme = &untrusted});
+	assert_result(TD_STATUS_UNKNOWN, "NotKnown", "");
+}
+
+static void a_good_result_stands_for_ten_minutes_or_until_a_secret_changes(void **state)
+{
+	(void)state;
+	(void)play(healthy);
+	wait_s(599);
+	assert_false(play(healthy));
+	wait_s(1);
+	assert_true(play(healthy));
+	write_file(test.secret_file, "new");
+	wait_s(2);
+	assert_true(td_dry_run_is_pending(test.run, &test.scope));
+	assert_true(play(healthy));
+	wait_s(10);
+	assert_false(play(healthy));
+}
+
+static void a_dry_run_that_keeps_failing_is_repeated_every_minute(void **state)
+{
+	static const int pauses_s[] = {10, 20, 40, 60, 60};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(pauses_s); i++) {
+		assert_true(play((struct cluster){.detection = &no_tidb}));
+		wait_s(pauses_s[i] - 1);
+		assert_false(play(healthy));
+		wait_s(1);
+	}
 }
 
 static void a_sidecar_that_refuses_the_settings_is_evidence(void **state)
@@ -236,7 +309,7 @@ static void silence_is_no_evidence(void **state)
 	for (size_t i = 0; i < COUNT(clusters); i++) {
 		assert_true(play(clusters[i]));
 		assert_result(TD_STATUS_UNKNOWN, "NotKnown", "cannot test a drain");
-		wait_s(10);
+		wait_s(60);
 	}
 }
 
@@ -244,7 +317,7 @@ static void a_result_outlasts_one_miss_but_not_two(void **state)
 {
 	(void)state;
 	(void)play(healthy);
-	wait_s(60);
+	wait_s(600);
 	assert_true(play((struct cluster){.detection = &silence}));
 	assert_result(TD_STATUS_TRUE, "DryRun", "");
 	wait_s(10);
@@ -294,6 +367,10 @@ int main(void)
 		TEST(a_refused_login_is_evidence_and_is_not_repeated_for_a_minute),
 		TEST(a_login_that_no_tidb_has_checked_is_no_verdict),
 		TEST(a_sidecar_that_refuses_the_settings_is_evidence),
+		TEST(a_response_to_the_other_scheme_is_evidence),
+		TEST(unless_the_pod_is_ready_with_these_values),
+		TEST(a_good_result_stands_for_ten_minutes_or_until_a_secret_changes),
+		TEST(a_dry_run_that_keeps_failing_is_repeated_every_minute),
 		TEST(silence_is_no_evidence),
 		TEST(a_result_outlasts_one_miss_but_not_two),
 		TEST(a_ticdc_that_becomes_undrainable_is_found_when_the_pods_change),
