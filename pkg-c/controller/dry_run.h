@@ -34,6 +34,10 @@ void td_dry_run_start_or_wake(struct td_dry_run *run, const struct td_dry_run_sc
 /* Returns the condition Drainable from the last dry runs, or NULL if none has ended. */
 const struct td_condition *td_dry_run_condition(const struct td_dry_run *run);
 
+/* Returns a False condition if a new sidecar would lack a Secret that it needs, or NULL. */
+const struct td_condition *td_dry_run_missing_secret(const struct td_dry_run *run,
+						     const struct td_dry_run_scope *scope);
+
 /* True if a dry run for this scope has yet to end. */
 bool td_dry_run_is_pending(const struct td_dry_run *run, const struct td_dry_run_scope *scope);
 

@@ -15,7 +15,7 @@ def make_authority(folder, name="ca"):
     return certificate
 
 
-def sign(folder, name, hosts=(), authority="ca"):
+def sign(folder, name, hosts=(), authority="ca", days=2):
     """NAME.crt and NAME.key, valid for these hosts, IP addresses or names; files of that name are replaced. Returns both paths."""
     key, certificate, request = (os.path.join(folder, f"{name}.{kind}") for kind in ("key", "crt", "csr"))
     extensions = os.path.join(folder, f"{name}.ext")
@@ -24,7 +24,7 @@ def sign(folder, name, hosts=(), authority="ca"):
     _openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}", "-keyout", key + ".new",
              "-out", request)
     _openssl("x509", "-req", "-in", request, "-CA", os.path.join(folder, f"{authority}.crt"), "-CAkey",
-             os.path.join(folder, f"{authority}.key"), "-CAcreateserial", "-days", "2", "-extfile", extensions, "-out", certificate + ".new")
+             os.path.join(folder, f"{authority}.key"), "-CAcreateserial", "-days", str(days), "-extfile", extensions, "-out", certificate + ".new")
     os.replace(key + ".new", key)
     os.replace(certificate + ".new", certificate)
     return certificate, key

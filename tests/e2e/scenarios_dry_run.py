@@ -48,6 +48,39 @@ def scenario_dry_run_is_refused_the_handshake():
         assert_upgrade_is_held(cluster, "WrongValues", "that TiCDC accepts")
 
 
+def scenario_dry_run_finds_forgotten_tls():
+    with protected_cluster(tls=True) as cluster:
+        cluster.tls = None
+        assert_upgrade_is_held(cluster, "WrongValues", "Set the Helm value ticdc.tls.secretName")
+
+
+def scenario_dry_run_finds_needless_tls():
+    with protected_cluster() as cluster:
+        authority = make_authority(cluster.dir)
+        cluster.sidecar_args += ["--ticdc-ca", authority]
+        assert_upgrade_is_held(cluster, "WrongValues", "Clear the Helm value ticdc.tls.secretName")
+
+
+def scenario_dry_run_finds_expired_certificates():
+    """A changed Secret is tested at once, although the controller still has connections with the old certificate."""
+    with protected_cluster("C", tls=True) as cluster:
+        is_complete(cluster)
+        sign(cluster.dir, "client", days=0)
+        wait_for("it is named", lambda: "sidecar's certificate has expired" in cluster.template()["status"]["message"])
+        sign(cluster.dir, "server", days=0)
+        sign(cluster.dir, "client")
+        wait_for("it is named", lambda: "or its CA has expired" in cluster.template()["status"]["message"])
+
+
+def scenario_dry_run_lacks_the_login_secret():
+    with protected_cluster() as cluster:
+        cluster.sidecar_args += ["--ticdc-user=drainer", "--ticdc-password-file", os.path.join(cluster.dir, "password")]
+        assert_upgrade_is_held(cluster, "WrongValues", "ticdc.basicAuth.secretName exists")
+        assert condition(cluster.template()["status"], "NewPodsProtected")[0] == "False"
+        cluster.set_password("right")
+        wait_for("it is found", lambda: condition(cluster.template()["status"], "NewPodsProtected")[0] == "True", 10)
+
+
 def scenario_dry_run_is_refused_the_login():
     """A classic TiCDC checks the password only for a move."""
     with protected_cluster("C", password="right") as cluster:

@@ -192,6 +192,17 @@ static void unless_a_newer_pod_is_ready_with_that_secret(void **state)
 	test.pod.created_wall_ms = td_loop_wall_ms(test.caches.peer.loop) + 1000;
 	(void)play(healthy);
 	assert_result(TD_STATUS_UNKNOWN, "NotKnown", "");
+	assert_null(td_dry_run_missing_secret(test.run, &test.scope));
+}
+
+static void a_missing_password_is_noticed_without_a_healthy_pod(void **state)
+{
+	(void)state;
+	test.scope.pod = NULL;
+	assert_null(td_dry_run_missing_secret(test.run, &test.scope));
+	(void)unlink(test.secret_file);
+	wait_s(3);
+	assert_non_null(strstr(td_dry_run_missing_secret(test.run, &test.scope)->message, "basicAuth"));
 }
 
 static void a_refused_handshake_is_evidence(void **state)
@@ -362,6 +373,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_missing_certificate_is_evidence),
 		TEST(unless_a_newer_pod_is_ready_with_that_secret),
+		TEST(a_missing_password_is_noticed_without_a_healthy_pod),
 		TEST(a_refused_handshake_is_evidence),
 		TEST(a_reset_does_not_hide_a_refused_handshake),
 		TEST(a_refused_login_is_evidence_and_is_not_repeated_for_a_minute),
