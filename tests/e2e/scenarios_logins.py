@@ -1,0 +1,76 @@
+"""A TiCDC that checks each user at TiDB: how many logins fail, and what is blamed."""
+
+import os
+import signal
+import time
+
+from claims import Stop, cluster_of, daemon_of, is_moving
+from harness import wait_for
+from rollout import condition
+from scenarios_dry_run import protected_cluster
+from scenarios_rollout import is_complete
+
+SMALL = {"changefeeds": 4, "tables": 60, "grace": 120}
+
+
+def failed_logins(cluster):
+    return sum(event["event"] == "login" and event["result"] != "accepted" for event in cluster.judge()["timeline"])
+
+
+def drainable(cluster):
+    return condition(cluster.template()["status"], "Drainable")
+
+
+def scenario_login_fails_once_for_each_sidecar():
+    """The pause outlasts the daemon, and ends with the corrected password."""
+    with cluster_of("N1", pods=2, password="old", **SMALL) as cluster:
+        cluster.fault("auth_401", user="drainer", password="new", locks_after=3)
+        stop = Stop(cluster).delete()
+        wait_for("the report has the cause", lambda: stop.said("refuses the sidecar's user", "Correct the Secret"))
+        os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)
+        wait_for("the other sidecar has tried", lambda: failed_logins(cluster) >= 2)
+        time.sleep(3)  # the rate is the subject
+        assert failed_logins(cluster) == 2, failed_logins(cluster)
+        cluster.set_password("new")
+        wait_for("the drain begins", lambda: is_moving(stop) or stop.moved(), 5)
+        stop.drained()
+
+
+def scenario_login_is_not_needed_for_a_classic_drain():
+    """The owner resigns and is drained while its sidecar pauses. The changed Secret has been tested at once."""
+    with cluster_of("C", pods=2, password="right", **SMALL) as cluster:
+        cluster.fault("auth_401", user="drainer", password="right")
+        cluster.set_password("wrong")
+        wait_for("both sidecars are refused", lambda: all(
+            "\nticdc_drain_ready 0\n" in cluster.ask_sidecar(pod, "/metrics") for pod in cluster.pods), 10)
+        Stop(cluster, cluster.ticdc_owner_pod()).delete().drained(30)
+
+
+def scenario_login_waits_for_tidb():
+    with cluster_of("N1", pods=2, password="right", **SMALL) as cluster:
+        cluster.fault("auth_401", user="drainer", password="right")
+        cluster.fault("tidb", state="refusing")
+        stop = Stop(cluster).delete()
+        wait_for("the report has the cause", lambda: stop.said("cannot check", "TiDB runs"))
+        assert not stop.said("Secret"), stop.status()
+        cluster.fault("tidb", enabled=False)
+        stop.drained(30)
+
+
+def scenario_login_of_the_dry_run_has_three_failures():
+    with protected_cluster("C", password="first") as cluster:
+        is_complete(cluster)
+        cluster.fault("auth_401", user="drainer", password="right", locks_after=4)
+        cluster.fault("tidb", state="absent")
+        cluster.set_password("right")
+        wait_for("TiDB is named", lambda: "TiDB runs" in drainable(cluster)[1])
+        assert drainable(cluster)[0] == "Unknown" and cluster.template()["status"]["reason"] == "Complete"
+
+        cluster.fault("tidb", enabled=False)
+        cluster.set_password("wrong")
+        assert "Correct the Secret" in cluster.wait_reason("Refused", 10)["message"]
+        wait_for("the controller and both sidecars have tried", lambda: failed_logins(cluster) == 3, 10)
+
+        cluster.set_password("wrong again")
+        wait_for("the lock is named", lambda: "ACCOUNT UNLOCK" in drainable(cluster)[1], 10)
+        assert "Secret" not in cluster.wait_reason("Refused", 10)["message"]
