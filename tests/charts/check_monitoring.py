@@ -80,7 +80,7 @@ class Monitoring(unittest.TestCase):
         self.assertEqual(set(re.findall(r'[a-z]+!?="\w+"', read(*ALERTS))), {'state="Drained"', 'phase="Undrained"', 'reason!="NoOtherCapture"',
                                                                                'reason="NoOtherCapture"', 'container="ticdc"'})
         self.assertIn('state="Drained"', self.metrics)
-        self.assertIn('{TD_PHASE_UNDRAINED, "NoOtherCapture"}', read("pkg-c", "api", "drain_status.c"))
+        self.assertIn('{TD_PHASE_UNDRAINED, "NoOtherCapture"}', read("pkg-c", "messages", "drain_status.c"))
 
     def test_alerts_know_the_container(self):
         """TiCDC's may have another name, and an alert about a container that is nowhere is silent."""

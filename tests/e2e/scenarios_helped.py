@@ -183,7 +183,7 @@ def scenario_helped_when_others_are_refused():
         stop = Stop(cluster).delete()
         wait_for("its own sidecar has counted its work", lambda: stop.status().get("tables"), 30)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc-drain/kill")  # so nobody holds the hook for longer than a minute
-        wait_for("the one with the password drains it", lambda: '"state":"Moving","family":"native"' in cluster.log_of("preflight"), 90)
+        wait_for("the one with the password drains it", lambda: '"state":"Moving","ending":"none","family":"native"' in cluster.log_of("preflight"), 90)
         others = [pod for pod in cluster.pods if pod != stop.pod]
         wait_for("another sidecar has tried, too", lambda: any('"event":"stands_in"' in cluster.log_of(pod) for pod in others), 30)
         wait_for("the one with the password reports", lambda: stop.said("left to move", "200 tables"), 30)
