@@ -33,4 +33,7 @@ bool td_core_is_identified(const struct td_core *core);
 /* True if another capture can take the work, and keep it. */
 bool td_core_has_destination(const struct td_core *core);
 
+/* True for the causes of a 401 response. */
+bool td_is_unauthorized(enum td_error_cause cause);
+
 #endif

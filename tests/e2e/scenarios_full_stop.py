@@ -28,3 +28,17 @@ def scenario_full_stop_for_good():
         for stop in others:
             stop.undrained("NoOtherCapture", "all TiCDC pods are terminating", timeout=OVERDUE_S + 20)
         assert time.time() - gone > OVERDUE_S - 5
+
+
+def scenario_full_stop_without_tidb():
+    """TiDB Operator v1 stops TiDB first when it suspends a cluster, and TiCDC can then check no login."""
+    with cluster_of("N1", early_allowed=True, kind=WithoutSuccessors, changefeeds=4, tables=60, grace=600,
+                    password="right") as cluster:
+        cluster.fault("auth_401", user="drainer", password="right")
+        cluster.fault("tidb", state="absent")
+        began = time.time()
+        stops = [Stop(cluster, pod).delete() for pod in cluster.pods]
+        wait_for("a drain ends", lambda: any(
+            stop.said("all TiCDC pods are terminating", "cannot check", "TiDB runs") for stop in stops), 90)
+        assert time.time() - began > 60
+        wait_for("all pods have gone", lambda: not any(cluster.pod(stop.pod) for stop in stops), 60)

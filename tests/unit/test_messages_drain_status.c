@@ -627,6 +627,7 @@ static void incompatible_versions_are_named_with_their_cure(void **state)
 	core.family = TD_FAMILY_CLASSIC;
 	core.desired.pod_terminating = true;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
+	core.refusal.cause = TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS;
 	end_for(&core, TD_ENDING_TIKV_VERSION);
 	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC refuses drains, because it does not support TiKV's version. 3 "
 			   "tables were not moved. Give TiCDC and TiKV the same version");
