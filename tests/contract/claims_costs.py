@@ -12,6 +12,7 @@ from ticdc import CHANGEFEED, SCOPE
 from waiting import BadResponse, expect, stays, until
 
 _CONNECTIONS_MAX = 1000
+_OWN_CONNECTIONS_MAX = 10  # a capture that has forwarded a request to itself keeps that connection
 _DRAIN_SLOTS = 10
 _FILES = 4096  # a simulated capture needs two for each connection
 
@@ -85,11 +86,16 @@ def claim_a_capture_is_silent_at_a_thousand_connections(ticdc):
             return request(capture.address, "GET", "/status", seconds=3).status == 200
         return False
 
-    with contextlib.ExitStack() as stack:
-        for _ in range(_CONNECTIONS_MAX):
-            connection = http.client.HTTPConnection(capture.address, timeout=20)
+    def hold_connections(stack, count, seconds):
+        for _ in range(count):
+            connection = http.client.HTTPConnection(capture.address, timeout=seconds)
             stack.callback(connection.close)
             connection.request("GET", "/status")
             connection.getresponse().read()
+
+    with contextlib.ExitStack() as stack:
+        hold_connections(stack, _CONNECTIONS_MAX - _OWN_CONNECTIONS_MAX, seconds=20)
+        with contextlib.suppress(TimeoutError):
+            hold_connections(stack, _OWN_CONNECTIONS_MAX, seconds=5)
         expect("it responds", responds(), False)
     until("it responds again", responds)
