@@ -6,7 +6,7 @@ Each docstring names the decision of ticdc-drain that rests on the claim.
 from capture import TABLE_GAUGES, samples
 from registry import holds_for
 from targets import CLASSIC
-from ticdc import DEFAULT_LEASE_S, DRAIN
+from ticdc import CHANGEFEED, DEFAULT_LEASE_S, DRAIN
 from waiting import expect, settles_at, stays, until
 
 _QUICK_BALANCE_S = 2
@@ -188,6 +188,19 @@ def claim_classic_drops_a_move_to_a_marked_capture(ticdc):
         ticdc.move(table, marked)
         ticdc.move(later, owner)
         settles_at("tables of the owner and the marked capture", lambda: (owner.tables(), marked.tables()), (21, 0))
+
+
+@holds_for(CLASSIC, since=(7, 5))
+def claim_classic_moves_no_table_outside_the_default_namespace(ticdc):
+    """The sidecar requests no move for such a changefeed. Only a drain moves its tables."""
+    ticdc.namespace = "other"
+    owner, capture, _ = ticdc.begin()
+    series = f'ticdc_processor_num_of_tables{{changefeed="{CHANGEFEED}",namespace="other"}}'
+    expect("the gauge names the namespace", series in capture.metrics(), True)
+    body = {"table_id": ticdc.placement()[capture][0], "capture_id": owner.id}
+    response = owner.request("POST", f"/api/v1/changefeeds/{CHANGEFEED}/tables/move_table?{ticdc.scope}", body)
+    expect("the refusal", response.refusal(), (400, "CDC:ErrChangeFeedNotExists"))
+    ticdc.drain_fully(capture)
 
 
 # ---- balance

@@ -8,6 +8,7 @@ cannot run, and 130 after an interrupt.
 import argparse
 import importlib
 import pathlib
+import re
 import shutil
 import signal
 import sys
@@ -56,11 +57,14 @@ def run_test(target, test):
 
 
 def check_the_setup(ticdc):
-    """Finds out a program's family, and whether it sees the test tables."""
+    """Finds out a program's family and version, and whether it sees the test tables."""
     ticdc.configure()
     capture = ticdc.start()
     ticdc.target.family = until("TiCDC tells its family", lambda: family_of(capture))
-    print(f"TiCDC {capture.get('/status')['version']}, family {ticdc.target.family}", flush=True)
+    version = capture.get("/status")["version"]
+    release = re.match(r"v?(\d+)\.(\d+)", version)
+    ticdc.target.version = tuple(map(int, release.groups())) if release else Simulator.version
+    print(f"TiCDC {version}, family {ticdc.target.family}", flush=True)
     ticdc.create(CHANGEFEED, TABLES)
     try:
         ticdc.wait_for_tables(len(TABLES))
@@ -90,8 +94,9 @@ def select(targets, word):
     """Returns (target, test) for the tests whose family and name contain the word. The slowest kind comes first."""
     for path in [HERE / "drains.py", *sorted(HERE.glob("claims_*.py"))]:
         importlib.import_module(path.stem)
-    selected = [(target, test) for test, families in TESTS for target in targets
-                if target.family in families and word in f"{target.family}: {test.__name__}"]
+    selected = [(target, test) for test, families, since in TESTS for target in targets
+                if target.family in families and target.version >= since
+                and word in f"{target.family}: {test.__name__}"]
     if not selected:
         raise Unusable(f"CLAIM={word} is in no test's name for this TiCDC. "
                        f"To list the claims: grep -h '^def claim_' {HERE}/*.py")

@@ -122,3 +122,6 @@ CREATE TABLE IF NOT EXISTS ticdc_drain_contract.d26 (id INT PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS ticdc_drain_contract.d27 (id INT PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS ticdc_drain_contract.d28 (id INT PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS ticdc_drain_contract.d29 (id INT PRIMARY KEY);
+-- TiCDC splits only a table that has several regions, and PD would merge empty regions.
+ALTER TABLE ticdc_drain_contract.d29 ATTRIBUTES 'merge_option=deny';
+SPLIT TABLE ticdc_drain_contract.d29 BETWEEN (0) AND (1200000) REGIONS 12;

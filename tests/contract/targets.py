@@ -13,6 +13,7 @@ from waiting import BadResponse
 HERE = pathlib.Path(__file__).resolve().parent
 SQL_FILE = HERE / "tables.sql"
 TABLES = re.findall(r"^CREATE TABLE IF NOT EXISTS (\S+)", SQL_FILE.read_text(encoding="utf-8"), re.MULTILINE)
+SPLIT_TABLE = TABLES[-1]  # it has several regions
 
 CLASSIC, NATIVE, UNDRAINABLE, MANAGED = FAMILIES = ("classic", "native", "undrainable", "managed")
 _SIMULATED = {CLASSIC: "C", NATIVE: "N1", UNDRAINABLE: "N0", MANAGED: "M"}
@@ -27,6 +28,8 @@ class Unusable(Exception):
 
 class Simulator:
     """The simulator of one family."""
+
+    version = (8, 5)
 
     def __init__(self, family):
         self.family = family
@@ -50,7 +53,7 @@ class Program:
         self.path = os.path.abspath(os.path.expanduser(path))
         self.pd = pd.removeprefix("http://").removesuffix("/")
         self.newarch = newarch
-        self.family = None  # set once a capture has been asked
+        self.family = self.version = None  # set once a capture has been asked
         if not os.path.isfile(self.path) or not os.access(self.path, os.X_OK):
             raise Unusable(f"CDC={path} is not an executable file. Give the path of TiCDC's program cdc.")
         address = re.fullmatch(r"(?:[\w.-]+|\[[0-9a-fA-F:]+\]):([0-9]{1,5})", self.pd)

@@ -50,6 +50,12 @@ class Ticdc:
         self._owner = None
         self._processes = []
         self._changefeeds = []
+        self.namespace = "default"  # of all its changefeeds
+
+    @property
+    def scope(self):
+        """The query that selects the namespace."""
+        return f"keyspace={self.namespace}&namespace={self.namespace}"
 
     # ---- start
 
@@ -96,16 +102,17 @@ class Ticdc:
             return capture.id in [item["id"] for item in capture.get("/api/v1/captures")]
         until(f"the capture at {capture.address} is listed", is_listed)
 
-    def create(self, name, tables):
-        """Creates a changefeed of exactly these tables."""
-        body = {"changefeed_id": name, "sink_uri": "blackhole://", "replica_config": {"filter": {"rules": tables}}}
+    def create(self, name, tables, **config):
+        """Creates a changefeed of exactly these tables. config: more of its configuration."""
+        body = {"changefeed_id": name, "namespace": self.namespace, "sink_uri": "blackhole://",
+                "replica_config": {"filter": {"rules": tables}, **config}}
         self._wait_for_changefeed_list()
         self._changefeeds.append(name)  # a request that fails may still have created it
-        self.api().call("POST", f"/api/v2/changefeeds?{SCOPE}", body)
+        self.api().call("POST", f"/api/v2/changefeeds?{self.scope}", body)
 
     def _wait_for_changefeed_list(self):
         """A new coordinator refuses the list until it has loaded the changefeeds."""
-        until("TiCDC lists its changefeeds", lambda: self.api().get(f"/api/v2/changefeeds?{SCOPE}"))
+        until("TiCDC lists its changefeeds", lambda: self.api().get(f"/api/v2/changefeeds?{self.scope}"))
 
     def wait_for_tables(self, count):
         """Waits until the captures have so many tables in all, and each changefeed knows where."""
@@ -139,10 +146,10 @@ class Ticdc:
     def placement(self, name=CHANGEFEED):
         """Returns the ids of a changefeed's tables for each capture, as TiCDC believes them to be."""
         if self.target.family == CLASSIC:
-            path = f"/api/v2/processors/{name}/%s?{SCOPE}"
+            path = f"/api/v2/processors/{name}/%s?{self.scope}"
             found = {each.id: self.api().get(path % each.id)["table_ids"] for each in self.running()}
         else:
-            items = self.api().get(f"/api/v2/changefeeds/{name}/tables?{SCOPE}")["items"] or []
+            items = self.api().get(f"/api/v2/changefeeds/{name}/tables?{self.scope}")["items"] or []
             found = {item["node_id"]: item["table_ids"] for item in items}
         # Table 0 is a maintainer's own.
         return {each: sorted(set(found.get(each.id) or ()) - {0}) for each in self.running()}
@@ -164,7 +171,7 @@ class Ticdc:
             body = {"table_id": table, "capture_id": capture.id}
             self.api().call("POST", f"/api/v1/changefeeds/{CHANGEFEED}/tables/move_table", body, 202)
         else:
-            query = f"{SCOPE}&tableID={table}&targetNodeID={capture.id}"
+            query = f"{self.scope}&tableID={table}&targetNodeID={capture.id}"
             self.api().call("POST", f"/api/v2/changefeeds/{CHANGEFEED}/move_table?{query}")
 
     def arrange(self, counts):
@@ -185,7 +192,7 @@ class Ticdc:
     def wait_for_checkpoint(self):
         """Waits until the checkpoint has passed the present: by then each table replicates."""
         now_ms = time.time() * 1000
-        path = f"/api/v2/changefeeds/{CHANGEFEED}?{SCOPE}"
+        path = f"/api/v2/changefeeds/{CHANGEFEED}?{self.scope}"
         until("the checkpoint advances", lambda: self.api().get(path)["checkpoint_ts"] >> _TSO_LOGICAL_BITS > now_ms)
 
     def elect_another(self):
@@ -219,8 +226,8 @@ class Ticdc:
         for capture in reversed(self.running()):
             try:
                 for name in self._changefeeds:
-                    capture.request("DELETE", f"/api/v2/changefeeds/{name}?{SCOPE}")
-                if not capture.get(f"/api/v2/changefeeds?{SCOPE}&state=all")["items"]:
+                    capture.request("DELETE", f"/api/v2/changefeeds/{name}?{self.scope}")
+                if not capture.get(f"/api/v2/changefeeds?{self.scope}&state=all")["items"]:
                     self._changefeeds = []
                     return None
                 error = "TiCDC still lists them"

@@ -46,8 +46,8 @@ class Classic(test_ticdc_sim.Sim):
         return self.get(self.owner(), f"/api/v2/processors/{name}/{self.id(address)}")
 
     def table_ids(self, address):
-        """Returns the tables that the capture's processor lists."""
-        return self.processor(address).json["table_ids"]
+        """Returns the tables that the capture's processor lists, sorted."""
+        return sorted(self.processor(address).json["table_ids"])
 
     def gauges(self, address):
         """Returns the capture's table gauge for each changefeed."""

@@ -8,5 +8,5 @@ connection to the central one.
 Reading order: families (what differs), capture (truth), work (belief), operators and scans (how work moves), election, native_drain, schedulers,
 cluster (puts them together), then listener, routes, endpoints and views (HTTP), tidb, metrics, faults, judge, control. Family C: classic and the files that it names.
 
-Not simulated anywhere: HTTP/2, gRPC, split spans, data itself.
+Not simulated anywhere: HTTP/2, gRPC, splits and merges of running tables, data itself.
 """

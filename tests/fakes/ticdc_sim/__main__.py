@@ -29,7 +29,9 @@ def _arguments():
     cluster.add_argument("--changefeeds", type=int, default=30)
     cluster.add_argument("--tables", type=int, default=600, help="in all")
     cluster.add_argument("--redo", type=int, default=0, help="the first so many changefeeds have redo enabled")
-    cluster.add_argument("--keyspaces", help="a,b,...: a next-generation kernel, its changefeeds spread over these (3.4)")
+    cluster.add_argument("--keyspaces", help="a,b,...: a next-generation kernel, its changefeeds spread over these (3.4); in family C, namespaces")
+    cluster.add_argument("--split", type=int, default=0, help="the first so many changefeeds have enable_table_across_nodes")
+    cluster.add_argument("--parts", type=_numbers, default=[12], help="a,b,...: the tables of such a changefeed have so many parts, in turn")
     cluster.add_argument("--data-sharing", action="store_true", help="debug.event_store.enable_data_sharing")
     cluster.add_argument("--schema", default="", help="db.a,db.b,...: the tables that a new changefeed can name")
     cluster.add_argument("--follow-sigstop", action="store_true", help="a suspended capture takes no table, and in family C obeys no order; needs one pid namespace")
@@ -37,7 +39,7 @@ def _arguments():
     cluster.add_argument("--captures", type=int, default=0, help="start so many captures inside this process")
     cluster.add_argument("--expect", type=int, help="place the work when so many captures are registered (default 3)")
     cluster.add_argument("--move-ms", type=int, default=Durations.move_ms)
-    cluster.add_argument("--scan-ms", type=_numbers, default=[0], help="a,b,...: a table's scan adds one of these to its move; not in family C")
+    cluster.add_argument("--scan-ms", type=_numbers, default=[0], help="a,b,...: a table's scan adds one of these to its move")
     cluster.add_argument("--scan-slots", type=int, default=0, help="scans at a time, in the whole cluster; default: no limit")
     cluster.add_argument("--ttl-ms", type=int, default=Durations.ttl_ms)
     cluster.add_argument("--stop-ms", type=int, default=Durations.stop_ms)
@@ -58,15 +60,18 @@ def _run_cluster(args):
     durations = Durations(move_ms=args.move_ms, ttl_ms=args.ttl_ms, stop_ms=args.stop_ms, bootstrap_ms=args.bootstrap_ms,
                           register_ms=args.register_ms, balance_ms=args.balance_ms)
     cluster = Cluster(FAMILIES[args.family], durations, args.expect or args.captures or 3, args.seed)
-    cluster.keyspaces = args.keyspaces.split(",") if args.keyspaces else []
+    keyspaces = (args.keyspaces or "default").split(",")
+    if args.keyspaces and not cluster.family.classic:
+        cluster.keyspaces = keyspaces
+    cluster.parts = args.parts
     cluster.scans = Scans(args.scan_ms, args.scan_slots)
     cluster.shares_data = args.data_sharing
     cluster.schema = set(args.schema.split(","))
     cluster.follows_sigstop = args.follow_sigstop
     for index in range(args.changefeeds):
         tables = args.tables // args.changefeeds + (index < args.tables % args.changefeeds)
-        keyspaces = cluster.keyspaces or ["default"]
-        cluster.add_changefeed(f"changefeed-{index:03d}", tables, redo=index < args.redo, keyspace=keyspaces[index % len(keyspaces)])
+        cluster.add_changefeed(f"changefeed-{index:03d}", tables, redo=index < args.redo, keyspace=keyspaces[index % len(keyspaces)],
+                               splits=index < args.split)
     done = threading.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: done.set())

@@ -13,14 +13,17 @@ def create(cluster, capture, request):
     """The schedulers place the new tables."""
     try:
         body = json.loads(request.body)
-        name, rules = body["changefeed_id"], body["replica_config"]["filter"]["rules"]
+        name, config = body["changefeed_id"], body["replica_config"]
+        rules = config["filter"]["rules"]
     except (ValueError, KeyError, TypeError):
         raise ApiError("CDC:ErrAPIInvalidParam", "invalid api parameter: cannot bind the body") from None
     endpoints.check_name(name)
     with cluster.lock:
         if name in cluster.changefeeds:
             raise ApiError("CDC:ErrChangeFeedAlreadyExists", f"changefeed already exists, {name}")
-        cluster.add_changefeed(name, len(cluster.schema.intersection(rules)))
+        cluster.add_changefeed(name, len(cluster.schema.intersection(rules)),
+                               keyspace=body.get("namespace", "default"),
+                               splits=config.get("scheduler", {}).get("enable_table_across_nodes", False))
     return endpoints.answer({"id": name})
 
 

@@ -37,7 +37,7 @@ class Capture:
         self.drain_target = None  # (capture id, epoch), as told by the coordinator
         self.maintainers = set()
         self.triggers = set()  # (changefeed, mode)
-        self.dispatchers = set()  # (changefeed, table, mode)
+        self.dispatchers = set()  # (changefeed, table, mode, part)
         self.preparing = set()  # family C: keys of tables that are on their way here, and that it does not replicate yet
         self.had_work = False
         self.emptied_ms = None  # unix time at which the last of its work ended, while it has none

@@ -39,8 +39,9 @@ def captures_v1(cluster, capture, request):
 
 
 def _listed(cluster, capture, request):
+    """Only v1 lists all namespaces."""
     state, namespace = request.query.get("state"), request.query.get("namespace", "default")
-    known = owner_of(capture).changefeeds() if namespace == "default" else []
+    known = [cf for cf in owner_of(capture).changefeeds() if cf.keyspace == namespace or request.path.startswith("/api/v1/")]
     items = [views.classic_item(cluster, cf, classic.state_of(cluster, cf)) for cf in known]
     return [item for item in items if views.wanted(item["state"], state)]
 
@@ -60,7 +61,7 @@ def changefeeds_v2(cluster, capture, request):
 def _find(cluster, capture, request, changefeed_id):
     endpoints.check_name(changefeed_id)
     changefeed = cluster.changefeeds.get(changefeed_id)
-    if changefeed not in owner_of(capture).changefeeds() or request.query.get("namespace", "default") != "default":
+    if changefeed not in owner_of(capture).changefeeds() or request.query.get("namespace", "default") != changefeed.keyspace:
         raise errors.changefeed_not_exists(changefeed_id)
     return changefeed
 
@@ -78,7 +79,7 @@ def changefeed(cluster, capture, request, changefeed_id):
 
 
 def _processors(cluster, capture):
-    return [{"namespace": "default", "changefeed_id": changefeed.id, "capture_id": member.id}
+    return [{"namespace": changefeed.keyspace, "changefeed_id": changefeed.id, "capture_id": member.id}
             for changefeed in owner_of(capture).changefeeds() for member in _processors_of(cluster, capture, changefeed)]
 
 
@@ -104,7 +105,9 @@ def processor(cluster, capture, request, changefeed_id, capture_id):
         if member not in _processors_of(cluster, capture, changefeed):
             return answer({"table_ids": None})
         has_reported = schedulers[changefeed_id].liveness[capture_id] is not None
-        return answer({"table_ids": views.tables_of(changefeed, member) if has_reported else []})
+        table_ids = views.tables_of(changefeed, member) if has_reported else []
+        cluster.rng.shuffle(table_ids)  # the keys of a Go map
+        return answer({"table_ids": table_ids})
 
 
 def _drain_target(body):
@@ -138,9 +141,11 @@ def drain(cluster, capture, request, *path):
 
 
 def _scheduler(cluster, capture, changefeed_id):
-    """None for a changefeed that has none now: a call for it is accepted, and does nothing."""
+    """None for a changefeed that has none now: a call for it is accepted, and does nothing.
+    claim_classic_moves_no_table_outside_the_default_namespace"""
     endpoints.check_name(changefeed_id)
-    if cluster.changefeeds.get(changefeed_id) not in owner_of(capture).changefeeds():
+    changefeed = cluster.changefeeds.get(changefeed_id)
+    if changefeed not in owner_of(capture).changefeeds() or changefeed.keyspace != "default":
         raise errors.changefeed_not_exists(changefeed_id)
     return owner_of(capture).schedulers.get(changefeed_id)
 

@@ -61,8 +61,9 @@ class TableMove:
     def _advance(self, destination, now):
         if self._phase is Phase.DISPATCH:
             destination.prepare(self.span.key)
-            scan_ms = self.cluster.durations.move_ms - _DISPATCH_MS - 2 * _ORDER_MS
-            self._enter(Phase.PREPARE, now + max(scan_ms, _ORDER_MS))
+            scanned_ms = self.cluster.scans.book(self.span.table_id, now, self.span.part)
+            rest_ms = self.cluster.durations.move_ms - _DISPATCH_MS - 2 * _ORDER_MS
+            self._enter(Phase.PREPARE, scanned_ms + max(rest_ms, _ORDER_MS))
         elif not self._is_supervised():
             return False
         elif self._phase is Phase.PREPARE:

@@ -4,7 +4,8 @@ A tick tries to place, drain, move, rebalance and balance, in that order. The fi
 The schedulers of different changefeeds share nothing but the captures' marks (liveness 1).
 The claims are tests in tests/contract. Finer details follow cdc/scheduler/internal/v3 of tiflow's release-8.5.
 
-Does not simulate split tables, removed tables, or the time that a new capture takes to load the schema.
+Each part of a split table counts as a table here.
+Does not simulate removed tables, or the time that a new capture takes to load the schema.
 """
 
 import math
@@ -53,9 +54,13 @@ class Scheduler:
         return count
 
     def request_move(self, table_id, capture_id):
-        """Queues the wish, unless the table has one already."""
+        """Queues the wish, unless the table has one already.
+
+        TiCDC looks a table up by its start key, so it finds the first part of a split table, on whichever capture.
+        claim_a_classic_move_of_a_split_table_always_takes_the_same_part
+        """
         if self.initialized():
-            self._wishes.setdefault((self._changefeed.id, table_id, 0), capture_id)
+            self._wishes.setdefault((self._changefeed.id, table_id, 0, 0), capture_id)
 
     def request_rebalance(self):
         """The request stays until it has yielded moves, or a capture is marked."""

@@ -210,12 +210,14 @@ def _begin_move_table(cluster, capture, request, changefeed_id, table_id, wait):
     changefeed, mode = _local_maintainer(cluster, capture, request, changefeed_id), _mode(request)
     if mode not in changefeed.modes:
         return None, False
-    span = changefeed.spans.get((table_id, mode)) if changefeed.bootstrapped else None
+    span = changefeed.spans.get((table_id, mode, 0)) if changefeed.bootstrapped else None
     if not span and table_id != 0:
         raise errors.table_not_found(table_id)
     if table_id == 0:
         raise ApiError("CDC:ErrTableNotSupportMove", "table is not supported to move%!(EXTRA string=tableID, int64=0)")
     destination = _destination(cluster, request)
+    if changefeed.parts[table_id] > 1:
+        raise errors.table_is_split(table_id, changefeed.parts[table_id])
     running = cluster.span_operators.get(span.key)
     if not running:
         return (None if span.node == destination.id else cluster.move_span(changefeed, span, destination)), False

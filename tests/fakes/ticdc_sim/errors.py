@@ -50,6 +50,12 @@ def table_not_found(table_id):
     return ApiError("CDC:ErrTableIsNotFounded", f"table is not found%!(EXTRA string=tableID, int64={table_id})")
 
 
+def table_is_split(table_id, parts):
+    """claim_a_split_table_is_listed_for_each_part_and_its_move_is_refused"""
+    return ApiError("CDC:ErrTableIsNotFounded", "table is not found%!(EXTRA string=unexpected number of replications found for table in this node; "
+                    f"tableID is %s, replication count is %s, int64={table_id}, int={parts})")
+
+
 def operator_is_nil(detail):
     return ApiError("CDC:ErrOperatorIsNil", f"operator is nil, {detail}")
 

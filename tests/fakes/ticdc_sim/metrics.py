@@ -101,8 +101,8 @@ def _counts(keys, mode_at):
     return counts
 
 
-def labels(changefeed_id):
-    return {"changefeed": changefeed_id, "namespace": "default"}
+def labels(changefeed_id, namespace="default"):
+    return {"changefeed": changefeed_id, "namespace": namespace}
 
 
 def _by_type(kinds, counts):
@@ -114,8 +114,9 @@ def _classic(cluster, capture):
     Tables that are being prepared count (claim_a_classic_move_prepares_the_table_before_it_leaves)."""
     tables = {(cf.id, 0): 0 for cf in cluster.changefeeds.values() if cf.running() and cluster.placed and capture.registered}
     tables.update(_counts(capture.dispatchers | capture.preparing, 2))
+    namespaces = {cf.id: cf.keyspace for cf in cluster.changefeeds.values()}
     yield ("ticdc_processor_num_of_tables", "gauge", "number of synchronized table of processor",
-           [("", labels(cf), count) for (cf, _), count in sorted(tables.items())])
+           [("", labels(cf, namespaces.get(cf, "default")), count) for (cf, _), count in sorted(tables.items())])
 
 
 def _broker(cluster, capture):

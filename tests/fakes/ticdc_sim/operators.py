@@ -67,7 +67,7 @@ class SpanOperator:
             return False
         if self._scanned_ms is None:
             destination.add_dispatcher(self.span.key)
-            self._scanned_ms = self.cluster.scans.book(self.span.table_id, now)
+            self._scanned_ms = self.cluster.scans.book(self.span.table_id, now, self.span.part)
         return now >= self._scanned_ms
 
 

@@ -23,8 +23,8 @@ def place_first(cluster):
         node = nodes[index % len(nodes)]
         node.add_maintainer(changefeed)
         changefeed.maintainer = node.id
-        for (_, mode), span in changefeed.spans.items():
-            nodes[(spans + mode) % len(nodes)].add_dispatcher(span.key)
+        for span in changefeed.spans.values():
+            nodes[(spans + span.mode) % len(nodes)].add_dispatcher(span.key)
             spans += 1
         changefeed.adopt_truth(nodes)
     for node in nodes:  # as in processes that have run for a while; a new one tells it up to 5 s late

@@ -1,13 +1,14 @@
 """Changefeeds and their spans as the coordinator and the maintainers believe them to be. The truth is in capture.py.
 
 Claims: a changefeed is absent, bound to a node, or bootstrapped there; each span has a node or none. A maintainer that has just
-bootstrapped believes what the nodes told it. Each table is one span per mode. States are normal, warning, stopped and finished.
+bootstrapped believes what the nodes told it. Each part of a table is one span per mode; a table that is not split has one part.
+States are normal, warning, stopped and finished.
 """
 
 
 class Span:
-    def __init__(self, changefeed_id, table_id, mode):
-        self.key = (changefeed_id, table_id, mode)
+    def __init__(self, changefeed_id, table_id, mode, part):
+        self.key = (changefeed_id, table_id, mode, part)
         self.node = ""
 
     @property
@@ -18,11 +19,18 @@ class Span:
     def mode(self):
         return self.key[2]
 
+    @property
+    def part(self):
+        return self.key[3]
+
 
 class Changefeed:
-    def __init__(self, name, table_ids, redo, rng, created):
+    def __init__(self, name, parts, redo, rng, created):
+        """parts: {table id: its number of parts}."""
         self.id = name
         self.keyspace = "default"
+        self.splits = False  # enable_table_across_nodes
+        self.parts = parts
         self.redo = redo
         self.modes = (0, 1) if redo else (0,)
         self.state = "normal"
@@ -33,7 +41,8 @@ class Changefeed:
         self.bootstrapped = False
         self.bootstrap_ms = 0.0  # when a maintainer that exists may finish bootstrapping
         self.balance_ms = None  # when its maintainer's balance timer fires next
-        self.spans = {(table, mode): Span(name, table, mode) for mode in self.modes for table in table_ids}
+        self.spans = {(table, mode, part): Span(name, table, mode, part)
+                      for mode in self.modes for table, count in parts.items() for part in range(count)}
         self.checkpoint_ms = int(created * 1000)  # all before is replicated
         self.report = None  # (epoch, dispatchers on the target, moves off it): the maintainer's last status about a drain
         self.drain_limit = None  # (epoch, {mode: concurrent moves})
