@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import resource
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from capture import request
 from registry import holds_for
@@ -14,12 +15,14 @@ from waiting import BadResponse, expect, stays, until
 _CONNECTIONS_MAX = 1000
 _OWN_CONNECTIONS_MAX = 10  # a capture that has forwarded a request to itself keeps that connection
 _DRAIN_SLOTS = 10
+_WAIT_S = 60  # a waiting move_table gives up after this time
+_REDO_WAIT_S = 8  # four flushes of a redo log
 _FILES = 4096  # a simulated capture needs two for each connection
 
 
-def begin_with_the_maintainer_on_the_owner(ticdc):
+def begin_with_the_maintainer_on_the_owner(ticdc, **settings):
     """Returns three captures with 15 tables each. The first is the owner, and has the maintainer."""
-    ticdc.configure()
+    ticdc.configure(**settings)
     owner = ticdc.start()
     ticdc.create(CHANGEFEED, TABLES[:45])
     ticdc.wait_for_tables(45)
@@ -35,6 +38,46 @@ def begin_with_the_maintainer_on_the_owner(ticdc):
 def move(maintainer, table, destination, wait):
     query = f"{SCOPE}&tableID={table}&targetNodeID={destination.id}&wait={wait}"
     maintainer.call("POST", f"/api/v2/changefeeds/{CHANGEFEED}/move_table?{query}")
+
+
+def waiting_move(maintainer, table, destination, mode=0):
+    """Returns the response, however late."""
+    query = f"{SCOPE}&tableID={table}&targetNodeID={destination.id}&mode={mode}"
+    path = f"/api/v2/changefeeds/{CHANGEFEED}/move_table?{query}"
+    return request(maintainer.address, "POST", path, seconds=2 * _WAIT_S)
+
+
+@holds_for(NATIVE)
+def claim_a_waiting_move_times_out_after_a_minute_and_goes_on(ticdc):
+    """After a timeout the table still stands still. A repeated request does not wait for it."""
+    owner, origin, destination = begin_with_the_maintainer_on_the_owner(ticdc, lease_s=3 * _WAIT_S)
+    table = ticdc.placement()[origin][0]
+    with destination.frozen():
+        began = time.monotonic()
+        expect("the refusal", waiting_move(owner, table, destination).refusal(), (500, "CDC:ErrTimeout"))
+        expect("it took a minute", _WAIT_S <= time.monotonic() - began < _WAIT_S + 10, True)
+        expect("the status of a repeated request", waiting_move(owner, table, destination).status, 200)
+        expect("the origin's tables", origin.tables(), 14)
+    until("the table has arrived", lambda: destination.tables() == 16)
+
+
+@holds_for(NATIVE)
+def claim_only_the_move_of_an_ordinary_dispatcher_waits_for_the_redo_log(ticdc):
+    """Batches move redo dispatchers first. A suspended capture holds the log back here, as their moves do."""
+    ticdc.configure()
+    ticdc.start(3)
+    ticdc.create(CHANGEFEED, TABLES[:30], consistent={"level": "eventual", "storage": "blackhole://"})
+    until("each table has two dispatchers", lambda: [each.tables() for each in ticdc.captures] == [20] * 3)
+    ticdc.wait_for_checkpoint()
+    owner = until("TiCDC has an owner", ticdc.owner)
+    bystander = next(each for each in ticdc.captures if each is not owner and not each.maintainers())
+    origin = next(each for each in ticdc.captures if each not in (owner, bystander))
+    table, redo_table = (ticdc.placement(mode=mode)[origin][0] for mode in (0, 1))
+    with ThreadPoolExecutor() as pool, bystander.frozen():
+        expect("the redo dispatcher's move", waiting_move(owner, redo_table, owner, mode=1).status, 200)
+        ordinary = pool.submit(waiting_move, owner, table, owner)
+        stays("the ordinary dispatcher's move has ended", ordinary.done, False, _REDO_WAIT_S)
+    expect("that move, once the log advances", ordinary.result().status, 200)
 
 
 @holds_for(NATIVE)

@@ -91,8 +91,8 @@ def parse_arguments():
 
 
 def select(targets, word):
-    """Returns (target, test) for the tests whose family and name contain the word. The slowest kind comes first."""
-    for path in [HERE / "drains.py", *sorted(HERE.glob("claims_*.py"))]:
+    """Returns (target, test) for the tests whose family and name contain the word. The slowest kinds come first."""
+    for path in [HERE / "claims_costs.py", HERE / "drains.py", *sorted(HERE.glob("claims_*.py"))]:
         importlib.import_module(path.stem)
     selected = [(target, test) for test, families, since in TESTS for target in targets
                 if target.family in families and target.version >= since

@@ -143,13 +143,13 @@ class Ticdc:
         self._owner = next((capture for capture in self.running() if [capture.id] == owners), None)
         return self._owner
 
-    def placement(self, name=CHANGEFEED):
-        """Returns the ids of a changefeed's tables for each capture, as TiCDC believes them to be."""
+    def placement(self, name=CHANGEFEED, mode=0):
+        """Returns the ids of a changefeed's tables for each capture, as TiCDC believes them to be. Mode 1 is redo."""
         if self.target.family == CLASSIC:
             path = f"/api/v2/processors/{name}/%s?{self.scope}"
             found = {each.id: self.api().get(path % each.id)["table_ids"] for each in self.running()}
         else:
-            items = self.api().get(f"/api/v2/changefeeds/{name}/tables?{self.scope}")["items"] or []
+            items = self.api().get(f"/api/v2/changefeeds/{name}/tables?{self.scope}&mode={mode}")["items"] or []
             found = {item["node_id"]: item["table_ids"] for item in items}
         # Table 0 is a maintainer's own.
         return {each: sorted(set(found.get(each.id) or ()) - {0}) for each in self.running()}

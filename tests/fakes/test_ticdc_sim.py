@@ -446,7 +446,7 @@ class NativeDrain(unittest.TestCase):
             sim.fault("slow_start", ms=30000)
 
     def test_broker_registrations_linger_and_work_flows_back(self):
-        sim = Sim("N1")
+        sim = Sim("N1", redo=False)
         target = sim.other(sim.owner())
         sim.fault("broker_linger", ms=30000)
         sim.fault("flow_back", capture=target, ms=100)

@@ -16,9 +16,9 @@ PATH = f"/api/v2/changefeeds/{CHANGEFEED}"
 class Large(Sim):
     """Three captures and one changefeed, whose maintainer is not on the coordinator."""
 
-    def __init__(self, tables=90, scan_ms=(0,), slots=0, tls=False):
+    def __init__(self, tables=90, scan_ms=(0,), slots=0, tls=False, redo=False):
         self._tls = tls
-        super().__init__("N1", (tables,), redo=False)
+        super().__init__("N1", (tables,), redo=redo)
         self.cluster.scans = Scans(scan_ms, slots)
         self.coordinator = self.owner()
         self.maintainer, self.third = (address for address in self.addresses if address != self.coordinator)
@@ -73,6 +73,12 @@ class Moves(unittest.TestCase):
         answer, seconds = sim.move_and_wait(sim.tables_on(sim.third)[0])
         self.assertEqual((answer.code, seconds), ("CDC:ErrTimeout", 60))
 
+    def test_a_scan_of_more_than_a_minute_outlasts_the_waiting_call(self):
+        sim = Large(scan_ms=(75000,))
+        answer, seconds = sim.move_and_wait(sim.tables_on(sim.third)[0])
+        self.assertEqual((answer.code, seconds), ("CDC:ErrTimeout", 60))
+        self.assertAlmostEqual(sim.took(lambda: not sim.state()["moving"]["dispatchers"]), 15600, delta=100)
+
     def test_requested_moves_use_the_slots_of_the_drain(self):
         sim = Large(scan_ms=(20000,))
         for table in sim.tables_on(sim.third)[:7]:
@@ -88,6 +94,23 @@ class Moves(unittest.TestCase):
         self.assertAlmostEqual(sim.judge()["worst_lag_ms"], 11500, delta=1500)
         sim.sleep(4)
         self.assertLess(sim.lag(CHANGEFEED), 1)
+
+
+class Redo(unittest.TestCase):
+    def test_an_ordinary_dispatcher_waits_for_a_flush_after_its_scan(self):
+        sim = Large(scan_ms=(1000,), redo=True)
+        answer, seconds = sim.move_and_wait(sim.tables_on(sim.third)[0])
+        self.assertEqual(answer.status, 200)
+        self.assertIn(seconds, (4, 6))
+
+    def test_a_drain_moves_few_ordinary_dispatchers_while_redo_dispatchers_move(self):
+        sim = Large(tables=300, scan_ms=(4000,), redo=True)
+        capture_id = sim.id(sim.third)
+        sim.put_drain(sim.third, capture_id)
+        sim.sleep(45)
+        self.assertNotIn(capture_id, sim.tables(CHANGEFEED, mode=1))
+        self.assertGreaterEqual(len(sim.tables_on(sim.third)), 60)
+        self.assertGreater(sim.judge()["worst_lag_ms"], 30000)
 
 
 class ScanSlots(unittest.TestCase):

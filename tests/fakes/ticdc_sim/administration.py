@@ -22,6 +22,7 @@ def create(cluster, capture, request):
         if name in cluster.changefeeds:
             raise ApiError("CDC:ErrChangeFeedAlreadyExists", f"changefeed already exists, {name}")
         cluster.add_changefeed(name, len(cluster.schema.intersection(rules)),
+                               redo=config.get("consistent", {}).get("level") == "eventual",
                                keyspace=body.get("namespace", "default"),
                                splits=config.get("scheduler", {}).get("enable_table_across_nodes", False))
     return endpoints.answer({"id": name})

@@ -218,9 +218,11 @@ def _begin_move_table(cluster, capture, request, changefeed_id, table_id, wait):
     destination = _destination(cluster, request)
     if changefeed.parts[table_id] > 1:
         raise errors.table_is_split(table_id, changefeed.parts[table_id])
+    if span.node == destination.id:  # even while it scans there: claim_a_waiting_move_times_out_after_a_minute_and_goes_on
+        return None, False
     running = cluster.span_operators.get(span.key)
     if not running:
-        return (None if span.node == destination.id else cluster.move_span(changefeed, span, destination)), False
+        return cluster.move_span(changefeed, span, destination), False
     if running.kind == "add" and not wait:
         raise errors.operator_is_nil("add operator is running")
     return running, running.kind == "add"
@@ -258,7 +260,7 @@ def _wait_for(cluster, capture, operator):
             return
         cluster.clock.sleep(_WAIT_POLL_SECONDS)
     if not operator.finished:
-        raise ApiError("CDC:ErrTimeout", "timeout%!(EXTRA string=move is not finished)")
+        raise ApiError("CDC:ErrTimeout", "timeout%!(EXTRA string=move table operator is timeout)")
 
 
 def _integer(request, name):

@@ -5,11 +5,14 @@ later still. A destination that leaves before the origin stopped ends the move w
 A process that is dead but still holds its key does not answer, so an operator waits for it.
 
 A table stands still for all of its move: the origin is told to stop first, and takes half of move_ms to close it. The move ends
-when the destination has scanned the table (scans.py). Until then it holds the checkpoint at the origin's last report.
+when the destination has scanned the table (scans.py), and the redo log, if any, has passed that moment (redo.py).
+Until then it holds the checkpoint at the origin's last report.
 See claim_a_native_move_stops_the_table_before_it_arrives.
 """
 
 import zlib
+
+from .redo import REDO_MODE
 
 _REPORT_MS = 10000  # a capture reports the checkpoints of single tables this often (dispatchermanager/task.go)
 
@@ -33,6 +36,9 @@ class SpanOperator:
         self._create_ms = now + cluster.durations.move_ms
         self._scanned_ms = None  # known once the destination has the dispatcher
         self.reported_ms = _last_report_ms(cluster, changefeed, self.origin) if self.origin else 0
+        self._redo_log = changefeed.redo if span.mode != REDO_MODE else None  # which this dispatcher cannot pass
+        if self._redo_log:
+            self.reported_ms = min(self.reported_ms, self._redo_log.position_ms(self.reported_ms))
         self.finished = False
         self.stopped = self.kind == "add"
         self.unrelated = False  # somebody else's, see incidents.py
@@ -68,6 +74,9 @@ class SpanOperator:
         if self._scanned_ms is None:
             destination.add_dispatcher(self.span.key)
             self._scanned_ms = self.cluster.scans.book(self.span.table_id, now, self.span.part)
+        if self._redo_log:
+            redo_lag_ms = self.cluster.unix_ms() - self._redo_log.position_ms()
+            return now - redo_lag_ms >= self._scanned_ms
         return now >= self._scanned_ms
 
 

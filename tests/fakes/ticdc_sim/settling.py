@@ -85,6 +85,9 @@ def look_at_homes(cluster):
         homes.update(capture.dispatchers)
     cluster.judge.homes(wanted, homes)
     moving = _moving_tables(cluster)
+    for changefeed in running:
+        if changefeed.redo:
+            changefeed.redo.step(cluster, moving)
     homeless = {key for key in wanted if not homes[key]}
     absent = {key[0] for key in homeless - moving.keys()}
     for fault in ("sink_hangs", "sink_fails"):
@@ -102,9 +105,12 @@ def _moving_tables(cluster):
 
 
 def _advance_checkpoints(cluster, changefeeds, most_ms, operators=()):
-    """That of a changefeed stands still while any part of it runs nowhere, does not pass the last report of a moving table, and never goes back."""
+    """That of a changefeed stands still while any part of it runs nowhere, does not pass the last report of a moving table or
+    the redo log, and never goes back."""
     known_ms = dict.fromkeys(cluster.changefeeds, cluster.unix_ms())
     for operator in operators:
         known_ms[operator.changefeed.id] = min(known_ms[operator.changefeed.id], operator.reported_ms)
     for changefeed in map(cluster.changefeeds.get, changefeeds):
+        if changefeed.redo and cluster.placed:
+            known_ms[changefeed.id] = min(known_ms[changefeed.id], changefeed.redo.position_ms())
         changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, min(known_ms[changefeed.id] - _LAG_MS, changefeed.checkpoint_ms + most_ms))

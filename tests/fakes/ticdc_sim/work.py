@@ -5,6 +5,8 @@ bootstrapped believes what the nodes told it. Each part of a table is one span p
 States are normal, warning, stopped and finished.
 """
 
+from .redo import RedoLog
+
 
 class Span:
     def __init__(self, changefeed_id, table_id, mode, part):
@@ -31,7 +33,7 @@ class Changefeed:
         self.keyspace = "default"
         self.splits = False  # enable_table_across_nodes
         self.parts = parts
-        self.redo = redo
+        self.redo = RedoLog(self, int(created * 1000)) if redo else None
         self.modes = (0, 1) if redo else (0,)
         self.state = "normal"
         self.created = created
