@@ -464,5 +464,36 @@ class Responses(unittest.TestCase):
                          (400, "application/json; charset=utf-8", "CDC:ErrAPIInvalidParam"))
 
 
+class Versions(unittest.TestCase):
+    """Three versions, as when a rolling update gets another target halfway."""
+
+    def setUp(self):
+        self.sim = Classic()
+        self.sim.fault("version", capture=self.sim.first, version="v8.5.1")
+        self.sim.fault("version", capture=self.sim.second, version="v8.5.2")
+
+    def test_nothing_moves_or_replicates_until_the_third_version_is_unlisted(self):
+        sim = self.sim
+        self.assertEqual(sim.get(sim.first, "/status").json["version"], "v8.5.1")
+        sim.count(sim.first)
+        sim.sleep(10)
+        self.assertEqual((sim.count(sim.first), sim.is_marked(sim.first)), (20, False))
+        self.assertEqual(sim.get(sim.first, "/api/v2/health").code, "CDC:ErrClusterIsUnhealthy")
+        self.assertGreaterEqual(sim.lag(NAME), 10)
+        sim.terminate(sim.second)
+        self.assertGreater(sim.took(sim.moving), 5000)
+        sim.until(lambda: sim.replicates(sim.leader) == 60 and sim.lag(NAME) < 1)
+
+    def test_an_owner_that_resigns_stays_and_refuses_calls_until_then(self):
+        sim = self.sim
+        self.assertEqual(sim.call(sim.leader, "POST", "/api/v1/owner/resign").status, 202)
+        sim.sleep(10)
+        self.assertTrue(sim.get(sim.leader, "/status").json["is_owner"])
+        for path in ("/api/v1/captures", "/api/v2/changefeeds", "/api/v2/health"):
+            self.assertEqual(sim.get(sim.first, path).code, "CDC:ErrOwnerNotFound", path)
+        sim.terminate(sim.second)
+        sim.until(lambda: sim.owner() == sim.first)
+
+
 if __name__ == "__main__":
     unittest.main()

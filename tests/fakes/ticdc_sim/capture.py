@@ -11,6 +11,7 @@ class Capture:
     def __init__(self, address, rng, unix_ms, kill, disconnect):
         self.address = address
         self.place = None  # (address, pod uid): the same for a process that restarts in its pod
+        self.version = ""
         self.tls = False
         self.listener = None  # its port: see listener.py
         self.token = uuid.uuid4().hex  # names this process on relayed connections

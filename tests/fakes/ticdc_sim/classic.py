@@ -10,6 +10,7 @@ from .classic_scheduler import Scheduler
 
 _LOAD_MS = 100
 _TICK_MS = 50
+_VERSIONS_MAX = 2
 
 
 def state_of(cluster, changefeed):
@@ -33,9 +34,16 @@ class Owner:
         self._loaded = False
         self._tick_ms = coordinator.created_ms
         self.schedulers = {}  # by changefeed id
+        self.is_closed = False  # it was asked to resign, and does so at the end of its next whole tick
 
     def ticks(self):
-        """True unless a fault keeps the owner from running its changefeeds."""
+        """True unless a fault keeps the owner from running its changefeeds.
+
+        With three versions among the listed captures, a tick ends after the API's jobs (Tick in cdc/owner/owner.go).
+        The oldest and the newest version that an owner supports are not simulated.
+        """
+        if len({capture.version for capture in self._cluster.members()}) > _VERSIONS_MAX:
+            return False
         return not self._cluster.faults.find("owner_does_not_tick", self._coordinator.capture)
 
     def changefeeds(self):
@@ -64,6 +72,9 @@ class Owner:
         """Runs a tick, if one is due."""
         if now < self._tick_ms or not self.ticks():
             return
+        if self.is_closed:
+            self._cluster.election.resign(self._coordinator.capture)
+            return
         self._tick_ms = max(self._tick_ms + _TICK_MS, now)
         self._loaded = self._loaded or now - self._coordinator.created_ms >= _LOAD_MS
         if not self._coordinator.bootstrapped:
@@ -77,6 +88,12 @@ class Owner:
             for changefeed in self.changefeeds() if changefeed.running()}
         for name, scheduler in self.schedulers.items():
             scheduler.tick(now, members, moves[name])
+
+
+def is_halted(cluster):
+    """True if there is an owner that does not run its changefeeds. Their checkpoints then stand still."""
+    coordinator = cluster.coordinator()
+    return cluster.family.classic and bool(coordinator) and not coordinator.classic.ticks()
 
 
 def step(cluster, now):

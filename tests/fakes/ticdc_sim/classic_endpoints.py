@@ -10,7 +10,10 @@ _TEXT = "text/plain; charset=utf-8"
 
 
 def owner_of(capture):
-    return endpoints.coordinator_of(capture).classic
+    owner = endpoints.coordinator_of(capture).classic
+    if owner.is_closed:
+        raise ApiError("CDC:ErrOwnerNotFound", "owner not found")
+    return owner
 
 
 def status(cluster, capture, request):
@@ -33,9 +36,11 @@ def health(cluster, capture, request):
         return Response() if request.path.startswith("/api/v1/") else answer({})
 
 
-def captures_v1(cluster, capture, request):
+def captures(cluster, capture, request):
     with cluster.lock:
-        return answer(views.captures(cluster, capture), indent=4)
+        owner_of(capture)
+        items = views.captures(cluster, capture)
+    return answer(items, indent=4) if request.path.startswith("/api/v1/") else endpoints.listing(items)
 
 
 def _listed(cluster, capture, request):
@@ -172,8 +177,14 @@ def rebalance(cluster, capture, request, changefeed_id):
 
 
 def resign(cluster, capture, request):
-    response = endpoints.resign(cluster, capture, request)
-    return Response(202) if request.path.startswith("/api/v1/") else response
+    """An owner that does not tick stays in office, and refuses all other calls from now on."""
+    with cluster.lock:
+        if classic.is_halted(cluster):
+            cluster.judge.resign(capture)
+            cluster.coordinator().classic.is_closed = True
+        else:
+            endpoints.resign(cluster, capture, request)
+    return Response(202) if request.path.startswith("/api/v1/") else answer({})
 
 
 def routes():
@@ -182,8 +193,8 @@ def routes():
         ("GET", "/status", "self", status),
         ("GET", "/metrics", "self", endpoints.process_metrics),
         ("GET", "/config", "self", endpoints.config),
-        ("GET", "/api/v1/captures", "owner", captures_v1),
-        ("GET", "/api/v2/captures", "owner", endpoints.captures_v2),
+        ("GET", "/api/v1/captures", "owner", captures),
+        ("GET", "/api/v2/captures", "owner", captures),
         ("GET", "/api/v1/changefeeds", "owner", changefeeds_v1),
         ("GET", "/api/v2/changefeeds", "owner", changefeeds_v2),
         ("GET", "/api/v2/changefeeds/:id", "owner", changefeed),

@@ -7,7 +7,7 @@ from functools import partial
 
 from .capture import new_id
 
-AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "balance_together")
+AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "balance_together", "version")
 # vanish: its node is dead, and no packet gets a reply. freeze: the kernel still accepts connections. refuse: its port is closed.
 LOSSES = ("vanish", "freeze", "refuse")
 
@@ -34,6 +34,8 @@ def at_once(cluster, fault):
         raise ValueError(f"{fault['name']} needs a capture that is up")
     if fault["name"] == "lose":
         _lose(cluster, capture, fault.get("how", "vanish"))
+    elif fault["name"] == "version":
+        capture.version = fault["version"]
     else:
         _AT_ONCE[fault["name"]](cluster, capture)
 

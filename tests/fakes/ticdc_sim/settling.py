@@ -6,7 +6,7 @@ dead process that still holds its key blocks both.
 
 from collections import Counter
 
-from . import incidents
+from . import classic, incidents
 
 _LAG_MS = 400
 _CATCH_UP_MS = 2000  # in each look, 200 ms apart: what was missed is replicated ten times as fast as time passes
@@ -92,6 +92,8 @@ def look_at_homes(cluster):
     absent = {key[0] for key in homeless - moving.keys()}
     for fault in ("sink_hangs", "sink_fails"):
         absent.update((cluster.faults.find(fault) or {}).get("changefeeds", ()))
+    if classic.is_halted(cluster):
+        absent.update(cluster.changefeeds)
     _advance_checkpoints(cluster, {cf.id for cf in running} - absent, _CATCH_UP_MS, moving.values())
     cluster.judge.replication(sum(key[1:] in cluster.changefeeds[key[0]].spans for key in homeless | moving.keys()),
                               max((cluster.unix_ms() - cf.checkpoint_ms for cf in running), default=0))
