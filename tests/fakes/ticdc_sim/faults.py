@@ -16,6 +16,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "sink_fails": {"changefeeds"},  # they are in warning and keep their tables; their checkpoints stand still
     "duplicate_address": set(),  # capture: the one with a twin
     "stale_maintainer_addr": {"changefeed", "address"},  # default: where it was before its last move
+    "private_maintainer_addr": set(),  # only captures can connect to it, as to a name that only they resolve
     "maintainer_not_found": {"ms", "changefeed"},
     "auth_401": {"user", "password", "locks_after"},  # without user nobody passes; so many failed logins in a row lock the account
     "tidb": {"state"},  # one of tidb.STATES
@@ -32,6 +33,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "missing_field": set(),
     "legacy_peer": set(),  # capture: the old one
     "silent_maintainers": {"changefeeds"},  # they never report about a drain, as those that begin to wait for a retry before they could
+    "forgotten": {"changefeeds"},  # a drain neither counts nor moves their tables
     "capability_unknown": set(),  # capture: the unknown one
     # model; capture: the one that it happens to
     "coordinator_failover": set(),  # this and the next four act at once and are gone

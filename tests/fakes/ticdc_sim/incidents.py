@@ -182,6 +182,10 @@ def _flow_back(cluster, capture, now):
                 return
 
 
+def is_forgotten(cluster, changefeed):
+    return changefeed.id in (cluster.faults.find("forgotten") or {}).get("changefeeds", ())
+
+
 def frozen(cluster, operator):
     faults = [cluster.faults.find("freeze")] + [cluster.faults.find("freeze", c) for c in cluster.members() if operator.touches(c.id)]
     return getattr(operator, "unrelated", False) or any(fault and _freezes(fault, operator) for fault in faults)

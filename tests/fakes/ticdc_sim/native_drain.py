@@ -4,7 +4,7 @@ Claims: the decisions of the drain call; epoch; changefeeds tracked at the start
 the clear phase; the memory of the completed target; nothing survives a change of coordinator. Leaves out PD errors.
 """
 
-from . import errors
+from . import errors, incidents
 
 _BROADCAST_MS = 100
 _ACKNOWLEDGE_MS = 50
@@ -80,7 +80,8 @@ class NativeDrain:
 
     def _start(self, target):
         self._epoch = max(self._cluster.clock.time_ns(), self._epoch) + 1
-        tracked = [cf.id for cf in self._cluster.changefeeds.values() if cf.running() and self._cluster.replicating(cf)]
+        tracked = [cf.id for cf in self._cluster.changefeeds.values() if cf.running() and self._cluster.replicating(cf)
+                   and not incidents.is_forgotten(self._cluster, cf)]
         self._completed = None
         self.session = _Session(target, self._epoch, tracked, self._cluster.now())
         self._cluster.judge.event("session_start", target=target.id, epoch=self._epoch, tracked=len(tracked))

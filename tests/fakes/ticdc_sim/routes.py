@@ -155,7 +155,8 @@ def _maintainer_address(cluster, capture, request, changefeed_id):
         address = ""
     if not address:
         raise errors.no_maintainer(changefeed_id)
-    return address
+    with cluster.lock:
+        return next((c.address for c in cluster.captures if c.private_address == address), address)
 
 
 def _is_own_loopback(capture, host):

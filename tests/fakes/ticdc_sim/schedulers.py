@@ -7,6 +7,8 @@ schedulers run where the maintainer is, so they stand still while it is gone. Sp
 from collections import Counter
 from math import ceil
 
+from . import incidents
+
 _BALANCE_AFTER_CLEAR_MS = 120000
 _MAINTAINER_BALANCE_MS = 60000
 _SPAN_BALANCE_MS = 5000
@@ -42,7 +44,7 @@ def place_spans(cluster):
 def drain_spans(cluster):
     """N1, every 200 ms, by each maintainer that is not itself on the target; excludes the target only."""
     for changefeed, node in cluster.living_maintainers():
-        if not node.drain_target or changefeed.maintainer == node.drain_target[0]:
+        if not node.drain_target or changefeed.maintainer == node.drain_target[0] or incidents.is_forgotten(cluster, changefeed):
             continue
         target, epoch = node.drain_target
         nodes = [c for c in cluster.members() if c.id != target]
