@@ -20,11 +20,13 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from harness import PODS, Cluster, wait_for  # noqa: E402
 from lag_picture import Curve, draw, sampled_lag  # noqa: E402
+from scenarios_reports import LAST_COMMIT, released_build  # noqa: E402
 from troubles import LARGE_TROUBLES, TROUBLES  # noqa: E402
 
 CURL_LOOP = pathlib.Path(__file__).resolve().with_name("curl_loop.sh")
 COLORS = {"no hook": "#cf222e", "curl loop": "#57606a", "ticdc-drain": "#0969da"}
 WAYS = tuple(COLORS)
+LAST_RELEASE = "the last release"  # one more way for start_cluster
 ALL_TROUBLES = TROUBLES | LARGE_TROUBLES
 PICTURED = TROUBLES["restart"]
 TIMERS_S = 5  # the period of TiCDC's balance and of its metrics
@@ -66,8 +68,10 @@ def start_cluster(way, trouble, seed):
     hooks = {"no hook": ["true"], "curl loop": ["sh", str(CURL_LOOP), str(trouble.grace_s - trouble.reserve_s)]}
     if way in hooks:
         return Hooked(hooks[way], trouble.family, **options)
+    if way == LAST_RELEASE:
+        options["builds"] = {f"ticdc-{index}": released_build(LAST_COMMIT) for index in range(trouble.pods)}
     reserve = ("--shutdown-reserve-seconds", str(trouble.reserve_s))
-    return Cluster(trouble.family, mode="release", sidecar_args=reserve, **options)
+    return Cluster(trouble.family, mode="release", sidecar_args=reserve + trouble.sidecar_args, **options)
 
 
 def has_recovered(cluster):
@@ -143,7 +147,7 @@ def write_picture(path, rounds):
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("troubles", nargs="*", metavar="TROUBLE",
-                        help=f"{', '.join(ALL_TROUBLES)}; default: all but {' and '.join(LARGE_TROUBLES)}")
+                        help=f"{', '.join(ALL_TROUBLES)}; default: all but {', '.join(LARGE_TROUBLES)}")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--picture", type=pathlib.Path, metavar="FILE", help="draw the restart into this SVG file")
     args = parser.parse_args()

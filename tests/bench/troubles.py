@@ -20,6 +20,7 @@ class Trouble:
     changefeeds: int = 30
     tables: int = 600  # in all
     sim_args: tuple[str, ...] = ()
+    sidecar_args: tuple[str, ...] = ()
     tls: bool = False
     grace_s: int = 120
     reserve_s: int = 5  # of the grace period, for TiCDC's own shutdown
@@ -92,10 +93,10 @@ def delete_undrainable(cluster):
     delete_follower(cluster)
 
 
-def large(title, tables_in_pod, *sim_args):
+def large(title, tables_in_pod, *sim_args, sidecar_args=()):
     """Three pods with one changefeed, and the chart's default grace period."""
     return Trouble(title, delete_follower, changefeeds=1, tables=3 * tables_in_pod, sim_args=sim_args,
-                   grace_s=600, reserve_s=30)
+                   sidecar_args=sidecar_args, grace_s=600, reserve_s=30)
 
 
 TROUBLES = {
@@ -112,4 +113,6 @@ TROUBLES = {
 LARGE_TROUBLES = {  # they take up to 10 minutes, so they play only on request
     "large": large("1,000 tables of one changefeed, moves of 6 s", 1000, "--scan-ms", "5400"),
     "scarce": large("500 tables of one changefeed, 6 scans at a time", 500, "--scan-ms", "1000", "--scan-slots", "6"),
+    "quick": large("500 tables of one changefeed, moves of 1.6 s, quickDrain", 500, "--scan-ms", "1000",
+                   sidecar_args=("--quick-drain",)),
 }
