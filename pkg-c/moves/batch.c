@@ -39,6 +39,11 @@ static void shrink(struct td_batch *batch)
 		batch->size--;
 }
 
+void td_batch_forget_fastest(struct td_batch *batch)
+{
+	batch->fastest_steps = INT64_MAX;
+}
+
 void td_batch_move_failed(struct td_batch *batch)
 {
 	shrink(batch);

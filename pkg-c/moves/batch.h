@@ -31,4 +31,7 @@ void td_batch_init(struct td_batch *batch, size_t size_max, int64_t unaided_move
 void td_batch_move_finished(struct td_batch *batch, int64_t took_ms);
 void td_batch_move_failed(struct td_batch *batch);
 
+/* Lets the next moves define a normal move. The size stays. */
+void td_batch_forget_fastest(struct td_batch *batch);
+
 #endif

@@ -215,8 +215,9 @@ struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
 				    done, userdata);
 }
 
-/* The timeout of a request that waits for a move. TiCDC itself waits as long. */
-#define MOVE_WAIT_MS 60000
+/* The timeout of a request that waits for a move. It must come before TiCDC's own, which looks like
+ * a refusal: claim_a_waiting_move_times_out_after_a_minute_and_goes_on. */
+#define MOVE_WAIT_MS 59000
 #define MOVE_PATH_MAX 256
 
 /* Some versions of TiCDC wait for the move even with wait=false. */
