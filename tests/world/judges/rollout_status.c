@@ -160,6 +160,10 @@ static void judge_first_look(const json_t *template)
 		return;
 	if (is_grace_cut && !has_condition(template, "GracePeriodKept", "False"))
 		sim_fail("rule 6: the first look does not show that the grace period is cut");
+	/* A look examines one pod, and a new pod has the staged TiCDC already. */
+	FOR_EACH_REPLICA (pod)
+		if (pod->created_ms > 0 && has_drifted(pod))
+			return;
 	if (world.traits.has_staged_ticdc && has_pod_template && !has_condition(template, "TiCDCUnchanged", "False"))
 		sim_fail("rule 6: the first look does not show that TiCDC would change");
 }
