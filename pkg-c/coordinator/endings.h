@@ -16,4 +16,9 @@ enum td_core_state td_ending_result(enum td_ending ending);
  * cluster and joins later, this restarts the drain. */
 void td_endings_watch_pod(struct td_core *core);
 
+/* In any state: reads the status of a process whose preStop hook is absent. A response just after
+ * the hook has left shows that TiCDC has not crashed. While TiCDC responds, a hook may still come.
+ */
+void td_endings_watch_process(struct td_core *core);
+
 #endif

@@ -33,6 +33,13 @@ enum td_obstacle {
 	TD_OBSTACLE_SLOT_POD,
 };
 
+/* Why TiCDC's preStop hook has not held the pod. See messages/missing_hook.h. */
+enum td_hook_fault {
+	TD_HOOK_FAULT_NONE,
+	TD_HOOK_FAULT_NEVER_CAME,
+	TD_HOOK_FAULT_LEFT_EARLY,
+};
+
 struct td_drain_status {
 	enum td_phase phase;
 	/* The reason for the phase, as one word in CamelCase. */
@@ -46,8 +53,7 @@ struct td_drain_status {
 	enum td_obstacle obstacle;
 	/* If a terminating pod is Drained: when it was last seen empty. Otherwise 0. */
 	int64_t seen_empty_wall_ms;
-	/* True if TiCDC was stopped without its preStop hook. See messages/missing_hook.h. */
-	bool is_hook_missing;
+	enum td_hook_fault hook_fault;
 	uint32_t hook_checksum;
 	/* What is happening, and what the user can do about it. */
 	char message[TD_MESSAGE_MAX];

@@ -11,26 +11,38 @@ static bool is_cut_short(const struct td_core *core)
 	return core->state == TD_STATE_DIED || core->state == TD_STATE_GONE;
 }
 
-void td_missing_hook_describe(const struct td_core *core, const char *pod, uint32_t checksum,
+const struct td_advice *td_missing_hook_advice(enum td_hook_fault fault)
+{
+	static const struct td_advice never_came = {
+		.fact = "TiCDC's preStop hook never reached the sidecar",
+		.cure = "Put curl 7.71 or later into TiCDC's image, or set the Helm value "
+			"ticdc.hook to a command that works there (docs/install.md)"};
+	static const struct td_advice left_early = {
+		.fact = "TiCDC's preStop hook left before the sidecar had released it",
+		.cure = "Remove any time limit from the Helm value ticdc.hook: it must read the "
+			"response to its end (docs/install.md)"};
+
+	return fault == TD_HOOK_FAULT_LEFT_EARLY ? &left_early : &never_came;
+}
+
+void td_missing_hook_describe(const struct td_core *core, const char *pod, enum td_hook_fault fault,
 			      struct td_drain_status *status)
 {
+	const struct td_advice *advice = td_missing_hook_advice(fault);
 	char work[96];
 
 	status->is_fault = true;
-	status->is_hook_missing = true;
-	status->hook_checksum = checksum;
+	status->hook_fault = fault;
 	if (status->phase == TD_PHASE_DRAINED)
 		set_message(status,
-			    "%s was empty in time, but " TD_MISSING_HOOK_FACT
-			    ", so the next pod may stop with its work. " TD_MISSING_HOOK_CURE,
-			    pod);
+			    "%s was empty in time, but %s, so the next pod may stop with its work",
+			    pod, advice->fact);
 	else if (!is_cut_short(core))
-		set_message(status, "%s. Also, " TD_MISSING_HOOK, status->message);
+		set_message(status, "%s. Also, %s", status->message, advice->fact);
 	else if (td_drain_holds_work(core))
-		set_message(status,
-			    "%s stops UNDRAINED: " TD_MISSING_HOOK_FACT
-			    ". %s. " TD_MISSING_HOOK_CURE,
-			    pod, td_drain_format_last_read(core, work));
+		set_message(status, "%s stops UNDRAINED: %s. %s", pod, advice->fact,
+			    td_drain_format_last_read(core, work));
 	else
-		set_message(status, "%s stops, possibly undrained: " TD_MISSING_HOOK, pod);
+		set_message(status, "%s stops, possibly undrained: %s", pod, advice->fact);
+	set_message(status, "%s. %s", status->message, advice->cure);
 }

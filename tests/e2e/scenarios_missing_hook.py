@@ -1,14 +1,27 @@
-"""TiCDC's preStop hook never reaches the sidecar, or is not curl."""
+"""TiCDC's preStop hook is the user's own: it comes late, leaves early, or never reaches the sidecar."""
 import re
 import subprocess
 from pathlib import Path
 
-from claims import Stop
+from claims import Stop, is_moving
 from harness import Cluster, wait_for
 from scenarios_reports import events_of
 
 INSTALL = Path(__file__).parents[2] / "docs" / "install.md"
 SLOW = ("--move-ms", "5000")
+LATE_S = 20  # twice the time after which a sidecar's lone hook suggests that TiCDC is down
+LATE = f'sleep {LATE_S}; exec "$@"'
+GIVES_UP = 'exec timeout 3 "$@"'
+
+
+def with_script(script):
+    """Returns a kind of Cluster whose TiCDC hook is a shell script. Its arguments are the chart's hook."""
+    class Scripted(Cluster):
+        def containers(self, *args, **kwargs):
+            ticdc, sidecar = super().containers(*args, **kwargs)
+            ticdc["lifecycle"]["preStop"]["exec"]["command"][:0] = ["sh", "-c", script, "sh"]
+            return ticdc, sidecar
+    return Scripted
 
 
 def closed_report(stop):
@@ -20,7 +33,7 @@ def hook_missing(report):
     return next((condition for condition in report["conditions"] if condition["type"] == "HookMissing"), None)
 
 
-def check_hook_is_named(stop, phase):
+def check_hook_is_named(stop, phase, fact="never reached.*curl"):
     ticdc = stop.cluster.pod(stop.pod)["spec"]["containers"][0]
     words = [ticdc.get("image", ""), *ticdc["lifecycle"]["preStop"]["exec"]["command"]]
     text = "".join(f"{word} " for word in words if not word.startswith("Pod: "))
@@ -28,7 +41,8 @@ def check_hook_is_named(stop, phase):
 
     report = closed_report(stop.delete())
     assert report["phase"] == phase, report
-    assert re.search("preStop hook never reached.*curl.*ticdc.hook", report["message"]), report
+    for message in report["message"], hook_missing(report)["message"]:
+        assert re.search(f"preStop hook {fact}.*ticdc.hook", message), report
     assert "TiCDC's log" not in report["message"], report
     assert hook_missing(report)["reason"] == f"Checksum{checksum}", report
     events = wait_for("its last event", lambda: events_of(stop, phase), 10)
@@ -41,15 +55,61 @@ def scenario_missing_hook_is_named():
 
 
 def scenario_missing_hook_is_named_although_the_pod_was_empty():
-    class LateFailure(Cluster):
-        def containers(self, *args, **kwargs):
-            ticdc, sidecar = super().containers(*args, **kwargs)
-            # The time in which this hook fails lets the drain win.
-            ticdc["lifecycle"]["preStop"]["exec"]["command"][:0] = ["sh", "-c", "sleep 8; exit 127"]
-            return ticdc, sidecar
+    # The time in which this hook fails lets the drain win.
+    with with_script(f"sleep {LATE_S}; exit 127")("N1", pods=2, changefeeds=2, tables=4) as cluster:
+        stop = Stop(cluster)
+        check_hook_is_named(stop, "Drained")
+        sidecar_stop = wait_for("the sidecar stops", lambda: stop.event("sigterm", "ticdc-drain"), 10)
+        delay_ms = sidecar_stop["t"] - stop.event("exited")["t"]
+        assert delay_ms < 3000, f"the sidecar stayed {delay_ms} ms longer than TiCDC"
 
-    with LateFailure("N1", pods=2, changefeeds=2, tables=4) as cluster:
+
+def scenario_missing_hook_is_named_before_the_grace_period_ends():
+    with with_script("exec sleep 100")("N1", pods=2, changefeeds=2, tables=4, grace=25) as cluster:
         check_hook_is_named(Stop(cluster), "Drained")
+
+
+def check_late_hook_is_served(family, reason, **options):
+    with with_script(LATE)(family, changefeeds=2, tables=4, grace=120, **options) as cluster:
+        stop = Stop(cluster, cluster.pods[-1]).delete()
+        assert stop.end(LATE_S + 40)["reason"] == reason
+        report = closed_report(stop)
+        assert report["reason"] == reason and not hook_missing(report), report
+        return [event["reason"] for event in cluster.events() if event["type"] == "Warning"]
+
+
+def scenario_late_hook_of_a_drained_pod():
+    assert not check_late_hook_is_served("N1", "ProvenEmpty", pods=2)
+
+
+def scenario_late_hook_of_a_pod_without_destination():
+    assert not check_late_hook_is_served("C", "NoOtherCapture", pods=1)
+
+
+def scenario_late_hook_of_an_undrainable_pod():
+    assert check_late_hook_is_served("N0", "Undrainable", pods=2) == ["Undrained"]
+
+
+def scenario_leaving_hook_is_named():
+    with with_script(GIVES_UP)("N1", pods=2, changefeeds=2, tables=4, sim_args=("--move-ms", "15000")) as cluster:
+        check_hook_is_named(Stop(cluster), "Undrained", "left before.*time limit")
+
+
+def scenario_leaving_hook_that_asks_again_is_no_fault():
+    script = 'until timeout 3 "$@"; do sleep 0.2; done'
+    with with_script(script)("N1", pods=2, changefeeds=2, tables=4, sim_args=SLOW) as cluster:
+        stop = Stop(cluster).delete()
+        stop.drained()
+        assert not hook_missing(closed_report(stop))
+
+
+def scenario_leaving_hook_is_not_blamed_for_a_crash():
+    with Cluster("N1", pods=2, changefeeds=2, tables=4, sim_args=("--move-ms", "15000")) as cluster:
+        stop = Stop(cluster).delete()
+        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill")
+        report = closed_report(stop)
+        assert report["reason"] == "CaptureGone" and not hook_missing(report), report
 
 
 def scenario_missing_hook_is_cured_by_the_value_in_the_manual():

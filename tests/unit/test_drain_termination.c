@@ -311,7 +311,46 @@ static void a_hook_is_missing_only_if_the_kubelet_ran_hooks_while_ticdc_ran(void
 		td_termination_update(&termination, &object, cases[i].ticdc_hook_ms, cases[i].sidecar_hook_ms, config,
 				      160000);
 		td_termination_update(&termination, &object, NEVER, NEVER, config, 170000);
-		if (td_termination_lacks_hook(&termination, cases[i].responded_ms) != cases[i].is_missing)
+		if ((td_termination_hook_fault(&termination, cases[i].responded_ms) == TD_HOOK_FAULT_NEVER_CAME) !=
+		    cases[i].is_missing)
+			fail_msg("%s", cases[i].what);
+	}
+}
+
+static void a_hook_has_left_early_only_if_ticdc_outlived_it(void **state)
+{
+	/* Both hooks come at 100 s, in a pod whose deadline is at 670 s. */
+	static const struct {
+		const char *what;
+		int64_t left_ms, responded_ms, shortened_grace_ms;
+		bool is_dismissed, comes_back, is_fault;
+	} cases[] = {
+		{"a time limit", 105000, 105000, .is_fault = true},
+		{"TiCDC crashed", 105000, 104999, .is_fault = false},
+		{"the sidecar released it, or restarted", 105000, 106000, .is_dismissed = true},
+		{"it asked again", 105000, 106000, .comes_back = true},
+		{"its time was up", 700000, 701000, .is_fault = false},
+		{"its time was shortened", 105000, 106000, .shortened_grace_ms = 60000},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_config *config = config_with(RESERVE);
+		struct td_pod pod = {.grace_ms = 600000, .deletion_deadline_wall_ms = 1};
+		const struct td_kube_object object = {.name = "ticdc-1", .value = &pod};
+		struct td_termination termination = {0};
+		enum td_hook_fault fault;
+
+		td_termination_update(&termination, &object, 100000, 100000, config, 100000);
+		if (cases[i].is_dismissed)
+			td_termination_dismiss_hook(&termination);
+		if (cases[i].shortened_grace_ms)
+			pod.grace_ms = cases[i].shortened_grace_ms;
+		td_termination_update(&termination, &object, NEVER, 100000, config, cases[i].left_ms);
+		if (cases[i].comes_back)
+			td_termination_update(&termination, &object, 105500, 100000, config, 105500);
+		fault = td_termination_hook_fault(&termination, cases[i].responded_ms);
+		if (fault != (cases[i].is_fault ? TD_HOOK_FAULT_LEFT_EARLY : TD_HOOK_FAULT_NONE))
 			fail_msg("%s", cases[i].what);
 	}
 }
@@ -331,6 +370,7 @@ int main(void)
 		cmocka_unit_test(the_deadline_only_comes_nearer),
 		cmocka_unit_test(a_hook_that_comes_late_has_time_for_a_proof),
 		cmocka_unit_test(a_hook_is_missing_only_if_the_kubelet_ran_hooks_while_ticdc_ran),
+		cmocka_unit_test(a_hook_has_left_early_only_if_ticdc_outlived_it),
 		cmocka_unit_test(a_goal_with_any_difference_is_another_one),
 	};
 
