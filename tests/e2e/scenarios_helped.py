@@ -149,19 +149,19 @@ def scenario_helped_by_nobody():
         assert "401" in stop.undrained("TimedOut", timeout=60)["message"]
 
 
-def refused_moves(family):
+def refused_moves(family, reason):
     """All passwords are wrong where the sidecars have to move the work. The report says so, and blames no version of TiCDC."""
-    with cluster_of(family, early_allowed=True, grace=120, password="old") as cluster:
+    with cluster_of(family, early_allowed=True, grace=60, password="old") as cluster:
         cluster.fault("auth_401", user="drainer", password="new")
-        Stop(cluster).delete().undrained("Undrainable", "401", "200 tables were not moved", timeout=110)
+        Stop(cluster).delete().undrained(reason, "401", "200 tables were not moved", timeout=110)
 
 
 def scenario_refused_moves_managed():
-    refused_moves("M")
+    refused_moves("M", "TimedOut")
 
 
 def scenario_refused_moves_undrainable():
-    refused_moves("N0")
+    refused_moves("N0", "Undrainable")
 
 
 def scenario_refused_and_empty():

@@ -1129,7 +1129,7 @@ static enum td_core_state drain_an_unknown_family(unsigned tens, bool is_silent)
 
 	script_begin(&s, TD_FAMILY_MANAGED);
 	script_pass(&s, 100);
-	s.fails[TD_REQUEST_FAMILY] = "401";
+	s.fails[TD_REQUEST_FAMILY] = "500";
 	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = is_silent;
 	script_delete(&s);
 	for (int i = 0; i < 600 && !td_state_is_terminal(s.core.state); i++) {
@@ -1168,6 +1168,50 @@ static void nothing_is_handed_off_for_an_unknown_family_while_a_helper_drains(vo
 		assert_int_equal(s.core.state, TD_STATE_ASKING);
 		assert_in_range(script_until(&s, TD_STATE_HANDING_OFF, 80000), 60000, 70000); /* it has died */
 	}
+}
+
+/* A managed TiCDC wants no user for its drain call, which only counts calls. So the login fails in the detection. */
+static void nothing_is_handed_off_while_the_login_fails_unless_all_pods_terminate(void **state)
+{
+	static const enum td_error_cause causes[] = {TD_ERROR_CAUSE_LOGIN_REFUSED, TD_ERROR_CAUSE_LOGIN_UNCHECKED,
+						     TD_ERROR_CAUSE_LOGIN_SILENCE};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
+		struct script s;
+
+		script_begin(&s, TD_FAMILY_MANAGED);
+		s.fails[TD_REQUEST_FAMILY] = "no login";
+		s.cause = causes[i];
+		s.left = 0;
+		script_delete(&s);
+		script_pass(&s, 200000);
+		assert_int_equal(s.core.state, TD_STATE_ASKING);
+		s.goal.all_terminating = true;
+		script_want(&s);
+		script_until(&s, TD_STATE_UNDRAINABLE, 60000);
+	}
+}
+
+static void a_managed_drain_begins_when_the_login_works_again(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_MANAGED);
+	s.fails[TD_REQUEST_FAMILY] = "no login";
+	s.cause = TD_ERROR_CAUSE_LOGIN_UNCHECKED;
+	s.left = 0;
+	script_delete(&s);
+	script_pass(&s, 90000);
+	s.fails[TD_REQUEST_FAMILY] = NULL;
+	while (s.core.family == TD_FAMILY_UNKNOWN)
+		script_pass(&s, 10);
+	s.left = 11;
+	script_pass(&s, 1000);
+	assert_int_equal(s.core.state, TD_STATE_ASKING);
+	s.status.liveness = TD_DRAINING;
+	script_until(&s, TD_STATE_MOVING, 6000);
 }
 
 /* A pod is not Ready before, and a rollout waits for it. */
@@ -1727,6 +1771,8 @@ int main(void)
 		cmocka_unit_test(an_older_build_that_was_taken_for_a_newer_one_is_found_out),
 		cmocka_unit_test(a_drain_call_that_counts_calls_delays_no_pod_where_the_family_is_unknown),
 		cmocka_unit_test(nothing_is_handed_off_for_an_unknown_family_while_a_helper_drains),
+		cmocka_unit_test(nothing_is_handed_off_while_the_login_fails_unless_all_pods_terminate),
+		cmocka_unit_test(a_managed_drain_begins_when_the_login_works_again),
 		cmocka_unit_test(who_my_process_is_is_known_half_a_second_after_it_says_so),
 		cmocka_unit_test(a_drain_call_that_was_withdrawn_may_still_have_an_effect),
 		cmocka_unit_test(a_classic_pod_whose_hook_does_not_come_is_not_asked_without_end),
