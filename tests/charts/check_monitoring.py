@@ -1,4 +1,5 @@
 """The alerts, the dashboard and the table in docs/reference/metrics.md against what a sidecar prints at /metrics; and promtool's own checks."""
+import contextlib
 import json
 import os
 import re
@@ -55,6 +56,15 @@ def promtool(**content):
         must("promtool", "test", "rules", file.name)
 
 
+@contextlib.contextmanager
+def alerts_for_cluster_label(label):
+    """The path of the alerts, changed as their first lines say."""
+    with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+        file.write(read(*ALERTS).replace("(cluster,", f"({label},"))
+        file.flush()
+        yield file.name
+
+
 def names(text):
     return set(re.findall(r"ticdc_drain_[a-z_]+", text))
 
@@ -87,7 +97,7 @@ class Monitoring(unittest.TestCase):
         objects = parse(template(*values("prometheusRule.enabled=true", "ticdc.containerName=capture")).stdout)
         rule, = (item for item in objects if item["kind"] == "PrometheusRule")
         asked = " ".join(rule["expr"] for rule in rule["spec"]["groups"][0]["rules"])
-        self.assertEqual((asked.count('="capture"'), asked.count('"capture|ticdc-drain"'), asked.count('"ticdc"')), (2, 2, 0))
+        self.assertEqual((asked.count('="capture"'), asked.count('"capture|ticdc-drain"'), asked.count('"ticdc"')), (3, 2, 0))
 
     def test_chart_has_both(self):
         self.assertEqual(set(render()), {"ConfigMap", "Role", "RoleBinding", "Secret", "ServiceAccount"})
@@ -134,7 +144,8 @@ class Alerts(unittest.TestCase):
                 asked["exp_alerts"] = [{"exp_labels": {**alert["exp_labels"], "k8s": cluster}, "exp_annotations": {
                     **alert["exp_annotations"], "summary": alert["exp_annotations"]["summary"].replace("namespace=", f"k8s={cluster} namespace=")}}
                     for alert in asked.get("exp_alerts", []) for cluster in ("eu", "us")]
-        promtool(rule_files=[os.path.join(ROOT, *ALERTS)], tests=content["tests"])
+        with alerts_for_cluster_label("k8s, cluster") as rules:
+            promtool(rule_files=[rules], tests=content["tests"])
 
     def test_planned_work_raises_no_alert(self):
         never = {"expr": 'count_over_time(ALERTS{alertstate="firing"}[2h])', "eval_time": "90m"}

@@ -1,5 +1,5 @@
 # For a Prometheus without its operator: add these jobs to its scrape_configs. Its account must list and watch pods.
-# With server.tlsSecretName, add scheme: https and a tls_config to both. Add no label that changes when a pod is replaced.
+# With server.tlsSecretName, add scheme: https and a tls_config to both.
 scrape_configs:
   - job_name: ticdc-drain
     kubernetes_sd_configs: [{role: pod}]
