@@ -3,7 +3,7 @@
 import guide
 from scenarios_failures import SLOW, is_draining
 from scenarios_plugin import lose_sidecar, plugin
-from scenarios_rollout import Rollout
+from scenarios_rollout import Rollout, ticdc
 from scenarios_stops import delete, expect_drained
 from schedule import runs
 from world import ROOT, World, wait_for
@@ -22,6 +22,32 @@ def install_wrongly(name, value, event, cure):
 
 def scenario_operator_wrong_port(name):
     return install_wrongly(name, ("ticdc.port", 8301), "no TiCDC gives a valid status", "--set ticdc.port=8300")
+
+
+@runs(seconds=120)
+def scenario_operator_undoes_a_wrong_port(name):
+    """A pod that was created meanwhile has the port as an argument. It becomes Ready, and no TiCDC restarts."""
+    with World(name, pods=2, values={"sidecarTemplate.rollout": "AllPods"}, start=False) as world:
+        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.deploy_bare()
+        world.kubectl("upgrade", "ticdc-drain", str(ROOT / "charts" / "ticdc-drain"), "--reset-then-reuse-values",
+                      "--set=ticdc.port=8301", program="helm")
+        pod = world.pod("ticdc-1")
+        expect_drained(world, "delete pod, ticdc.port is wrong", pod, delete(world, pod))
+
+        def reports_the_port():
+            events = world.items("events", fieldSelector="reason=NotReady,involvedObject.name=ticdc-1")
+            return any(":8301/" in event["message"] for event in events)
+        wait_for("the new pod reports the wrong port", reports_the_port, 90)
+        running = ticdc(world.pods())
+
+        world.kubectl("rollback", "ticdc-drain", "1", program="helm")
+        world.wait_settled(timeout=150)  # the kubelet takes up to two minutes to update the settings file
+        world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=110s")
+        assert ticdc(world.pods()) == running
+        pod = world.pod("ticdc-1")
+        expect_drained(world, "delete the healed pod", pod, delete(world, pod))
+        return world.finish()
 
 
 def scenario_operator_wrong_selector(name):

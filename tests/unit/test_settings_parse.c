@@ -73,6 +73,30 @@ static void what_people_write_means_what_they_mean(void **state)
 	}
 }
 
+/* A pod keeps its argument after the Helm value ticdc.port is removed. */
+static void a_null_address_cancels_the_argument(void **state)
+{
+	static const struct {
+		const char *text;
+		size_t len;
+		const char *address;
+	} cases[] = {
+		{TEXT("log-level: debug\n"), "127.0.0.1:8301"},
+		{TEXT("ticdc-address: 127.0.0.1:8302\n"), "127.0.0.1:8302"},
+		{TEXT("ticdc-address: null\n"), ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_config config;
+		struct td_error err;
+
+		assert_int_equal(apply(&config, cases[i].text, cases[i].len, &err), TD_OK);
+		assert_string_equal(config.ticdc_address, cases[i].address);
+		td_config_done(&config);
+	}
+}
+
 static void what_is_wrong_is_told_with_line_text_and_cure(void **state)
 {
 	static const struct {
@@ -149,6 +173,7 @@ static int load(void **state)
 			"--pod-name=p",
 			"--pod-uid=u",
 			"--log-level=warn",
+			"--ticdc-address=127.0.0.1:8301",
 			"--pod-selector=app=ticdc",
 			"--replication-lag-seconds=20"};
 	struct td_error err;
@@ -169,6 +194,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_people_write_means_what_they_mean),
+		cmocka_unit_test(a_null_address_cancels_the_argument),
 		cmocka_unit_test(what_is_wrong_is_told_with_line_text_and_cure),
 		cmocka_unit_test(long_values_hide_no_cure),
 	};
