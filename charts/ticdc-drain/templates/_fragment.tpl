@@ -33,7 +33,7 @@ spec:
 {{-   end }}
 spec:
   ticdc:
-    serviceAccount: {{ include "ticdc-drain.serviceAccountName" . }}
+    serviceAccount: {{ include "ticdc-drain.serviceAccountName" . | toYaml }}
     {{- include "ticdc-drain.pullSecrets" . | replace "\n" "\n    " }}
     terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
     {{- if eq (include "ticdc-drain.style" .) "native" }}

@@ -2,8 +2,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "ticdc-drain.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "ticdc-drain.fullname" . | toYaml }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "ticdc-drain.labels" . | nindent 4 }}
     {{- with .Values.prometheusRule.labels }}

@@ -2,7 +2,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ include "ticdc-drain.fullname" . }}
+  name: {{ include "ticdc-drain.fullname" . | toYaml }}
   {{- include "ticdc-drain.keptMetadata" . | nindent 2 }}
 rules:
   - apiGroups: [""]

@@ -2,6 +2,6 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "ticdc-drain.serviceAccountName" . }}
+  name: {{ include "ticdc-drain.serviceAccountName" . | toYaml }}
   {{- include "ticdc-drain.keptMetadata" . | nindent 2 }}
 {{- end }}

@@ -40,7 +40,7 @@ webhooks:
     sideEffects: None
     admissionReviewVersions: [v1]
     clientConfig:
-      service: {name: {{ $root.name }}, namespace: {{ $root.Release.Namespace }}, path: /, port: 443}
+      service: {name: {{ $root.name }}, namespace: {{ $root.Release.Namespace | toYaml }}, path: /, port: 443}
       {{- if not $issuer }}
       caBundle: {{ b64enc $.trusted }}
       {{- end }}

@@ -34,7 +34,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
 spec:
   secretName: {{ $secret }}
   dnsNames: [{{ $name }}.{{ .Release.Namespace }}.svc]
@@ -46,7 +46,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
 data:
   {{- toYaml $files | nindent 2 }}
 {{- end }}
@@ -55,7 +55,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
 spec:
   selector: {app.kubernetes.io/name: {{ $name }}}
   ports:
@@ -65,7 +65,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
 spec:
   replicas: {{ .Values.replicas | default 2 }}
   selector:
@@ -106,7 +106,7 @@ spec:
         {{- end }}
       containers:
         - name: webhook
-          image: {{ .image.reference }}
+          image: {{ .image.reference | toYaml }}
           imagePullPolicy: {{ .image.pullPolicy }}
           args: # the port is the kubelets' own, which the API server reaches through every cloud's firewall
             - --webhook
@@ -144,7 +144,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow # replicas that crash must not block a node drain
@@ -156,7 +156,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | toYaml }}
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: {{ $name }}}
@@ -171,7 +171,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
 ---
 # All that it may do.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -187,5 +187,5 @@ metadata:
   name: {{ $name }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | toYaml }}}
 {{- end }}
