@@ -1,5 +1,5 @@
-/* Serves /healthz, /readyz and /metrics. This file keeps no state: it computes each response from
- * the daemon's current state. */
+/* Serves /healthz, /readyz and /metrics. Each response is computed from the daemon's state at the
+ * time when it is sent. */
 #include "daemon/endpoints.h"
 
 #include "base/buf.h"
@@ -8,6 +8,8 @@
 #include <string.h>
 
 #define METRICS_MAX 65536
+/* How often the state is read again while a probe is held. */
+#define HOLD_POLL_MS 100
 /* How long the metric ticdc_drain_stopping keeps showing a pod after it has stopped. This is longer
  * than any scrape interval. */
 #define STOPPING_SHOWN_MS 300000
@@ -27,14 +29,61 @@ static void healthz(struct td_http_exchange *exchange, void *userdata)
 	reply_text(exchange, 200, "ok\n");
 }
 
-static void readyz(struct td_http_exchange *exchange, void *userdata)
+static const char *not_ready_reason(const struct td_endpoints *endpoints)
 {
-	const struct td_endpoints *endpoints = userdata;
 	struct td_endpoints_state state = {0};
 
 	endpoints->get_state(&state, endpoints->userdata);
-	reply_text(exchange, state.not_ready ? 503 : 200,
-		   state.not_ready ? state.not_ready : "ok\n");
+	return state.not_ready;
+}
+
+static void reply_readiness(const struct td_endpoints *endpoints, struct td_http_exchange *exchange)
+{
+	const char *not_ready = not_ready_reason(endpoints);
+
+	reply_text(exchange, not_ready ? 503 : 200, not_ready ? not_ready : "ok\n");
+}
+
+static bool holds_probes(const struct td_endpoints *endpoints)
+{
+	if (!endpoints->hold_timer || td_loop_now_ms(endpoints->loop) >= endpoints->hold_until_ms)
+		return false;
+	return not_ready_reason(endpoints) != NULL;
+}
+
+static void forget_held_probe(void *userdata)
+{
+	struct td_endpoints *endpoints = userdata;
+
+	endpoints->held_probe = NULL;
+	td_timer_disarm(endpoints->hold_timer);
+}
+
+static void poll_held_probe(void *userdata)
+{
+	struct td_endpoints *endpoints = userdata;
+	struct td_http_exchange *probe = endpoints->held_probe;
+
+	if (holds_probes(endpoints)) {
+		td_timer_arm(endpoints->hold_timer, HOLD_POLL_MS);
+		return;
+	}
+	forget_held_probe(endpoints);
+	reply_readiness(endpoints, probe);
+}
+
+/* The kubelet sends one probe at a time, so a second request is not held. */
+static void readyz(struct td_http_exchange *exchange, void *userdata)
+{
+	struct td_endpoints *endpoints = userdata;
+
+	if (endpoints->held_probe || !holds_probes(endpoints)) {
+		reply_readiness(endpoints, exchange);
+		return;
+	}
+	endpoints->held_probe = exchange;
+	td_http_defer(exchange, forget_held_probe, endpoints);
+	td_timer_arm(endpoints->hold_timer, HOLD_POLL_MS);
 }
 
 static bool append_header(struct td_buf *out, const char *name, const char *type, const char *help)
@@ -248,4 +297,11 @@ void td_endpoints_register(struct td_endpoints *endpoints, struct td_http_server
 	td_http_server_route(server, "GET", "/healthz", healthz, endpoints);
 	td_http_server_route(server, "GET", "/readyz", readyz, endpoints);
 	td_http_server_route(server, "GET", "/metrics", metrics, endpoints);
+}
+
+void td_endpoints_hold_probes(struct td_endpoints *endpoints, struct td_loop *loop, int64_t hold_ms)
+{
+	endpoints->loop = loop;
+	endpoints->hold_timer = td_timer_new(loop, poll_held_probe, endpoints);
+	endpoints->hold_until_ms = td_loop_now_ms(loop) + hold_ms;
 }

@@ -7,7 +7,7 @@ import node
 from scenarios_plugin import plugin
 from scenarios_rollout import Rollout, ticdc
 from scenarios_stops import delete
-from world import CONTAINER_SECURITY, POD_SECURITY, SIM_IMAGE, World, wait_for, wait_for_value
+from world import CONTAINER_SECURITY, POD_SECURITY, SIM_IMAGE, World, unix, wait_for, wait_for_value
 
 FORMER_GRACE = {"terminationGracePeriodSeconds": 5}
 
@@ -69,4 +69,25 @@ def scenario_job_ends_and_pod_opts_out(name):
         assert wait_for_value(says_so, 60), json.dumps(world.status())
         world.wait_ready(60)
         assert before <= ticdc(world.pods()) and not world.sidecars()
+        return world.finish()
+
+
+def scenario_quick_start_raises_no_warning(name):
+    """The kubelet records each failed probe. A sidecar fails none in its first 10 s."""
+    with Rollout(name, "AllPods", deploy=False, pods=2) as world:
+        wait_for("new pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.deploy_bare()
+        pods = world.pods()
+        world.wait_ready()  # the kubelet's events have arrived by then
+
+        def start_seconds(pod):
+            status = pod["status"]
+            ready = next(condition for condition in status["conditions"] if condition["type"] == "Ready")
+            sidecar = next(container for container in status["containerStatuses"] if container["name"] == "ticdc-drain")
+            return unix(ready["lastTransitionTime"]) - unix(sidecar["state"]["running"]["startedAt"])
+        quick = [pod["metadata"]["name"] for pod in pods if start_seconds(pod) < 10]
+        assert quick, "no pod has started within 10 s"
+        for pod_name in quick:
+            events = world.items("events", fieldSelector=f"reason=Unhealthy,involvedObject.name={pod_name}")
+            assert not [event for event in events if "503" in event["message"]], events
         return world.finish()

@@ -36,6 +36,7 @@ struct test {
 	struct peer peer;
 	struct td_informer drains;
 	struct td_http_server *server;
+	struct td_endpoints endpoints;
 	struct td_core core;
 	const char *not_ready;
 	bool settings_are_right;
@@ -117,7 +118,6 @@ static void run(void (*body)(struct test *test))
 {
 	struct test test = {0};
 	struct td_drainrequest drains[COUNT(test.drains.drains)] = {0};
-	struct td_endpoints endpoints = {.get_state = look, .userdata = &test};
 	struct td_error err;
 
 	peer_start(&test.peer, on_request, &test);
@@ -127,9 +127,11 @@ static void run(void (*body)(struct test *test))
 	test.server = td_http_server_new(
 		test.peer.loop, &(struct td_http_server_options){.listen = "127.0.0.1:0", .idle_timeout_s = 10}, &err);
 	assert_non_null(test.server);
-	td_endpoints_register(&endpoints, test.server);
+	test.endpoints = (struct td_endpoints){.get_state = look, .userdata = &test};
+	td_endpoints_register(&test.endpoints, test.server);
 	body(&test);
 	td_http_server_free(test.server);
+	td_timer_free(test.endpoints.hold_timer);
 	td_buf_done(&test.answer);
 	peer_stop(&test.peer);
 }
@@ -196,6 +198,82 @@ static void tell_what_is_missing(struct test *test)
 	assert_non_null(strstr(get(test, "/metrics"), "\nticdc_drain_ready 0\n"));
 }
 
+#define HOLD_MS 2000
+
+static void become_ready(void *userdata)
+{
+	struct test *test = userdata;
+
+	test->not_ready = NULL;
+}
+
+static void hold_until_ready(struct test *test)
+{
+	struct td_timer *timer = td_timer_new(test->peer.loop, become_ready, test);
+	int64_t began_ms = td_loop_now_ms(test->peer.loop);
+
+	test->not_ready = "no TiCDC";
+	td_endpoints_hold_probes(&test->endpoints, test->peer.loop, HOLD_MS);
+	td_timer_arm(timer, HOLD_MS / 4);
+	assert_string_equal(get(test, "/readyz"), "ok\n");
+	assert_int_equal(test->status, 200);
+	assert_in_range(td_loop_now_ms(test->peer.loop) - began_ms, HOLD_MS / 4, HOLD_MS / 2);
+	td_timer_free(timer);
+}
+
+static void a_probe_waits_for_a_starting_pod(void **state)
+{
+	(void)state;
+	run(hold_until_ready);
+}
+
+static void hold_until_the_limit(struct test *test)
+{
+	int64_t began_ms = td_loop_now_ms(test->peer.loop);
+
+	test->not_ready = "no TiCDC";
+	td_endpoints_hold_probes(&test->endpoints, test->peer.loop, HOLD_MS);
+	for (int probe = 0; probe < 2; probe++) {
+		assert_string_equal(get(test, "/readyz"), "no TiCDC");
+		assert_int_equal(test->status, 503);
+		assert_in_range(td_loop_now_ms(test->peer.loop) - began_ms, HOLD_MS, HOLD_MS + HOLD_MS / 4);
+	}
+}
+
+static void a_probe_fails_after_the_start(void **state)
+{
+	(void)state;
+	run(hold_until_the_limit);
+}
+
+static void hold_beside_other_clients(struct test *test)
+{
+	char url[64];
+	const struct td_http_request request = {
+		.method = "GET", .url = url, .connect_timeout_ms = 1000, .idle_timeout_ms = 10000, .body_max = 100};
+	int64_t began_ms = td_loop_now_ms(test->peer.loop);
+	struct td_http_call *first;
+
+	test->not_ready = "no TiCDC";
+	td_endpoints_hold_probes(&test->endpoints, test->peer.loop, HOLD_MS);
+	(void)snprintf(url, sizeof(url), "http://127.0.0.1:%d/readyz", td_http_server_port(test->server));
+	first = td_http_start(test->peer.http, &request, NULL, on_answer, test);
+	peer_run_for(&test->peer, HOLD_MS / 10);
+	assert_string_equal(get(test, "/readyz"), "no TiCDC");
+	assert_in_range(td_loop_now_ms(test->peer.loop) - began_ms, 0, HOLD_MS / 2);
+
+	td_http_cancel(first);
+	peer_run_for(&test->peer, HOLD_MS / 10);
+	assert_string_equal(get(test, "/readyz"), "no TiCDC");
+	assert_true(td_loop_now_ms(test->peer.loop) - began_ms >= HOLD_MS);
+}
+
+static void one_probe_waits_at_a_time_and_may_leave(void **state)
+{
+	(void)state;
+	run(hold_beside_other_clients);
+}
+
 static void tell_of_settings(struct test *test)
 {
 	assert_non_null(strstr(get(test, "/metrics"), "\nticdc_drain_settings_ok 0\n"));
@@ -236,6 +314,9 @@ int main(void)
 		cmocka_unit_test(metrics_tell_how_pods_stopped),
 		cmocka_unit_test(what_was_never_read_is_no_zero),
 		cmocka_unit_test(both_tell_whether_it_is_ready),
+		cmocka_unit_test(a_probe_waits_for_a_starting_pod),
+		cmocka_unit_test(a_probe_fails_after_the_start),
+		cmocka_unit_test(one_probe_waits_at_a_time_and_may_leave),
 		cmocka_unit_test(only_the_controller_reports_lost_protection),
 		cmocka_unit_test(metrics_tell_whether_the_settings_are_right),
 	};
