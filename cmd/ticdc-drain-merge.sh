@@ -814,17 +814,9 @@ until it is Ready" \
         "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
     esac
   done
-  lines=$(its_drains | grep '|Drained|ProvenEmpty|')
-  while IFS='|' read -r drained_pod drained_uid _ drain kind _ && [ "$drain" ]; do
-    case $kind/$all_pods in
-      request/*"|${drained_uid:-none}|"*)
-        wrong "$drained_pod was drained by the request $drain, and gets no work until it restarts" \
-          "$kubectl delete pod $drained_pod"
-        ;;
-    esac
-  done <<END
-$lines
-END
+  findings=$(report_drained_pods "$(targeted_pods)" 'WRONG  ' 'NOTE   ')
+  [ -z "$findings" ] || say "$findings"
+  ! has_wrong "$findings" || failed=1
   read_row "$(events reason=FailedValidation | tail -n 1)" time cluster _ why
   [ -z "$cluster" ] ||
     wrong "TiDB Operator does not update the TidbCluster $cluster. \

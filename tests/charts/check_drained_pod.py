@@ -1,0 +1,116 @@
+"""What the plugin says about a pod that keeps running after its drain."""
+from check_plugin import Managed
+
+STARTED, BEFORE, AFTER = "2030-01-01T00:00:00Z", "2029-12-31T23:59:59Z", "2030-01-01T00:01:00Z"
+DELETION = r"kubectl -n \S+ --kubeconfig \S+ delete pod ticdc-1\n"
+CANNOT_CANCEL = "too late. TiCDC cannot cancel the drain, and gives the pod no work until it restarts"
+
+
+class DrainedPod(Managed):
+    def setUp(self):
+        super().setUp()
+        self.install()
+        self.bring_template(rollout="NewPods")
+        self.api.replace(self.ticdc_pods()[1])
+        self.pod = self.ticdc_pods()[1]
+        self.uid = self.pod["metadata"]["uid"]
+
+    def warn(self, time=AFTER, uid=None):
+        self.api.add("events", f"warning-{time}", reason="DrainedPodStillRuns", message="it runs on",
+                     lastTimestamp=time, involvedObject={"name": "ticdc-1", "uid": uid or self.uid})
+
+    def request(self, name="by-hand", time=AFTER, purpose="maintenance", **status):
+        status = {"phase": "Drained", "reason": "ProvenEmpty", "podUID": self.uid, **status}
+        status["conditions"] = [{"type": "Drained", "lastTransitionTime": time}]
+        self.api.add("drainrequests", name, spec={"podName": "ticdc-1", "reason": purpose}, status=status)
+
+    def run_commands(self):
+        lines = ("check", "status", "explain ticdc-1")
+        return [self.run_plugin(*line.split(), way=number % 2) for number, line in enumerate(lines)]
+
+    def assert_named(self, cure="To restart it"):
+        results = self.run_commands()
+        self.assertEqual([done.returncode for done in results], [1, 0, 0], results)
+        for done, prefix in zip(results, ("WRONG  ", "", "")):
+            self.assertRegex(done.stdout, f"(?m)^{prefix}ticdc-1 .* no work until it restarts. {cure}: {DELETION}")
+        self.assertEqual(results[0].stdout.count("delete pod"), 1, results[0])
+
+    def assert_not_named(self):
+        for done in self.run_commands():
+            self.assertEqual((done.returncode, done.stderr), (0, ""), done)
+            self.assertNotRegex(done.stdout, DELETION)
+
+    def test_its_request_was_deleted(self):
+        self.warn()
+        self.assert_named()
+        self.assertNotIn("no work", self.run_plugin("explain", "ticdc-0").stdout)
+
+    def test_its_request_is_there_beside_a_later_duplicate(self):
+        self.request()
+        self.request("second", phase="Failed", reason="Duplicate")
+        self.assert_named()
+        self.warn()
+        self.assert_named()
+
+    def test_its_request_has_timed_out_and_the_warning_has_expired(self):
+        self.request("waited", phase="Undrained", reason="TimedOut", message="another pod had the drain slot")
+        self.assert_not_named()
+        self.request(phase="Undrained", reason="TimedOut", message=CANNOT_CANCEL)
+        self.assert_named()
+
+    def test_without_a_sidecar_it_must_be_proven_empty_first(self):
+        self.pod["status"]["containerStatuses"][1].update(ready=False, state={"terminated": {"exitCode": 0}})
+        self.warn()
+        self.assert_named("Once a new DrainRequest shows it as Drained")
+        self.request()
+        self.assert_named()
+
+    def test_the_pod_was_replaced(self):
+        self.warn(uid="earlier")
+        self.request(podUID="earlier")
+        self.assert_not_named()
+
+    def test_ticdc_has_restarted_and_is_drained_again(self):
+        self.warn(BEFORE)
+        self.request(time=BEFORE)
+        self.request("late", time=BEFORE, phase="Undrained", reason="TimedOut", message=CANNOT_CANCEL)
+        self.assert_not_named()
+        self.warn()
+        self.assert_named()
+
+    def test_only_the_sidecar_has_restarted(self):
+        self.warn(STARTED)
+        self.pod["status"]["containerStatuses"][1]["state"] = {"running": {"startedAt": AFTER}}
+        self.assert_named()
+
+    def test_ticdc_is_down(self):
+        self.warn()
+        self.pod["status"]["containerStatuses"][0]["state"] = {"terminated": {"exitCode": 1}}
+        self.assert_not_named()
+
+    def test_the_pod_is_terminating(self):
+        self.warn()
+        self.pod["metadata"]["deletionTimestamp"] = AFTER
+        for done in self.run_commands():
+            self.assertNotIn("no work until", done.stdout)
+
+    def test_the_rollout_evicts_its_own_pod_unless_it_is_blocked(self):
+        self.request("rollout-ticdc-1-12345678", purpose="the pod is to be replaced")
+        self.assert_not_named()
+        self.warn()
+        self.assert_named()
+
+    def test_a_release_without_a_controller(self):
+        self.api.objects["deployments"][0]["spec"] = {}
+        self.warn()
+        done = self.run_plugin("check", way=1)
+        self.assertEqual(done.returncode, 1, done)
+        self.assertRegex(done.stdout, f"(?m)^WRONG  ticdc-1 .*{DELETION}")
+
+    def test_events_cannot_be_read(self):
+        self.api.forbidden = {"events"}
+        for done in self.run_commands():
+            self.assertRegex(done.stdout, "drained pod .* Events cannot be read.*forbidden")
+            self.assertEqual((done.returncode, done.stderr), (0, ""), done)
+        self.request()
+        self.assert_named()
