@@ -84,6 +84,15 @@ void td_event_warn_once(const struct td_context *context, const struct td_object
 	create(context, td_event_new_once(context, subject, reason, message));
 }
 
+void td_event_warn_once_for_capture(const struct td_context *context,
+				    const struct td_object_reference *pod, const char *capture,
+				    const char *reason, const char *message)
+{
+	uint64_t id = td_hash_add_text(td_hash_string(pod->uid) ^ td_hash_string(reason), capture);
+
+	create(context, new_event(context, pod, id, "Warning", reason, message));
+}
+
 void td_event_record_for(const struct td_context *context,
 			 const struct td_object_reference *subject, const char *type,
 			 const char *reason, const char *message)

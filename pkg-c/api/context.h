@@ -49,7 +49,12 @@ json_t *td_event_new(const struct td_context *context, const struct td_object_re
 void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
 			const char *reason, const char *message);
 
-/* Returns the body of such an Event, for a caller that sends the Event itself. */
+/* Like td_event_warn_once(), but once for each capture that runs in the pod. */
+void td_event_warn_once_for_capture(const struct td_context *context,
+				    const struct td_object_reference *pod, const char *capture,
+				    const char *reason, const char *message);
+
+/* Returns the body of td_event_warn_once()'s Event, for a caller that sends it itself. */
 json_t *td_event_new_once(const struct td_context *context,
 			  const struct td_object_reference *subject, const char *reason,
 			  const char *message);
