@@ -10,8 +10,8 @@
 /* How long a drained pod may run on without a Warning. A rollout or a script deletes it sooner. */
 #define PATIENCE_MS 60000
 /* The Event is sent again after this long, because it can be lost, and expires after an hour. The
- * API server refuses a copy while it has the Event. */
-#define REPEAT_MS 600000
+ * plugin misses the pod until then. The API server refuses a copy while it has the Event. */
+#define REPEAT_MS 60000
 
 #define append(message, format, ...)                                                               \
 	td_snprintf_utf8(message, TD_MESSAGE_MAX, "%s" format, message, __VA_ARGS__)
@@ -84,6 +84,7 @@ static void append_own_command(const struct td_core *core, const char *pod,
 	append_command(is_safe ? TD_RESTART_HAS_HOOK : TD_RESTART_ONCE_EMPTY, "it", pod, message);
 }
 
+/* The plugin looks for the words "TiCDC cannot cancel the drain". Keep them. */
 void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod,
 				     char message[TD_MESSAGE_MAX])
 {
@@ -122,5 +123,7 @@ void td_marked_pod_warn(const struct td_context *context, const struct td_core *
 		pod.name);
 	append_own_command(core, pod.name, message);
 	td_log(TD_LOG_WARN, "drained_pod_still_runs", "pod", pod.name, "message", message, NULL);
-	td_event_warn_once(context, &pod, "DrainedPodStillRuns", message);
+	/* The plugin ignores an Event from before TiCDC's last start. */
+	td_event_warn_once_for_capture(context, &pod, core->status.id, "DrainedPodStillRuns",
+				       message);
 }
