@@ -194,12 +194,16 @@ static bool has_lost_pod_to_namesake(const struct td_request_gc *gc,
 }
 
 static void plan_for_request_without_pod(const struct td_request_gc *gc,
-					 const struct td_drainrequest *drain, struct action *ret)
+					 const struct td_kube_object *request, struct action *ret)
 {
+	const struct td_drainrequest *drain = td_drainrequest_of(request);
+
 	if (drain->is_drained) {
 		plan_closing(gc, drain, TD_PHASE_DRAINED, "PodGone", ret);
-		set_message(ret, "the pod was drained, and is gone. A new pod of its name needs a "
-				 "new DrainRequest");
+		set_message(ret, "the pod was drained, and is gone. %s",
+			    td_drainrequest_is_of_rollout(request)
+				    ? "No action is needed"
+				    : "A new pod of its name needs a new DrainRequest");
 	} else if (drain->is_finished) {
 		plan_closing(gc, drain, TD_PHASE_UNDRAINED, "PodGone", ret);
 		set_message(ret,
@@ -237,6 +241,19 @@ static void plan_for_unserved_request(const struct td_request_gc *gc,
 		    drain->capture);
 }
 
+/* A request that has the annotation of an ended request, but no status, was copied or restored. A
+ * restore gets the time to bring the status, too. */
+static void plan_for_copy(const struct td_request_gc *gc, const struct td_drainrequest *drain,
+			  struct action *ret)
+{
+	plan_closing(gc, drain, TD_PHASE_FAILED, "InvalidRequest", ret);
+	ret->due_wall_ms = first_status_due_ms(gc, drain);
+	ret->must_read_pod = false;
+	set_message(ret, "this request is not served: its annotation drain.ticdc.dev/ended marks "
+			 "it as a copy of a request that has ended. To drain the pod, create a new "
+			 "DrainRequest without that annotation");
+}
+
 /* True if a sidecar of this cluster has taken the request up, and its pod is gone. */
 static bool has_lost_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
@@ -268,7 +285,7 @@ static void plan_for_finished_request(const struct td_request_gc *gc,
 		plan_deletion(expiry_wall_ms, ret);
 		return;
 	}
-	plan_for_request_without_pod(gc, drain, ret);
+	plan_for_request_without_pod(gc, request, ret);
 	ret->finished_wall_ms = drain->finished_wall_ms;
 }
 
@@ -280,7 +297,9 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_kub
 {
 	const struct td_drainrequest *drain = td_drainrequest_of(request);
 
-	if (drain->is_finished) {
+	if (drain->has_finished_annotation && !drain->has_status) {
+		plan_for_copy(gc, drain, ret);
+	} else if (drain->is_finished) {
 		plan_for_finished_request(gc, request, ret);
 	} else if (drain->invalid[0]) {
 		plan_closing(gc, drain, TD_PHASE_FAILED, "InvalidRequest", ret);
@@ -288,7 +307,7 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_kub
 		set_message(ret, "%s", drain->invalid);
 	} else if (drain->taken_by[0]) {
 		if (has_lost_pod(gc, drain))
-			plan_for_request_without_pod(gc, drain, ret);
+			plan_for_request_without_pod(gc, request, ret);
 	} else if (has_lost_pod_to_namesake(gc, request)) {
 		plan_deletion(first_status_due_ms(gc, drain), ret);
 		ret->must_read_pod = true;

@@ -110,8 +110,7 @@ def scenario_request_that_has_ended_comes_back_from_a_backup():
     with cluster_of("N1") as cluster:
         cluster.kube("POST", DRAINS, {"apiVersion": "drain.ticdc.dev/v1alpha1", "kind": "DrainRequest", "metadata": {
             "name": "restored", "annotations": {"drain.ticdc.dev/ended": "Drained"}}, "spec": {"podName": "ticdc-1"}})
-        cluster.apply("dry", podName="ticdc-1", dryRun=True)  # so much time has passed when this one is answered
-        cluster.wait_phase("dry", "DryRun", timeout=20)
+        assert "drain.ticdc.dev/ended" in cluster.wait_phase("restored", "Failed", timeout=40)["message"]
         nothing_happened(cluster)
 
 

@@ -440,6 +440,47 @@ static void a_finished_request_says_when_its_pod_has_gone(void **state)
 	}
 }
 
+static void the_rollouts_finished_request_asks_for_nothing(void **state)
+{
+	struct test test = {0};
+
+	(void)state;
+	start(&test, "ticdc-0",
+	      DRAIN("rollout-ticdc-1-12345678", "\"podName\":\"ticdc-1\",\"reason\":\"the pod is to be replaced\"",
+		    "\"phase\":\"Drained\",\"podUID\":\"12345678-0\""));
+	assert_done(&test, 5000,
+		    "close rollout-ticdc-1-12345678 PodGone the pod was drained, and is gone. No action is needed; ");
+	stop(&test);
+}
+
+/* A restore may bring the status a moment later. A time to live begins with the new status. */
+static void a_copy_of_an_ended_request_says_why_it_is_not_served(void **state)
+{
+#define COPY(spec, status)                                                                                                  \
+	"{\"metadata\":{\"name\":\"copy\",\"resourceVersion\":\"7\",\"creationTimestamp\":\"2020-01-01T00:00:00Z\","        \
+	"\"annotations\":{\"drain.ticdc.dev/ended\":\"Drained\"}},\"spec\":{" spec "},\"status\":{" status "}}"
+#define NOT_SERVED                                                                                                          \
+	"close copy InvalidRequest this request is not served: its annotation drain.ticdc.dev/ended marks it as a copy of " \
+	"a request that has ended. To drain the pod, create a new DrainRequest without that annotation; "
+	static const struct {
+		const char *drain, *done;
+	} cases[] = {
+		{COPY("\"podName\":\"ticdc-1\"", ""), NOT_SERVED},
+		{COPY("\"captureID\":\"abc\",\"ttlSecondsAfterFinished\":3600", ""), NOT_SERVED},
+		{COPY("\"podName\":\"ticdc-1\"", ENDED("ticdc-1", "Undrained", "TimedOut")), ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test = {.theirs = POD("ticdc-1", "ticdc-drain")};
+
+		start(&test, "ticdc-0", cases[i].drain);
+		assert_done(&test, 8000, "");
+		assert_done(&test, 5000, cases[i].done);
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -463,6 +504,8 @@ int main(void)
 		cmocka_unit_test(finished_request_goes_when_its_time_to_live_is_over),
 		cmocka_unit_test(a_pod_that_has_ended_counts_as_gone),
 		cmocka_unit_test(a_finished_request_says_when_its_pod_has_gone),
+		cmocka_unit_test(the_rollouts_finished_request_asks_for_nothing),
+		cmocka_unit_test(a_copy_of_an_ended_request_says_why_it_is_not_served),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
