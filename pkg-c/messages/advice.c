@@ -30,7 +30,8 @@ static const struct td_advice table[] = {
 		.blames_settings = true},
 	[TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE] = {
 		.fact = "TiCDC's certificate is not trusted",
-		.cure = "Check that " TLS_SECRET " has the ca.crt that signed it",
+		.cure = "Check that " TLS_SECRET " has the ca.crt that signed it, and that "
+			"the certificate's subject differs from that CA's",
 		.blames_settings = true},
 	[TD_ERROR_CAUSE_SERVER_CERTIFICATE_EXPIRED] = {
 		.fact = "TiCDC's certificate or its CA has expired",
@@ -81,8 +82,8 @@ static const struct td_advice table[] = {
 			"TiCDC's log"},
 	[TD_ERROR_CAUSE_INVALID_REQUEST] = {
 		.fact = "a request to TiCDC could not be built",
-		.cure = "Check that the key ticdc-address in the Helm release's ConfigMap is "
-			"TiCDC's host:port. If it is correct, report a bug with the sidecar's log"},
+		.cure = "Check the Helm values ticdc.port and ticdc.tls.serverName. If they are "
+			"correct, report a bug with the sidecar's log"},
 	[TD_ERROR_CAUSE_UNEXPECTED_RESPONSE] = {
 		.fact = "TiCDC's response is not as expected",
 		.cure = "Check that TiCDC's version is supported (docs/install.md). If it is, see "

@@ -29,14 +29,15 @@ static void finish(struct td_settings_probe *probe, const struct td_error *err)
 	probe->done(err, probe->userdata);
 }
 
-/* Rejects a new setting, with the advice for the error's cause. `setting` names its key in the
- * ConfigMap, and its value. */
+/* Rejects a new setting, with the advice for the error's cause. `setting` has its name and its
+ * value. The message itself doubts the setting, so the advice is that for a known TiCDC. */
 static void reject(struct td_settings_probe *probe, const char *setting, const struct td_error *err)
 {
-	const struct td_advice *advice = td_advice_for(err->cause, false);
+	const struct td_advice *advice = td_advice_for(err->cause, true);
 	struct td_error wrapped = *err;
 
-	td_error_wrap(&wrapped, "With the new %s, %s. If that setting is right: %s. The error",
+	td_error_wrap(&wrapped,
+		      "With the new %s, %s. Undo that change. If it is right: %s. The error",
 		      setting, advice->fact, advice->cure);
 	finish(probe, &wrapped);
 }
@@ -94,6 +95,22 @@ static void on_family(const struct td_response *response, const struct td_error 
 
 /* ---- TiCDC's address ---- */
 
+/* Names the change that may keep TiCDC from responding. The chart writes ticdc-address from the
+ * value ticdc.port. Only an edit of the ConfigMap sets ticdc-server-name. */
+static void describe_change(const struct td_settings_probe *probe, char into[TD_TEXT_MAX])
+{
+	const struct td_config *config = probe->context->config;
+
+	if (strcmp(config->ticdc_server_name, probe->in_use->ticdc_server_name) != 0)
+		td_snprintf_utf8(into, TD_TEXT_MAX, "ticdc-server-name \"%s\"",
+				 config->ticdc_server_name);
+	else if (strcmp(config->ticdc_address, probe->in_use->ticdc_address) != 0)
+		td_snprintf_utf8(into, TD_TEXT_MAX, "Helm value ticdc.port (%s)",
+				 probe->context->process.connect_to);
+	else
+		td_snprintf_utf8(into, TD_TEXT_MAX, "settings");
+}
+
 static void on_status(const struct td_response *response, const struct td_error *err,
 		      void *userdata)
 {
@@ -103,9 +120,7 @@ static void on_status(const struct td_response *response, const struct td_error 
 
 	(void)response;
 	if (err->code != TD_OK) {
-		td_snprintf_utf8(setting, sizeof(setting),
-				 "ticdc-address or ticdc-server-name (%s)",
-				 context->process.connect_to);
+		describe_change(probe, setting);
 		reject(probe, setting, err);
 	} else if (strcmp(context->config->ticdc_user, probe->in_use->ticdc_user) != 0) {
 		(void)td_ticdc_detect_family(context->ticdc, &context->process, on_family, probe);

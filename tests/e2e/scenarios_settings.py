@@ -64,7 +64,9 @@ def scenario_settings_that_lead_to_no_ticdc():
     with cluster_of("N1", grace=120, tls=True, password="\ufeffright", sim_args=("--move-ms", "3000")) as cluster:
         cluster.fault("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
-        for setting, words in ((f"ticdc-address: 127.0.0.1:{free_port()}", "Connection refused"), ("ticdc-server-name: elsewhere.test:8300", "SSL"),
+        port = free_port()
+        for setting, words in ((f"ticdc-address: 127.0.0.1:{port}", f"the new Helm value ticdc.port (127.0.0.1:{port}), TiCDC's port refuses"),
+                               ("ticdc-server-name: elsewhere.test:8300", 'ticdc-server-name "elsewhere.test:8300", TiCDC\'s certificate is not valid'),
                                ("ticdc-user: nobody", 'ticdc-user "nobody", TiCDC refuses'), ("pod-selector: app=none", '"app=none" does not select this pod')):
             before = {pod: daemon_of(cluster, pod) for pod in cluster.pods}
             set_and_wait(cluster, stop.pod, f"{setting}\nlog-level: info\n")

@@ -39,12 +39,20 @@ static void the_port_is_doubted_only_until_ticdc_was_seen(void **state)
 	assert_null(strstr(td_advice_for(TD_ERROR_CAUSE_WRONG_NAME, false)->cure, "ticdc.port"));
 }
 
+/* OpenSSL takes such a certificate for self-signed, although TiDB and TiCDC accept it. */
+static void a_certificate_with_the_subject_of_its_ca_has_a_cure(void **state)
+{
+	(void)state;
+	assert_non_null(strstr(td_advice_for(TD_ERROR_CAUSE_UNTRUSTED_CERTIFICATE, true)->cure, "subject"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_cause_has_a_fact_and_a_cure),
 		cmocka_unit_test(silence_blames_no_setting),
 		cmocka_unit_test(the_port_is_doubted_only_until_ticdc_was_seen),
+		cmocka_unit_test(a_certificate_with_the_subject_of_its_ca_has_a_cure),
 	};
 
 	return cmocka_run_group_tests_name("api/advice", tests, NULL, NULL);
