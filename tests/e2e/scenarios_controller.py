@@ -7,7 +7,7 @@ import time
 
 from claims import Stop, holds
 from harness import NAMESPACE, PODS, wait_for
-from rollout import BUDGETS, QUOTAS, RELEASE, TEMPLATES, condition
+from rollout import BUDGETS, PINGCAP, QUOTAS, RELEASE, TEMPLATES, condition
 from scenarios_rollout import own_drains, rollout_of
 
 # A hook that drains its own capture, as that of TiDB Operator v2 does.
@@ -213,3 +213,29 @@ def scenario_controller_reports_sidecars_outside_its_selector():
         wait_for("there is an Event", lambda: "SidecarTemplate" in warnings(cluster, "ProtectionLost"), 30)
         wait_for("the condition names the cure", lambda: "podSelector" in (
             condition(status_of(cluster), "NewPodsProtected")[1] or ""), 30)
+
+
+def scenario_controller_sees_a_pod_orphaned_and_adopted():
+    """As by kubectl delete --cascade=orphan, and a new StatefulSet. The pods themselves stay."""
+    with rollout_of(first={"rollout": "AllPods"}) as cluster:
+        cluster.wait_reason("Complete")
+        owners = cluster.pod(cluster.pods[0])["metadata"]["ownerReferences"]
+        for references, expected in (None, "False"), (owners, "True"):
+            for pod in cluster.pods:
+                cluster.kube("PATCH", f"{PODS}/{pod}", {"metadata": {"ownerReferences": references}})
+            wait_for(f"PodRecreated is {expected}",
+                     lambda wanted=expected: condition(cluster.template()["status"], "PodRecreated")[0] == wanted, 30)
+
+
+def scenario_controller_beside_a_suspended_cluster():
+    """TiDB Operator v2 keeps the TiCDCGroup and its replicas, and runs no pod."""
+    with rollout_of(first={"rollout": "AllPods"}, group=True, changefeeds=0, tables=0) as cluster:
+        cluster.wait_reason("Complete")
+        cluster.kube("PATCH", f"{PINGCAP}/clusters/basic", {"spec": {"suspendAction": {"suspendCompute": True}}})
+        for pod in cluster.pods:
+            cluster.delete_pod(pod, grace=5)
+        status = cluster.wait_reason("NoPods", 60)
+        failed = [item["type"] for item in status["conditions"] if item["status"] == "False"]
+        assert (failed, condition(status, "Ready")[0]) == (["Stalled"], "True"), status
+        cluster.kube("PATCH", f"{PINGCAP}/clusters/basic", {"spec": {"suspendAction": None}})
+        cluster.wait_reason("Complete")

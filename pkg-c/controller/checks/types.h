@@ -37,7 +37,7 @@ enum td_check {
 enum input {
 	/* Which pods exist, and which of them are terminating. */
 	POD_SET = 1 << 0,
-	/* Which pod is being checked. */
+	/* Which pod is being checked, and its owner. */
 	SUBJECT = 1 << 1,
 	SUBJECT_IS_DRAINED = 1 << 2,
 	READY_PODS = 1 << 3,
