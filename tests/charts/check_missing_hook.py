@@ -45,6 +45,15 @@ class MissingHook(Managed):
         self.ticdc["lifecycle"]["preStop"]["exec"]["command"][0] = "wget"
         self.assertEqual(self.check(), 0)
 
+    def test_a_reason_without_a_checksum_counts_until_the_next_report(self):
+        self.report()
+        for reason in "LeftEarly", None:
+            self.api.objects["drainrequests"][0]["status"]["conditions"][0]["reason"] = reason
+            self.assertEqual(self.check(), 1)
+        self.assertNotIn("same image", self.run_plugin("explain", "ticdc-1").stdout)
+        self.report(day=2, is_missing=False)
+        self.assertEqual(self.check(), 0)
+
     def test_only_the_last_finished_report_counts(self):
         self.report()
         self.report(day=2, is_missing=False, is_finished=False)
