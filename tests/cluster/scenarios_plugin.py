@@ -9,7 +9,9 @@ import subprocess
 import time
 
 from machine import ENVIRONMENT, FOLDER, HERE
+from scenarios_requests import apply, wait_phase
 from scenarios_stops import delete
+from schedule import runs
 from world import ROOT, SIDECAR, World, wait_for
 
 PLUGIN = str(HERE.parent.parent / "cmd" / "kubectl-ticdc_drain")
@@ -146,4 +148,46 @@ def scenario_plugin_way_out(name):
             began = time.time()
             world.wait_stopped(pod, 10)
             world.row(command.split(name)[1], pod, began)
+        return world.finish()
+
+
+@runs(seconds=240)
+def scenario_plugin_names_a_drained_pod(name):
+    """A pod stays after its drain, and its request is deleted. Then its TiCDC restarts, and is drained again. The printed command cures it."""
+    with World(name, family="C", values={"sidecarTemplate.rollout": "AllPods"}, changefeeds=4, tables=40, start=False) as world:
+        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 90)
+        world.deploy_bare()
+        pod, deletion = world.pod("ticdc-1"), f"kubectl -n {name} delete pod ticdc-1"
+
+        def check():
+            return plugin(world, "check", check=False)
+
+        def passes():
+            return check().endswith("PASSED no problem was found\n")
+
+        def drain_and_forget(request):
+            apply(world, request, podName="ticdc-1")
+            wait_phase(world, request, "Drained")
+            assert re.search(f"(?m)^WRONG  ticdc-1 was drained by the request {request}.*{deletion}$", said := check()), said
+            world.kubectl("delete", "drain", request)
+            wait_for("check names the pod without its request", lambda: re.search(f"(?m)^WRONG  ticdc-1 .*{deletion}$", check()), 150)
+            for command in ["status"], ["explain", "ticdc-1"]:
+                assert re.search(f"(?m)^ticdc-1 runs on .*{deletion}$", said := plugin(world, *command)), said
+
+        def restarts():
+            return next(status["restartCount"] for status in world.pod("ticdc-1")["status"]["containerStatuses"] if status["name"] == "ticdc")
+
+        wait_for("check passes", passes, 120)
+        drain_and_forget("first")
+        world.kill(pod, "ticdc_sim")
+        wait_for("TiCDC has restarted", restarts, 60)
+        world.wait_settled()
+        wait_for("check passes, although the Warning is still there", passes, 120)
+        drain_and_forget("second")
+        began = time.time()
+        subprocess.run(["sh", "-c", f"{deletion} --wait=false"], env=ENVIRONMENT, check=True, stdout=subprocess.DEVNULL)
+        world.wait_stopped(pod)
+        world.row("plugin: delete a drained pod", pod, began)
+        world.wait_settled()
+        wait_for("check passes beside the new pod", passes, 120)
         return world.finish()
