@@ -90,6 +90,15 @@ def scenario_late_hook_of_an_undrainable_pod():
     assert check_late_hook_is_served("N0", "Undrainable", pods=2) == ["Undrained"]
 
 
+def scenario_late_hook_of_a_pod_that_runs_out_of_time():
+    with with_script(LATE)("N1", pods=2, changefeeds=2, tables=4, grace=LATE_S + 8) as cluster:
+        cluster.fault("freeze")
+        stop = Stop(cluster).delete()
+        stop.undrained("TimedOut")
+        report = closed_report(stop)
+        assert report["reason"] == "TimedOut" and not hook_missing(report), report
+
+
 def scenario_leaving_hook_is_named():
     with with_script(GIVES_UP)("N1", pods=2, changefeeds=2, tables=4, sim_args=("--move-ms", "15000")) as cluster:
         check_hook_is_named(Stop(cluster), "Undrained", "left before.*time limit")

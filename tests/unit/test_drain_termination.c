@@ -252,6 +252,35 @@ static void a_hook_that_comes_late_has_time_for_a_proof(void **state)
 	}
 }
 
+static void a_late_proof_ends_before_the_kubelet_kills_the_pod(void **state)
+{
+	static const struct {
+		int64_t sidecar_hook_ms, ticdc_hook_ms, deadline_ms;
+	} cases[] = {
+		/* The user's own command comes first, or the hook has connected again. */
+		{1000, 6000, 26000},
+		{1000, 17000, 27000},
+		{1000, 25000, 28000},
+		/* The kubelet has been down, and begins a new grace period. */
+		{90000, 90000, 100000},
+		{90000, 115000, 117000},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_config *config = config_with(5);
+		struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = 30000};
+		const struct td_kube_object object = {.name = "ticdc-1", .value = &pod};
+		struct td_termination termination = {0};
+		int64_t sidecar_hook_ms = cases[i].sidecar_hook_ms, ticdc_hook_ms = cases[i].ticdc_hook_ms;
+
+		td_termination_update(&termination, &object, NEVER, NEVER, config, 1000);
+		td_termination_update(&termination, &object, NEVER, sidecar_hook_ms, config, sidecar_hook_ms);
+		td_termination_update(&termination, &object, ticdc_hook_ms, sidecar_hook_ms, config, ticdc_hook_ms);
+		assert_int_equal(termination.deadline_ms, cases[i].deadline_ms);
+	}
+}
+
 /* ---- the goal ---- */
 
 static void a_goal_with_any_difference_is_another_one(void **state)
@@ -369,6 +398,7 @@ int main(void)
 		cmocka_unit_test(a_restart_without_a_hook_ends_only_an_assumed_termination),
 		cmocka_unit_test(the_deadline_only_comes_nearer),
 		cmocka_unit_test(a_hook_that_comes_late_has_time_for_a_proof),
+		cmocka_unit_test(a_late_proof_ends_before_the_kubelet_kills_the_pod),
 		cmocka_unit_test(a_hook_is_missing_only_if_the_kubelet_ran_hooks_while_ticdc_ran),
 		cmocka_unit_test(a_hook_has_left_early_only_if_ticdc_outlived_it),
 		cmocka_unit_test(a_goal_with_any_difference_is_another_one),
