@@ -239,6 +239,42 @@ static void a_standstill_causes_no_moves(void **state)
 	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_STEADY);
 }
 
+/* TiCDC counts each changefeed that waits for a retry, and none of the capture's tables. */
+static void uncounted_tables_get_moves_until_the_last_has_left(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (uint32_t waiting = 1; waiting <= 3; waiting++) {
+		begin(&s, TD_FAMILY_NATIVE, 21, 570);
+		s.left = waiting;
+		script_pass(&s, 55000);
+		assert_int_equal(td_core_wanted_moves(&s.core), 0);
+		for (int step = 0; step < 3; step++) {
+			script_pass(&s, 7000);
+			assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_STEADY);
+			s.counts.dispatchers -= step < 2 ? 10 : 0;
+		}
+		s.left = 50; /* TiCDC has taken up the work */
+		script_pass(&s, 1000);
+		assert_int_equal(td_core_wanted_moves(&s.core), 0);
+	}
+}
+
+/* For a moment, the last read of the metrics shows more tables than TiCDC counts. */
+static void a_standstill_after_quick_moves_causes_no_moves(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 500, 570);
+	s.left = 8;
+	script_pass(&s, 3000);
+	s.counts.dispatchers = 8;
+	script_pass(&s, 100000);
+	assert_int_equal(td_core_wanted_moves(&s.core), 0);
+}
+
 static void tables_that_cannot_move_beside_a_drained_pod_name_that_pod(void **state)
 {
 	struct script s;
@@ -274,6 +310,8 @@ int main(void)
 		cmocka_unit_test(help_is_claimed_only_while_ticdc_accepts_moves),
 		cmocka_unit_test(a_quick_drain_gets_batches_unless_it_is_nearly_over_or_they_are_off),
 		cmocka_unit_test(a_standstill_causes_no_moves),
+		cmocka_unit_test(uncounted_tables_get_moves_until_the_last_has_left),
+		cmocka_unit_test(a_standstill_after_quick_moves_causes_no_moves),
 		cmocka_unit_test(tables_that_cannot_move_beside_a_drained_pod_name_that_pod),
 	};
 
