@@ -275,6 +275,16 @@ static void a_standstill_after_quick_moves_causes_no_moves(void **state)
 	assert_int_equal(td_core_wanted_moves(&s.core), 0);
 }
 
+static void a_single_table_is_named_in_the_singular(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_CLASSIC, 1, 570);
+	move(&s, 1, 1);
+	assert_true(says(&s, "1 table was moved"));
+}
+
 static void tables_that_cannot_move_beside_a_drained_pod_name_that_pod(void **state)
 {
 	struct script s;
@@ -312,6 +322,7 @@ int main(void)
 		cmocka_unit_test(a_standstill_causes_no_moves),
 		cmocka_unit_test(uncounted_tables_get_moves_until_the_last_has_left),
 		cmocka_unit_test(a_standstill_after_quick_moves_causes_no_moves),
+		cmocka_unit_test(a_single_table_is_named_in_the_singular),
 		cmocka_unit_test(tables_that_cannot_move_beside_a_drained_pod_name_that_pod),
 	};
 
