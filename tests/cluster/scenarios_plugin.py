@@ -154,7 +154,7 @@ def scenario_plugin_way_out(name):
 @runs(seconds=240)
 def scenario_plugin_names_a_drained_pod(name):
     """A pod stays after its drain, and its request is deleted. Then its TiCDC restarts, and is drained again. The printed command cures it."""
-    with World(name, family="C", values={"sidecarTemplate.rollout": "AllPods"}, changefeeds=4, tables=40, start=False) as world:
+    with World(name, values={"sidecarTemplate.rollout": "AllPods"}, changefeeds=4, tables=40, start=False) as world:
         wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 90)
         world.deploy_bare()
         pod, deletion = world.pod("ticdc-1"), f"kubectl -n {name} delete pod ticdc-1"
