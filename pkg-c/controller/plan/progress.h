@@ -8,7 +8,9 @@
 #include "ticdc/checkpoints.h"
 
 struct td_progress_input {
-	/* When the rollout began. */
+	/* When the rollout began. After a restart, the controller knows only this time. It then
+	 * misses a changefeed that always lagged by more than TD_REPLICATING_MS, and has stopped
+	 * with a checkpoint that is that much older than the rollout. */
 	int64_t start_wall_ms;
 	/* When the drain of the last replaced pod began. A changefeed that was created or resumed
 	 * during the rollout counts if it replicated at this time. */
