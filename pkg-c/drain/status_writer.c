@@ -83,6 +83,9 @@ static void take_copy(struct selection *selected, const struct td_kube_object *o
 	memcpy(&selected->copy, td_drainrequest_of(object), sizeof(selected->copy));
 	selected->exists = true;
 	selected->must_read = false;
+	/* The final status was lost or replaced. The mark would end the drain of another writer. */
+	if (!selected->copy.is_finished)
+		selected->owes_mark = false;
 }
 
 void td_status_writer_observe(struct td_status_writer *writer, const struct td_kube_object *object)

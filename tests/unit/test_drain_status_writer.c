@@ -176,6 +176,24 @@ static void a_final_status_is_retried_until_it_is_written(void **state)
 	stop(&test);
 }
 
+static void a_lost_final_status_does_not_end_a_request_that_another_pod_serves(void **state)
+{
+	struct td_drainrequest served = {.has_status = true};
+	struct test test;
+
+	(void)state;
+	start(&test, OBJECT("r", ""), "r");
+	test.cluster.api_status = 503;
+	show(&test, TD_PHASE_UNDRAINED, "timed out", TD_FINAL);
+	assert_written(&test, 100, "");
+	test.update.status = NULL;
+	test.cluster.api_status = 0;
+	cluster_put(&test.cluster, test.cluster.drains, OBJECT("r", "'phase':'Draining'"));
+	td_status_writer_observe(test.writer, &(struct td_kube_object){NAME, "r", "2", &served});
+	assert_written(&test, 5000, "");
+	stop(&test);
+}
+
 static void no_kind_of_failure_causes_a_flood(void **state)
 {
 	static const int statuses[] = {400, 403, 404, 409, 429, 500};
@@ -248,6 +266,7 @@ int main(void)
 		cmocka_unit_test(the_end_mark_of_an_earlier_drain_goes_before_a_provisional_status),
 		cmocka_unit_test(after_a_conflict_the_owner_decides_on_the_real_object),
 		cmocka_unit_test(a_final_status_is_retried_until_it_is_written),
+		cmocka_unit_test(a_lost_final_status_does_not_end_a_request_that_another_pod_serves),
 		cmocka_unit_test(no_kind_of_failure_causes_a_flood),
 		cmocka_unit_test(a_deleted_report_is_created_again),
 		cmocka_unit_test(a_request_that_was_deleted_or_replaced_is_not_written),
