@@ -345,6 +345,19 @@ static void an_end_without_a_proof_says_that_ticdc_has_refused(void **state)
 	}
 }
 
+static void a_running_drain_says_why_its_single_moves_fail(void **state)
+{
+	struct td_core core = core_in(TD_STATE_MOVING);
+
+	(void)state;
+	core.last_cause = TD_ERROR_CAUSE_LOGIN_REFUSED;
+	core.polls[TD_REQUEST_MOVE].failing_ms = 40000;
+	core.polls[TD_REQUEST_MOVE].failed_ms = 44999;
+	assert_null(strstr(words_for(&core, POD).message, "Secret"));
+	core.polls[TD_REQUEST_MOVE].failed_ms = 45000;
+	assert_non_null(strstr(words_for(&core, POD).message, "Correct the Secret"));
+}
+
 static void the_advice_fits_the_last_error(void **state)
 {
 	static const struct {
@@ -679,6 +692,7 @@ int main(void)
 		cmocka_unit_test(a_helper_that_saw_nothing_left_says_that_it_is_not_proven),
 		cmocka_unit_test(work_that_is_neither_a_changefeed_nor_a_table_is_named),
 		cmocka_unit_test(an_end_without_a_proof_says_that_ticdc_has_refused),
+		cmocka_unit_test(a_running_drain_says_why_its_single_moves_fail),
 		cmocka_unit_test(the_advice_fits_the_last_error),
 		cmocka_unit_test(refused_moves_are_not_blamed_on_the_version_of_ticdc),
 		cmocka_unit_test(who_cannot_ask_ticdc_for_5_s_wants_help),
