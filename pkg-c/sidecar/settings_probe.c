@@ -37,7 +37,7 @@ static void reject(struct td_settings_probe *probe, const char *setting, const s
 	struct td_error wrapped = *err;
 
 	td_error_wrap(&wrapped,
-		      "With the new %s, %s. Undo that change. If it is right: %s. The error",
+		      "With the new %s, %s. If that change was a mistake, undo it. %s. The error",
 		      setting, advice->fact, advice->cure);
 	finish(probe, &wrapped);
 }
@@ -105,7 +105,7 @@ static void describe_change(const struct td_settings_probe *probe, char into[TD_
 		td_snprintf_utf8(into, TD_TEXT_MAX, "ticdc-server-name \"%s\"",
 				 config->ticdc_server_name);
 	else if (strcmp(config->ticdc_address, probe->in_use->ticdc_address) != 0)
-		td_snprintf_utf8(into, TD_TEXT_MAX, "Helm value ticdc.port (%s)",
+		td_snprintf_utf8(into, TD_TEXT_MAX, "Helm value ticdc.port (the address is %s)",
 				 probe->context->process.connect_to);
 	else
 		td_snprintf_utf8(into, TD_TEXT_MAX, "settings");

@@ -65,7 +65,7 @@ def scenario_settings_that_lead_to_no_ticdc():
         cluster.fault("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
         port = free_port()
-        for setting, words in ((f"ticdc-address: 127.0.0.1:{port}", f"the new Helm value ticdc.port (127.0.0.1:{port}), TiCDC's port refuses"),
+        for setting, words in ((f"ticdc-address: 127.0.0.1:{port}", f"the new Helm value ticdc.port (the address is 127.0.0.1:{port}), TiCDC's port refuses"),
                                ("ticdc-server-name: elsewhere.test:8300", 'ticdc-server-name "elsewhere.test:8300", TiCDC\'s certificate is not valid'),
                                ("ticdc-user: nobody", 'ticdc-user "nobody", TiCDC refuses'), ("pod-selector: app=none", '"app=none" does not select this pod')):
             before = {pod: daemon_of(cluster, pod) for pod in cluster.pods}
