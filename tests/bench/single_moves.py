@@ -2,7 +2,7 @@
 
     python3 tests/bench/single_moves.py [CASE ...]
 
-Two cases play at a time, for about 7 minutes in all. Both sides of a ratio play together, with the same seed.
+Two cases play at a time, for about 5 minutes in all. Both sides of a ratio play together, with the same seed.
 """
 
 import concurrent.futures
