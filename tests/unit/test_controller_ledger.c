@@ -202,6 +202,23 @@ static void without_an_owner_only_a_pod_that_others_removed_is_given_up(void **s
 	assert_true(test.snapshot.missing_overdue);
 }
 
+/* An ordered StatefulSet creates no pod until the broken pod before it is gone. */
+static void the_owner_gets_a_new_minute_when_a_further_pod_is_gone(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, 3);
+	see(&test, 60000, 2, 3);
+	assert_true(test.snapshot.missing_overdue);
+
+	see(&test, 1000, 1, 3);
+	see(&test, 59000, 1, 3);
+	assert_false(test.snapshot.missing_overdue);
+	see(&test, 1000, 1, 3);
+	assert_true(test.snapshot.missing_overdue);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -214,6 +231,7 @@ int main(void)
 		cmocka_unit_test(the_start_of_a_rollout_outlasts_its_replacements_and_the_controller),
 		cmocka_unit_test(a_pod_that_is_scaled_in_is_not_awaited_for_ever),
 		cmocka_unit_test(without_an_owner_only_a_pod_that_others_removed_is_given_up),
+		cmocka_unit_test(the_owner_gets_a_new_minute_when_a_further_pod_is_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -180,6 +180,20 @@ static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td
 	return ledger->most_pods;
 }
 
+/* The owner's time begins anew when a further pod is gone, because an ordered StatefulSet creates
+ * no pod until then if that pod was broken. */
+static void note_missing_pods(struct td_ledger *ledger, struct td_snapshot *snapshot,
+			      struct td_clock *clock)
+{
+	bool is_pod_missing = (int64_t)snapshot->count < snapshot->expected;
+
+	if (snapshot->count < ledger->last_count)
+		ledger->missing = (struct td_streak){0};
+	ledger->last_count = snapshot->count;
+	td_streak_update(&ledger->missing, is_pod_missing, clock->now_ms);
+	snapshot->missing_overdue = td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock);
+}
+
 void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 		      struct td_pod_snapshot *pods, int64_t replicas, bool replicas_are_current,
 		      struct td_clock *clock)
@@ -211,9 +225,7 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	for (size_t i = 0; i < snapshot->count; i++)
 		pods[i].is_target = strcmp(pods[i].uid, ledger->target.uid) == 0;
 
-	td_streak_update(&ledger->missing, (int64_t)snapshot->count < snapshot->expected,
-			 clock->now_ms);
-	snapshot->missing_overdue = td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock);
+	note_missing_pods(ledger, snapshot, clock);
 	snapshot->replaced_pod = ledger->target.has_left ? ledger->target.name : "";
 	snapshot->replaced_uid = ledger->target.has_left ? ledger->target.uid : "";
 	snapshot->start_wall_ms = ledger->start_wall_ms;
