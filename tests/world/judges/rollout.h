@@ -56,6 +56,7 @@ struct process_record {
 	int64_t current_ms; /* the last time at which it had the release's version */
 	int64_t minute_ms;
 	int requests, events; /* since minute_ms */
+	char stall[32];	      /* the reason of the last status that it wrote, if that was Stalled */
 };
 
 /* The status of the SidecarTemplate, if it is about the current spec. */
@@ -87,6 +88,8 @@ struct judge {
 	struct span stalled_changefeed;
 
 	struct claim claim;
+	const struct process_record *last_writer;
+	bool is_stall_restored;
 	enum mode template_mode; /* also after the SidecarTemplate was deleted */
 	struct warning warnings[REASONS_MAX];
 	int warning_count;

@@ -2,6 +2,7 @@
  * mark, and what the first look shows (rule 6). */
 #include "rollout.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define WATCH_RECOVERY_MS SECONDS(120) /* a restart of the API server, and the backoff of a watch and a list */
@@ -206,10 +207,21 @@ static void judge_new_reason(const json_t *template, const struct api_request *r
 		sim_fail("rule 6: the rollout waits for a changefeed that has never replicated");
 }
 
+/* A controller announces its stall once. If a second controller overwrites the status, the first
+ * restores it without a new Event. */
+static void note_writer(struct process_record *writer, const struct claim *claim, bool is_new_stall)
+{
+	if (is_new_stall)
+		judge.is_stall_restored = writer != judge.last_writer && is_equal(writer->stall, claim->reason);
+	(void)snprintf(writer->stall, sizeof(writer->stall), "%s", claim->is_stalled ? claim->reason : "");
+	judge.last_writer = writer;
+}
+
 void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request)
 {
 	const struct claim former = judge.claim, claim = read_claim(after);
 	bool is_new_reason = !is_equal(claim.reason, former.reason);
+	bool is_new_stall = claim.is_stalled && (!former.is_stalled || is_new_reason);
 
 	judge.claim = claim;
 	note_truth();
@@ -228,7 +240,8 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 		progress_reset();
 	if (is_new_reason)
 		judge_new_reason(after, request);
-	if (claim.is_stalled && (!former.is_stalled || is_new_reason)) {
+	note_writer(process_of(sender_of(request)), &claim, is_new_stall);
+	if (is_new_stall) {
 		sim_count(sight_names[SAW_STALL]);
 		judge.stalled_since_ms = sim_now_ms();
 	}
@@ -274,7 +287,8 @@ static bool is_rollout_blocked(void)
 static void judge_stall(void)
 {
 	const struct claim *claim = &judge.claim;
-	bool is_event_due = claim->is_stalled && sim_now_ms() - judge.stalled_since_ms > STALL_MS;
+	bool is_event_due =
+		claim->is_stalled && !judge.is_stall_restored && sim_now_ms() - judge.stalled_since_ms > STALL_MS;
 	bool was_undisturbed = judge.undisturbed_from_ms <= judge.stalled_since_ms;
 
 	if (outlasts(&judge.unreported_block, !claim->is_stalled && is_rollout_blocked(), POLL_MS))
