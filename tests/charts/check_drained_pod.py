@@ -52,6 +52,12 @@ class DrainedPod(Managed):
         self.warn()
         self.assert_named()
 
+    def test_explain_does_not_repeat_the_advice_of_its_request(self):
+        self.request(message="ticdc-1 is empty, and gets no work until it restarts. To restart it: "
+                             "kubectl delete pod ticdc-1")
+        done = self.run_plugin("explain", "ticdc-1")
+        self.assertEqual(done.stdout.count("delete pod ticdc-1"), 1, done)
+
     def test_its_request_has_timed_out_and_the_warning_has_expired(self):
         self.request("waited", phase="Undrained", reason="TimedOut", message="another pod had the drain slot")
         self.assert_not_named()
