@@ -1,7 +1,8 @@
 /* The sidecar's own moves help, or are not made.
  *
  *  - No more of them are in progress than the settings allow.
- *  - A table that TiCDC's drain is going to move gets a request only in a batch.
+ *  - A table that TiCDC's drain is going to move gets a request only in a batch, or beside forgotten tables if a scan
+ *    takes over a minute.
  *  - A batch needs a deadline or the quick drain, and takes redo dispatchers first.
  *  - No move of a split table is requested where it cannot gain.
  *
@@ -66,12 +67,25 @@ static bool has_waiting_redo(int feed, int source)
 	return false;
 }
 
+/* True if the drain may stand still for a minute beside forgotten tables. TiCDC's count does not say whose they are. */
+static bool may_look_forgotten(const struct pod *pod)
+{
+	if (world.traits.scan_ms <= SECONDS(60))
+		return false;
+	for (int i = 0; i < PIECES; i++)
+		if (world.ticdc.pieces[i].at == pod->capture && world.ticdc.feeds[i / (1 + TABLES)].is_forgotten)
+			return true;
+	return false;
+}
+
 static void judge_batch(const struct pod *pod, int feed, int number)
 {
 	bool is_redo = is_redo_piece(&world.ticdc.feeds[feed], number);
 
 	sim_count(is_redo ? "moves: a redo dispatcher was moved in a batch" : "moves: a table was moved in a batch");
 	if (!world.traits.scan_ms)
+		return;
+	if (!may_have_batches(pod) && may_look_forgotten(pod))
 		return;
 	if (!may_have_batches(pod))
 		sim_fail("%s moves a table that TiCDC is going to move", pod->name);
