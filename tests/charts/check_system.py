@@ -53,6 +53,13 @@ class SystemChart(unittest.TestCase):
         loose = [item for path in paths for item in parse(read("charts", "ticdc-drain", path))]
         self.assertEqual(by_name(objects(version="1.36.0")), by_name(loose))
 
+    def test_overwrites_each_released_match_condition(self):
+        """Helm's takeover merges conditions by name, and keeps those that the chart does not have."""
+        released = {"has-the-labels", "is-wanted", "has-ticdc", "has-no-sidecar", "does-not-opt-out",
+                    "is-not-meant-to-end", "is-no-mirror-pod", "tls-fits"}
+        policy = by_name(objects(version="1.36.0"))[POLICY, "ticdc-drain"]
+        self.assertLessEqual(released, {condition["name"] for condition in policy["spec"]["matchConditions"]})
+
     def test_chooses_by_version_or_value(self):
         for version, options, expected in (
             ("1.30.0", [], {WEBHOOK}),

@@ -117,7 +117,8 @@ def expect_objects_of_the_chart():
                        stdin=manifest)
     for item, wanted in zip(live, replaced.splitlines(), strict=True):
         assert item["metadata"]["annotations"]["meta.helm.sh/release-name"] == SYSTEM, item["metadata"]
-        assert item.get("spec", item.get("rules")) == json.loads(wanted), item["metadata"]["name"]
+        content = item.get("spec", item.get("rules"))
+        assert content == json.loads(wanted), (item["kind"], item["metadata"]["name"], json.dumps(content), wanted)
 
 
 def user_objects(world):
