@@ -3,7 +3,6 @@
 import json
 
 import guide
-from scenarios_requests import wait_phase
 from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
@@ -32,9 +31,9 @@ def scenario_install_guide(name):
 
         dry_run = guide.run(tasks["Drain by hand"][0], name)
         assert "DryRun" in dry_run and " native " in dry_run, dry_run
-        guide.run(guide.all_blocks("README.md")[1], name)
-        wait_phase(world, "maintenance", "Drained")
-        world.kubectl("delete", "pod", "ticdc-1")
+        for commands in guide.all_blocks("README.md")[1:]:
+            guide.run(commands, name)
+        assert "maintenance" not in world.kubectl("get", "drains")
         world.wait_settled()
 
         for commands in tasks["Upgrade"] + tasks["Remove"]:
