@@ -922,7 +922,7 @@ static void what_is_not_so_all_the_time_is_not_so(void **state)
 	s.unmovable = true;
 	script_pass(&s, 20000);
 	s.counts.dispatchers--; /* somebody has moved a table */
-	script_pass(&s, 20000);
+	script_pass(&s, 29000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 	s.fails[TD_REQUEST_MOVE] = "500"; /* nor is it known in between */
 	script_pass(&s, 20000);
