@@ -219,6 +219,18 @@ static void the_owner_gets_a_new_minute_when_a_further_pod_is_gone(void **state)
 	assert_true(test.snapshot.missing_overdue);
 }
 
+static void a_pod_that_keeps_coming_and_going_hides_no_missing_pod(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, 3);
+	see(&test, 1000, 1, 3);
+	see(&test, 30000, 2, 3);
+	see(&test, 30000, 1, 3);
+	assert_true(test.snapshot.missing_overdue);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -232,6 +244,7 @@ int main(void)
 		cmocka_unit_test(a_pod_that_is_scaled_in_is_not_awaited_for_ever),
 		cmocka_unit_test(without_an_owner_only_a_pod_that_others_removed_is_given_up),
 		cmocka_unit_test(the_owner_gets_a_new_minute_when_a_further_pod_is_gone),
+		cmocka_unit_test(a_pod_that_keeps_coming_and_going_hides_no_missing_pod),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

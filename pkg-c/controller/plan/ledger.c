@@ -180,16 +180,18 @@ static int64_t guess_replicas(struct td_ledger *ledger, int64_t count, struct td
 	return ledger->most_pods;
 }
 
-/* The owner's time begins anew when a further pod is gone, because an ordered StatefulSet creates
- * no pod until then if that pod was broken. */
+/* An ordered StatefulSet creates no pod while a broken pod exists. So the owner gets a new minute
+ * when a further pod is gone, and so does the guess of a scale-in. A pod that keeps coming and
+ * going counts once. */
 static void note_missing_pods(struct td_ledger *ledger, struct td_snapshot *snapshot,
 			      struct td_clock *clock)
 {
 	bool is_pod_missing = (int64_t)snapshot->count < snapshot->expected;
 
-	if (snapshot->count < ledger->last_count)
+	if (!ledger->missing.is_running || snapshot->count < ledger->fewest_pods) {
 		ledger->missing = (struct td_streak){0};
-	ledger->last_count = snapshot->count;
+		ledger->fewest_pods = snapshot->count;
+	}
 	td_streak_update(&ledger->missing, is_pod_missing, clock->now_ms);
 	snapshot->missing_overdue = td_streak_lasts_or_wake(&ledger->missing, MISSING_MS, clock);
 }

@@ -54,8 +54,8 @@ struct td_ledger {
 	 * pods. It starts at the last known count, and rises if more pods are seen. */
 	int64_t most_pods;
 	struct td_streak missing;
-	/* How many pods the last snapshot had. */
-	size_t last_count;
+	/* The lowest number of pods since a pod went missing. */
+	size_t fewest_pods;
 };
 
 /* How far the rollout had come before this controller started. It is read from the
