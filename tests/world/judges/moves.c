@@ -1,8 +1,8 @@
 /* The sidecar's own moves help, or are not made.
  *
  *  - No more of them are in progress than the settings allow.
- *  - A table that TiCDC's drain is going to move gets a request only in a batch, or beside forgotten tables if a scan
- *    takes over a minute.
+ *  - A table that TiCDC's drain is going to move gets a request only in a batch, or beside forgotten tables after
+ *    a minute in which no move has ended.
  *  - A batch needs a deadline or the quick drain, and takes redo dispatchers first.
  *  - No move of a split table is requested where it cannot gain.
  *
@@ -12,6 +12,7 @@
 
 #define OWN_PACE 10 /* of TiCDC's drain: tables of a changefeed */
 #define BATCH_MAX 100
+#define STANDSTILL_MS SECONDS(60)
 
 static bool was_requested[FEEDS][1 + TABLES];
 
@@ -67,15 +68,24 @@ static bool has_waiting_redo(int feed, int source)
 	return false;
 }
 
-/* True if the drain may stand still for a minute beside forgotten tables. TiCDC's count does not say whose they are. */
+/* True if the pod has forgotten tables, and TiCDC's count has stood still for a minute, as far as the sidecar can have
+ * read. That count does not say which changefeed is forgotten. */
 static bool may_look_forgotten(const struct pod *pod)
 {
-	if (world.traits.scan_ms <= SECONDS(60))
+	bool has_forgotten_table = false;
+
+	if (is_recent(truth_of(pod)->wanted_ms, STANDSTILL_MS))
 		return false;
-	for (int i = 0; i < PIECES; i++)
-		if (world.ticdc.pieces[i].at == pod->capture && world.ticdc.feeds[i / (1 + TABLES)].is_forgotten)
-			return true;
-	return false;
+	for (int i = 0; i < PIECES; i++) {
+		const struct piece *piece = &world.ticdc.pieces[i];
+		bool has_arrived = piece->to == NOBODY && is_recent(piece->move_ms, STANDSTILL_MS);
+
+		if (world.ticdc.feeds[i / (1 + TABLES)].is_forgotten)
+			has_forgotten_table |= piece->at == pod->capture;
+		else if (has_arrived && !is_recent(piece->move_ms, READ_MS))
+			return false;
+	}
+	return has_forgotten_table;
 }
 
 static void judge_batch(const struct pod *pod, int feed, int number)
@@ -85,6 +95,7 @@ static void judge_batch(const struct pod *pod, int feed, int number)
 	sim_count(is_redo ? "moves: a redo dispatcher was moved in a batch" : "moves: a table was moved in a batch");
 	if (!world.traits.scan_ms)
 		return;
+	/* The sidecar then treats all tables as forgotten, and does not wait for their maintainers. */
 	if (!may_have_batches(pod) && may_look_forgotten(pod))
 		return;
 	if (!may_have_batches(pod))

@@ -57,6 +57,7 @@ struct process_record {
 	int64_t minute_ms;
 	int requests, events; /* since minute_ms */
 	char stall[32];	      /* the reason of the last status that it wrote, if that was Stalled */
+	int64_t stall_ms;     /* when it first wrote that stall */
 };
 
 /* The status of the SidecarTemplate, if it is about the current spec. */
@@ -89,7 +90,7 @@ struct judge {
 
 	struct claim claim;
 	const struct process_record *last_writer;
-	bool is_stall_restored;
+	int64_t stall_found_ms;	 /* when the writer of the current stall first wrote it */
 	enum mode template_mode; /* also after the SidecarTemplate was deleted */
 	struct warning warnings[REASONS_MAX];
 	int warning_count;

@@ -208,11 +208,15 @@ static void judge_new_reason(const json_t *template, const struct api_request *r
 }
 
 /* A controller announces its stall once. If a second controller overwrites the status, the first
- * restores it without a new Event. */
+ * controller restores it without a new Event. */
 static void note_writer(struct process_record *writer, const struct claim *claim, bool is_new_stall)
 {
+	bool restores_stall = writer != judge.last_writer && is_equal(writer->stall, claim->reason);
+
+	if (is_new_stall && !restores_stall)
+		writer->stall_ms = sim_now_ms();
 	if (is_new_stall)
-		judge.is_stall_restored = writer != judge.last_writer && is_equal(writer->stall, claim->reason);
+		judge.stall_found_ms = writer->stall_ms;
 	(void)snprintf(writer->stall, sizeof(writer->stall), "%s", claim->is_stalled ? claim->reason : "");
 	judge.last_writer = writer;
 }
@@ -287,13 +291,12 @@ static bool is_rollout_blocked(void)
 static void judge_stall(void)
 {
 	const struct claim *claim = &judge.claim;
-	bool is_event_due =
-		claim->is_stalled && !judge.is_stall_restored && sim_now_ms() - judge.stalled_since_ms > STALL_MS;
+	bool is_event_due = claim->is_stalled && sim_now_ms() - judge.stalled_since_ms > STALL_MS;
 	bool was_undisturbed = judge.undisturbed_from_ms <= judge.stalled_since_ms;
 
 	if (outlasts(&judge.unreported_block, !claim->is_stalled && is_rollout_blocked(), POLL_MS))
 		sim_fail("rule 3: no pod could be replaced, but the status is %s and not Stalled", claim->reason);
-	if (is_event_due && was_undisturbed && !has_warning_since(claim->reason, judge.stalled_since_ms - REPEAT_MS))
+	if (is_event_due && was_undisturbed && !has_warning_since(claim->reason, judge.stall_found_ms - REPEAT_MS))
 		sim_fail("rule 3: the stall %s has no Warning Event", claim->reason);
 }
 
