@@ -56,9 +56,11 @@ class SystemChart(unittest.TestCase):
     def test_overwrites_each_released_match_condition(self):
         """Helm's takeover merges conditions by name, and keeps those that the chart does not have."""
         released = {"has-the-labels", "is-wanted", "has-ticdc", "has-no-sidecar", "does-not-opt-out",
-                    "is-not-meant-to-end", "is-no-mirror-pod", "tls-fits"}
-        policy = by_name(objects(version="1.36.0"))[POLICY, "ticdc-drain"]
-        self.assertLessEqual(released, {condition["name"] for condition in policy["spec"]["matchConditions"]})
+                    "is-not-meant-to-end", "is-no-mirror-pod", "tls-fits", "made-with-the-sidecar",
+                    "is-the-rollout", "is-taken-up-or-has-ended"}
+        names = {condition["name"] for item in objects(version="1.36.0")
+                 for condition in item.get("spec", {}).get("matchConditions", [])}
+        self.assertLessEqual(released, names)
 
     def test_chooses_by_version_or_value(self):
         for version, options, expected in (
