@@ -7,7 +7,8 @@
 bool td_pod_list_is_missing(const struct td_informer *pods, const char *token_advice,
 			    char into[TD_TEXT_MAX])
 {
-	const struct td_error *err = td_informer_last_error(pods);
+	const struct td_failures failures = td_informer_failures(pods);
+	const struct td_error *err = &failures.last;
 
 	if (td_informer_staleness_ms(pods) >= 0)
 		return false;
