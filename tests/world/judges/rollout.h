@@ -89,7 +89,6 @@ struct judge {
 	struct span stalled_changefeed;
 
 	struct claim claim;
-	const struct process_record *last_writer;
 	int64_t stall_found_ms;	 /* when the writer of the current stall first wrote it */
 	enum mode template_mode; /* also after the SidecarTemplate was deleted */
 	struct warning warnings[REASONS_MAX];

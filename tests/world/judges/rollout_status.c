@@ -209,23 +209,21 @@ static void judge_new_reason(const json_t *template, const struct api_request *r
 
 /* A controller announces its stall once. If a second controller overwrites the status, the first
  * controller restores it without a new Event. */
-static void note_writer(struct process_record *writer, const struct claim *claim, bool is_new_stall)
+static void note_own_stall(struct process_record *writer, const struct claim *claim)
 {
-	bool restores_stall = writer != judge.last_writer && is_equal(writer->stall, claim->reason);
+	const char *stall = claim->is_stalled ? claim->reason : "";
 
-	if (is_new_stall && !restores_stall)
-		writer->stall_ms = sim_now_ms();
-	if (is_new_stall)
-		judge.stall_found_ms = writer->stall_ms;
-	(void)snprintf(writer->stall, sizeof(writer->stall), "%s", claim->is_stalled ? claim->reason : "");
-	judge.last_writer = writer;
+	if (is_equal(writer->stall, stall))
+		return;
+	(void)snprintf(writer->stall, sizeof(writer->stall), "%s", stall);
+	writer->stall_ms = sim_now_ms();
 }
 
 void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request)
 {
 	const struct claim former = judge.claim, claim = read_claim(after);
 	bool is_new_reason = !is_equal(claim.reason, former.reason);
-	bool is_new_stall = claim.is_stalled && (!former.is_stalled || is_new_reason);
+	struct process_record *writer = process_of(sender_of(request));
 
 	judge.claim = claim;
 	note_truth();
@@ -244,10 +242,11 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 		progress_reset();
 	if (is_new_reason)
 		judge_new_reason(after, request);
-	note_writer(process_of(sender_of(request)), &claim, is_new_stall);
-	if (is_new_stall) {
+	note_own_stall(writer, &claim);
+	if (claim.is_stalled && (!former.is_stalled || is_new_reason)) {
 		sim_count(sight_names[SAW_STALL]);
 		judge.stalled_since_ms = sim_now_ms();
+		judge.stall_found_ms = writer->stall_ms;
 	}
 	if (claim.is_unprotected && !former.is_unprotected)
 		sim_count(sight_names[SAW_LOSS]);
