@@ -28,7 +28,7 @@ WAYS = tuple(COLORS)
 PICTURED = ("restart", "several", "all")
 TIMERS_S = 5  # the period of TiCDC's balance and of its metrics
 CAUGHT_UP_MS = 500  # the simulator's lag at rest is 400
-PARALLEL_ROUNDS = 4
+PARALLEL_ROUNDS = 3  # more would starve a small machine, and a slow start of a pod prolongs the stall with no hook
 
 
 @dataclasses.dataclass(frozen=True)

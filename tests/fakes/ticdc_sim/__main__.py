@@ -5,10 +5,8 @@ import os
 import signal
 import threading
 
-from . import gateway, relay
-from .cluster import Cluster
+from . import relay
 from .families import FAMILIES, Durations
-from .scans import Scans
 
 
 def _address(text):
@@ -57,6 +55,11 @@ def _arguments():
 
 
 def _run_cluster(args):
+    # Captures do not need the model, and importing it would take most of their start.
+    from . import gateway
+    from .cluster import Cluster
+    from .scans import Scans
+
     durations = Durations(move_ms=args.move_ms, ttl_ms=args.ttl_ms, stop_ms=args.stop_ms, bootstrap_ms=args.bootstrap_ms,
                           register_ms=args.register_ms, balance_ms=args.balance_ms)
     cluster = Cluster(FAMILIES[args.family], durations, args.expect or args.captures or 3, args.seed)

@@ -16,8 +16,6 @@ import struct
 import sys
 import threading
 
-from .gateway import listen
-
 _CHUNK = 64 * 1024
 
 
@@ -26,7 +24,7 @@ class _Relay:
         self._tls = tls
         self._plug = None  # the connection that fills the accept queue
         self._control_address = control
-        self._listener = listen(address)
+        self._listener = socket.create_server(address, backlog=1024)
         self._session = socket.create_connection(control)
         introduction = {"capture": advertise, "pod": os.environ.get("POD_UID", ""), "pid": os.getpid(), "tls": bool(tls)}
         self._session.sendall(b"TICDC-SIM " + json.dumps(introduction).encode() + b"\n")
