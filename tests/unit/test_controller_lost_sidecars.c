@@ -65,7 +65,7 @@ static size_t reconcile(struct test *test, const char *template)
 
 	td_sidecartemplate_from_json(json, &value);
 	json_decref(json);
-	td_lost_sidecars_reconcile(&test->lost, &object, &test->clock);
+	td_lost_sidecars_reconcile(&test->lost, &object, false, &test->clock);
 	return test->lost.count;
 }
 
@@ -179,7 +179,7 @@ static void each_pod_gets_its_warning_and_again_after_ten_minutes(void **state)
 	assert_int_equal(test.clock.wake_ms, 600000);
 	test.clock.now_ms = 600000;
 	assert_int_equal(next_warned_pod(&test), 'a');
-	td_lost_sidecars_reconcile(&test.lost, NULL, &test.clock);
+	td_lost_sidecars_reconcile(&test.lost, NULL, false, &test.clock);
 	assert_int_equal(test.lost.count, 0);
 	stop(&test);
 }

@@ -126,7 +126,8 @@ static void warn_of_next_pod(struct td_lost_sidecars *lost, struct td_clock *clo
 }
 
 void td_lost_sidecars_reconcile(struct td_lost_sidecars *lost,
-				const struct td_kube_object *template, struct td_clock *clock)
+				const struct td_kube_object *template, bool is_stale,
+				struct td_clock *clock)
 {
 	/* What is known about a former SidecarTemplate ends with it. */
 	if (!template || strcmp(lost->period.uid, template->uid) != 0)
@@ -134,6 +135,7 @@ void td_lost_sidecars_reconcile(struct td_lost_sidecars *lost,
 	if (!template)
 		return;
 	follow_period(lost, template, clock->wall_ms);
-	find_pods(lost, td_sidecartemplate_of(template));
+	if (!is_stale)
+		find_pods(lost, td_sidecartemplate_of(template));
 	warn_of_next_pod(lost, clock);
 }
