@@ -24,6 +24,8 @@
 	"{'metadata':{'name':'ticdc-" #n "-u-" #n "','uid':'report'},'spec':{'podName':'ticdc-" #n "','podUID':'u-" #n      \
 	"'},"                                                                                                               \
 	"'status':{" status "}}"
+#define NEW_REPORT(n)                                                                                                       \
+	"{'metadata':{'name':'" REPORT_NAME(n) "','uid':'new'},'spec':{'podName':'ticdc-" #n "','podUID':'u-" #n "'}}"
 #define REQUEST(n, spec, status)                                                                                            \
 	"{'metadata':{'name':'r','uid':'r'},'spec':{" spec "'podName':'ticdc-" #n "'},'status':{" status "}}"
 

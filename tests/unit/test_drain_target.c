@@ -87,6 +87,22 @@ static void a_final_status_stays_while_ticdc_shuts_down(void **state)
 	stop(&test);
 }
 
+/* Housekeeping can delete a closed report while its pod still stops. The sidecar then creates it anew. */
+static void a_report_without_a_status_withdraws_no_proof(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, POD(0, TERMINATING, RUNS, RUNS, READY), REPORT(0, CLOSED), NULL, true);
+	test.finality = TD_FINAL;
+	reconcile(&test);
+	cluster_put(&test.cluster, test.cluster.drains, NEW_REPORT(0));
+	td_informer_relist(test.cluster.context.drains);
+	(void)cluster_run(&test.cluster, 3000);
+	assert_string_equal(cluster_field(&test.cluster, REPORT_NAME(0), "status.phase"), "Drained");
+	stop(&test);
+}
+
 /* A TiCDC that does not respond is given up after 30 s, but not while a helper empties it. */
 static void a_sidecar_that_gets_help_waits_and_writes_nothing(void **state)
 {
@@ -258,6 +274,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_closed_report_counts_only_for_its_process),
 		cmocka_unit_test(a_final_status_stays_while_ticdc_shuts_down),
+		cmocka_unit_test(a_report_without_a_status_withdraws_no_proof),
 		cmocka_unit_test(a_sidecar_that_gets_help_waits_and_writes_nothing),
 		cmocka_unit_test(a_sidecar_calls_for_help_once),
 		cmocka_unit_test(the_time_of_a_request_goes_on_after_a_restart_of_the_sidecar),
