@@ -43,13 +43,13 @@ static bool is_closed(const struct td_write_input *input)
 		/* A user has created this DrainRequest to ask for one drain. Once finished, it
 		 * stays finished. */
 		return true;
-	if (object->help == TD_HELP_GIVEN)
-		return input->helper && object->has_finished_annotation;
-	if (input->helper || !(input->has_written || input->is_refilled))
+	if (input->helper)
+		return object->help != TD_HELP_GIVEN || object->has_finished_annotation;
+	if (object->help != TD_HELP_GIVEN && !input->has_written && !input->is_refilled)
 		return true;
-	/* The pod's own sidecar may revise its final status, for example after TiCDC has restarted.
-	 * After a forced deletion of the pod, the new status must be final too, because
-	 * request_gc.c would overwrite any other. */
+	/* The pod's own sidecar may revise a helper's final status and its own, for example after
+	 * TiCDC has restarted. After a forced deletion of the pod, the new status must be final
+	 * too, because request_gc.c would overwrite any other. */
 	return input->is_pod_gone && input->finality != TD_FINAL;
 }
 

@@ -110,6 +110,9 @@ static void the_pods_own_sidecar(void **state)
 		{"but not after a forced deletion", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN | GONE,
 		 TD_WRITE_NOTHING},
 		{"until it is done", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN | GONE | FINAL, TD_WRITE_STATUS},
+		{"the same if a helper has closed it", BY_OTHER_FINAL, TD_ACCESS_WORKS, GONE | PROVISIONAL,
+		 TD_WRITE_NOTHING},
+		{"and its last status corrects that", BY_OTHER_FINAL, TD_ACCESS_WORKS, GONE | FINAL, TD_WRITE_STATUS},
 		{"never reopens a request", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, REQUEST | HAS_WRITTEN, TD_WRITE_NOTHING},
 		{"nor a helper's request", BY_OTHER_PROVISIONAL, TD_ACCESS_WORKS, REQUEST, TD_WRITE_NOTHING},
 	};
