@@ -73,8 +73,9 @@ static bool has_waiting_redo(int feed, int source)
 		return false;
 	for (int i = 1; i <= TABLES; i++) {
 		bool rests = pieces[i].at == source && pieces[i].to == NOBODY;
+		bool was_listed = !is_recent(pieces[i].move_ms, LIST_AGE_MS);
 
-		if (is_redo_piece(&world.ticdc.feeds[feed], i) && rests && !was_requested[feed][i])
+		if (is_redo_piece(&world.ticdc.feeds[feed], i) && rests && was_listed && !was_requested[feed][i])
 			return true;
 	}
 	return false;

@@ -84,11 +84,20 @@ int count_restarts(void)
 
 /* ---- the wish ---- */
 
+static void begin_anew(struct wish *wish)
+{
+	wish->has_begun = wish->is_fulfilled = false;
+	wish->marked_ms = wish->empty_ms = NEVER;
+}
+
 static void follow_process(struct wish *wish)
 {
 	const struct pod *pod = wish->pod;
 	bool is_open = wish->closed_ms == NEVER;
 
+	/* Until a request has drained its pod, it passes to the pod's next TiCDC process. */
+	if (is_open && wish->reported_ms == NEVER && wish->capture != pod->capture)
+		begin_anew(wish);
 	if (is_open && !wish->has_begun)
 		wish->capture = pod->capture;
 	if (!is_about(wish, pod) || !is_serving(&pod->ticdc) || (!is_open && !is_recent(wish->closed_ms, LATE_MARK_MS)))
@@ -131,8 +140,7 @@ static void follow_subject(struct wish *wish)
 	if (!pod || pod == wish->pod || !is_equal(text_at(wish->request, "status.podUID"), pod->uid))
 		return;
 	wish->pod = pod;
-	wish->has_begun = wish->is_fulfilled = false;
-	wish->marked_ms = wish->empty_ms = NEVER;
+	begin_anew(wish);
 }
 
 void restarts_note_request(const json_t *before, const json_t *after, const struct api_request *cause)
@@ -262,8 +270,11 @@ void judge_restarts_end(void)
 	{
 		const char *phase = text_at(wish->request, "status.phase");
 		const char *reason = text_at(wish->request, "status.reason");
+		/* A rollout can replace the pod before any daemon has taken the request up. */
+		bool has_come_too_late = !text_at(wish->request, "status.podUID")[0] && is_equal(reason, "NotFound");
+		bool ends_well = is_duplicate(wish) || is_equal(reason, "PodGone") || has_come_too_late;
 
-		if (wish->is_fulfilled && !wish->is_deleted && !is_duplicate(wish) && !is_equal(reason, "PodGone"))
+		if (wish->is_fulfilled && !wish->is_deleted && !ends_well)
 			sim_fail("restart: the request for %s ends as %s with %s", wish->pod->name, phase, reason);
 	}
 }
