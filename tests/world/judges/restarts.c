@@ -166,14 +166,20 @@ void restarts_note_request(const json_t *before, const json_t *after, const stru
 
 /* ---- the eviction ---- */
 
+static bool is_restart_due(const struct pod *pod)
+{
+	return is_restart_wanted(pod) && !is_kept_as_asked(pod);
+}
+
 static bool has_reason_to_end(const struct pod *kept)
 {
 	FOR_EACH_REPLICA (pod) {
 		bool stops_with_work = pod != kept && pod_is_terminating(pod) && !is_restart_wanted(pod);
 		bool needs_new_pod = mode_replaces(world.release.mode) && has_drifted(pod);
 		bool needs_repair = pod_is_broken(pod) && has_drifted(pod);
+		bool needs_slot = pod != kept && is_restart_due(pod) && !pod_is_terminating(pod);
 
-		if (stops_with_work || needs_new_pod || needs_repair || is_taken_out(pod))
+		if (stops_with_work || needs_new_pod || needs_repair || needs_slot || is_taken_out(pod))
 			return true;
 	}
 	return is_last_hope(kept);
