@@ -17,11 +17,7 @@ _PREFACE = b"TICDC-SIM "
 
 
 def listen(address):
-    sock = socket.socket()
-    sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    sock.bind(address)
-    sock.listen(1024)
-    return sock
+    return socket.create_server(address, backlog=1024)
 
 
 def spawn(target, *args):
