@@ -179,21 +179,10 @@ static void a_terminating_pod_ends_the_hold_only_if_it_needs_that(void **state)
 	test->pods[2].process = TD_PROCESS_ABSENT;
 	assert_int_equal(decide_at(test, 1), TD_RESTART_DUE);
 	start(test);
-	test->snapshot.checks.watch_matches = true;
 	test->pods[1].waits_for_slot = true;
 	assert_int_equal(decide_at(test, 0), TD_RESTART_DUE);
 	test->pods[1].waits_for_slot = false;
 	assert_int_equal(decide_at(test, 1), TD_RESTART_DUE);
-}
-
-static void the_hold_goes_on_if_a_stale_watch_has_shown_that_pod(void **state)
-{
-	struct test *test = *state;
-
-	test->pods[1].waits_for_slot = true;
-	assert_int_equal(decide_at(test, 0), TD_RESTART_DUE);
-	test->pods[1].waits_for_slot = false;
-	assert_int_equal(decide_at(test, 1), TD_RESTART_NOT_DUE);
 }
 
 /* After an election two drains can be in effect, and the drain with a request may wait for the other. */
@@ -297,7 +286,6 @@ int main(void)
 		cmocka_unit_test_setup(a_restart_waits_for_a_new_pod_but_not_for_a_lost_pod, set_up),
 		cmocka_unit_test_setup(a_broken_successor_does_not_block_its_own_repair, set_up),
 		cmocka_unit_test_setup(a_terminating_pod_ends_the_hold_only_if_it_needs_that, set_up),
-		cmocka_unit_test_setup(the_hold_goes_on_if_a_stale_watch_has_shown_that_pod, set_up),
 		cmocka_unit_test_setup(a_drain_without_a_request_gets_one_first, set_up),
 		cmocka_unit_test_setup(a_rollout_of_other_pods_ends_the_hold, set_up),
 		cmocka_unit_test(a_pod_without_a_sidecar_needs_the_slot_only_for_a_hook),

@@ -167,15 +167,10 @@ static bool hinders_rollout(const struct td_snapshot *snapshot, const struct td_
 enum td_restart td_restart_decide(struct td_restart_wish *wish, const struct td_snapshot *snapshot,
 				  const struct td_pod_snapshot *pod)
 {
-	bool is_needed;
-
 	if (!wish->is_taken_out)
 		return TD_RESTART_NOT_DUE;
-	is_needed = hinders_terminating_pod(snapshot, pod);
-	/* A stale watch can show a terminating pod that has long gone. */
-	wish->is_cut_short |= is_needed && td_watch_is_confirmed(snapshot);
-	if (wish->closed.is_running || wish->is_cut_short || is_needed ||
-	    td_is_leaderless(snapshot))
+	wish->is_cut_short |= hinders_terminating_pod(snapshot, pod);
+	if (wish->closed.is_running || wish->is_cut_short || td_is_leaderless(snapshot))
 		return TD_RESTART_DUE;
 	if (!wish->is_time_up && !hinders_rollout(snapshot, pod))
 		return TD_RESTART_NOT_DUE;
