@@ -3,6 +3,7 @@
 FROM docker.io/library/debian:trixie-slim
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends python3 curl >/dev/null && rm -rf /var/lib/apt/lists/*
 COPY tests/fakes/ticdc_sim /usr/lib/python3/dist-packages/ticdc_sim
+RUN python3 -m compileall -q /usr/lib/python3/dist-packages/ticdc_sim
 ENV PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1
 USER 1000:1000
 ENTRYPOINT ["/usr/bin/python3", "-m", "ticdc_sim"]
