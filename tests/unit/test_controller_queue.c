@@ -13,6 +13,7 @@ struct test {
 	const char *body;
 	bool sends_for_ever;
 	unsigned responses;
+	unsigned observations;
 	unsigned items;
 	enum td_error_code code;
 };
@@ -48,11 +49,18 @@ static void reconcile(struct td_clock *clock, void *userdata)
 		td_queue_list(&test->queue, &test->call, &request, on_item, on_response, test);
 }
 
+static void observe(struct td_clock *clock, void *userdata)
+{
+	(void)clock;
+	((struct test *)userdata)->observations++;
+}
+
 static void run(struct test *test, int64_t ms)
 {
 	peer_start(&test->peer, on_request, test);
 	test->context = (struct td_context){.loop = test->peer.loop, .kube = test->peer.client};
 	td_queue_init(&test->queue, &test->context, reconcile, test);
+	test->queue.observe = observe;
 	td_queue_add(&test->queue);
 	peer_run_for(&test->peer, ms);
 	td_queue_cancel(&test->call);
@@ -67,6 +75,16 @@ static void a_loop_sends_a_burst_and_then_two_requests_a_second(void **state)
 	(void)state;
 	run(&test, 61000);
 	assert_in_range(test.responses, 60 + 100, 60 + 122);
+}
+
+static void an_event_is_observed_while_its_reconcile_is_postponed(void **state)
+{
+	struct test test = {.body = "{\"items\":[]}", .sends_for_ever = true};
+
+	(void)state;
+	run(&test, 5000);
+	assert_int_equal(test.responses, 60);
+	assert_int_equal(test.observations, 1);
 }
 
 static void only_a_complete_list_succeeds(void **state)
@@ -98,6 +116,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_loop_sends_a_burst_and_then_two_requests_a_second),
+		cmocka_unit_test(an_event_is_observed_while_its_reconcile_is_postponed),
 		cmocka_unit_test(only_a_complete_list_succeeds),
 	};
 

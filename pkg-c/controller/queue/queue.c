@@ -22,6 +22,8 @@ static void on_timer(void *userdata)
 
 	if (td_clock_reached_or_wake(&clock, queue->resume_ms))
 		queue->reconcile(&clock, queue->userdata);
+	else if (queue->observe)
+		queue->observe(&clock, queue->userdata);
 	td_timer_arm_for(queue->timer, &clock);
 }
 

@@ -15,6 +15,9 @@ struct td_queue {
 	const struct td_context *context;
 	struct td_timer *timer;
 	void (*reconcile)(struct td_clock *clock, void *userdata);
+	/* If set, it is called in place of `reconcile` while the rate limit postpones that. It must
+	 * send no request. */
+	void (*observe)(struct td_clock *clock, void *userdata);
 	void *userdata;
 	/* The time at which the rate limiter's token bucket will be full again. Each request adds
 	 * one refill interval. A time in the past means that the bucket is full. */
