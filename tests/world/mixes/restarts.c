@@ -59,8 +59,9 @@ static const struct script scripts[] = {
 	{"all pods, in Look", 3, .is_for_all_pods = true, .mode = MODE_LOOK, .lacks_sidecars = true,
 	 .traits.join_delay_ms = SECONDS(40)},
 	{"both of two pods, with a hold", 2, .hold_s = 90, .is_for_all_pods = true, .replicas = 2, .mode = MODE_ALL_PODS},
+	/* A coordinator need not wait: its resignation frees the slot. */
 	{"a terminating pod waits for the slot", 1, .hold_s = LONG_HOLD_S, .mode = MODE_ALL_PODS,
-	 .faults = {{FAULT_POD_DELETED, MOMENT_DRAINED, AIM_OTHER, FOR(1), AFTER(30)}}},
+	 .faults = {{FAULT_POD_DELETED, MOMENT_DRAINED, AIM_OTHER_FOLLOWER, FOR(1), AFTER(30)}}},
 	{"a terminating pod has no other destination", 1, .hold_s = LONG_HOLD_S, .replicas = 2, .mode = MODE_ALL_PODS,
 	 .traits.arch = CLASSIC, .faults = {{FAULT_POD_DELETED, MOMENT_DRAINED, AIM_OTHER, FOR(1), AFTER(30)}}},
 	{"the only other pod's node dies", 1, .hold_s = LONG_HOLD_S, .replicas = 2, .mode = MODE_ALL_PODS,
