@@ -34,7 +34,6 @@ jobs:
       options: --privileged --init
     env:
       TICDC_DRAIN_CACHE: /var/tmp/cache
-      PARALLEL: 6
       # The checkout belongs to the runner's user, and the container runs as root.
       GIT_CONFIG_COUNT: 1
       GIT_CONFIG_KEY_0: safe.directory
