@@ -31,6 +31,7 @@ struct test {
 	struct td_event_recorder events;
 	struct td_lost_sidecars lost;
 	struct td_clock clock;
+	bool is_stale;
 };
 
 static void ignore_reconcile(struct td_clock *clock, void *userdata)
@@ -65,7 +66,7 @@ static size_t reconcile(struct test *test, const char *template)
 
 	td_sidecartemplate_from_json(json, &value);
 	json_decref(json);
-	td_lost_sidecars_reconcile(&test->lost, &object, false, &test->clock);
+	td_lost_sidecars_reconcile(&test->lost, &object, test->is_stale, &test->clock);
 	return test->lost.count;
 }
 
@@ -152,6 +153,20 @@ static void a_known_loss_outlasts_each_spec_that_injects(void **state)
 	stop(&test);
 }
 
+static void a_stale_template_adds_no_pod_and_keeps_none_that_has_gone(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, POD("a", 25, "", BARE));
+	assert_int_equal(reconcile(&test, TEMPLATE(1, "", MODE("NewPods"), "")), 1);
+	test.is_stale = true;
+	assert_int_equal(reconcile(&test, TEMPLATE(1, "", MODE("NewPods"), "")), 1);
+	(void)snprintf(test.lost.pods[0].uid, sizeof(test.lost.pods[0].uid), "its predecessor");
+	assert_int_equal(reconcile(&test, TEMPLATE(1, "", MODE("NewPods"), "")), 0);
+	stop(&test);
+}
+
 /* Returns the name of the pod whose Event the reconcile records, as its only letter, or 0. */
 static char next_warned_pod(struct test *test)
 {
@@ -191,6 +206,7 @@ int main(void)
 		cmocka_unit_test(a_starting_controller_finds_the_period),
 		cmocka_unit_test(a_pod_that_is_selected_later_has_lost_nothing),
 		cmocka_unit_test(a_known_loss_outlasts_each_spec_that_injects),
+		cmocka_unit_test(a_stale_template_adds_no_pod_and_keeps_none_that_has_gone),
 		cmocka_unit_test(each_pod_gets_its_warning_and_again_after_ten_minutes),
 	};
 

@@ -76,16 +76,17 @@ static bool has_lost_sidecar(const struct td_lost_sidecars *lost,
 	return since_wall_ms && pod->pod.created_wall_ms > since_wall_ms;
 }
 
-/* Returns when the pod's Event is due, which is at once for a pod that is new to the list. */
-static int64_t find_warn_ms(const struct td_lost_sidecars *lost, const char *uid)
+static const struct td_lost_sidecar *find_entry(const struct td_lost_sidecars *lost,
+						const char *uid)
 {
 	for (size_t i = 0; i < lost->count; i++)
 		if (strcmp(lost->pods[i].uid, uid) == 0)
-			return lost->pods[i].warn_ms;
-	return 0;
+			return &lost->pods[i];
+	return NULL;
 }
 
-static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemplate *template)
+static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemplate *template,
+		      bool is_stale)
 {
 	const struct td_informer *pods = lost->events->queue->context->pods;
 	struct td_lost_sidecar found[TD_LOST_SIDECARS_MAX] = {0};
@@ -93,11 +94,13 @@ static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemp
 	size_t count = 0;
 
 	for (size_t i = 0; count < TD_LOST_SIDECARS_MAX && (pod = td_informer_at(pods, i)); i++) {
-		if (!has_lost_sidecar(lost, pod, template))
+		const struct td_lost_sidecar *known = find_entry(lost, pod->uid);
+
+		if (!has_lost_sidecar(lost, pod, template) || (is_stale && !known))
 			continue;
 		(void)td_strlcpy_utf8(found[count].pod, sizeof(found[count].pod), pod->name);
 		(void)td_strlcpy_utf8(found[count].uid, sizeof(found[count].uid), pod->uid);
-		found[count].warn_ms = find_warn_ms(lost, pod->uid);
+		found[count].warn_ms = known ? known->warn_ms : 0;
 		count++;
 	}
 	memcpy(lost->pods, found, count * sizeof(found[0]));
@@ -135,7 +138,6 @@ void td_lost_sidecars_reconcile(struct td_lost_sidecars *lost,
 	if (!template)
 		return;
 	follow_period(lost, template, clock->wall_ms);
-	if (!is_stale)
-		find_pods(lost, td_sidecartemplate_of(template));
+	find_pods(lost, td_sidecartemplate_of(template), is_stale);
 	warn_of_next_pod(lost, clock);
 }

@@ -40,8 +40,8 @@ struct td_lost_sidecars {
 };
 
 /* Updates the period and the pods, and records at most one Event. template is NULL if the
- * SidecarTemplate does not exist. While its watch fails (is_stale), the pods stay as they are,
- * because the template may have stopped asking for sidecars. */
+ * SidecarTemplate does not exist. While its watch fails (is_stale), no pod is added, because the
+ * template may have stopped asking for sidecars. */
 void td_lost_sidecars_reconcile(struct td_lost_sidecars *lost,
 				const struct td_kube_object *template, bool is_stale,
 				struct td_clock *clock);
