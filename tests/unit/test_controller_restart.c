@@ -194,6 +194,8 @@ static void a_drain_without_a_request_gets_one_first(void **state)
 	test->pods[1].process = TD_PROCESS_DRAINED;
 	test->pods[1].drain.phase = TD_DRAIN_RUNNING;
 	assert_ptr_equal(td_plan_next_pod(&test->snapshot), &test->pods[0]);
+	test->pods[0].drain.phase = TD_DRAIN_FAILED;
+	assert_ptr_equal(td_plan_next_pod(&test->snapshot), &test->pods[0]);
 	test->pods[1].drain.phase = TD_DRAIN_DONE;
 	assert_ptr_equal(td_plan_next_pod(&test->snapshot), &test->pods[1]);
 }
