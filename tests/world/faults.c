@@ -126,11 +126,6 @@ bool has_fault(enum fault fault)
 
 /* ---- victims ---- */
 
-static bool is_spared(const struct strike *strike, const struct pod *pod)
-{
-	return strike->plan.aim == AIM_OTHER_FOLLOWER && pod->capture == world.ticdc.coordinator;
-}
-
 /* The pod that the rollout works on, or any other pod. NULL if there is no pod. */
 static struct pod *choose_victim(const struct strike *strike)
 {
@@ -138,7 +133,7 @@ static struct pod *choose_victim(const struct strike *strike)
 	uint64_t candidates = 0;
 
 	FOR_EACH_REPLICA (pod)
-		if (pod != focus && !is_spared(strike, pod) && rng_below(sim_rng(), ++candidates) == 0)
+		if (pod != focus && rng_below(sim_rng(), ++candidates) == 0)
 			victim = pod;
 	if (focus && (!victim || strike->plan.aim == AIM_FOCUS || (strike->plan.aim == AIM_ANY && sim_chance(400))))
 		victim = focus;

@@ -177,7 +177,7 @@ static bool has_reason_to_end(const struct pod *kept)
 		bool stops_with_work = pod != kept && pod_is_terminating(pod) && !is_restart_wanted(pod);
 		bool needs_new_pod = mode_replaces(world.release.mode) && has_drifted(pod);
 		bool needs_repair = pod_is_broken(pod) && has_drifted(pod);
-		bool needs_slot = pod != kept && is_restart_due(pod) && !pod_is_terminating(pod);
+		bool needs_slot = pod != kept && is_restart_due(pod) && !pod_is_terminating(pod) && !is_drained(pod);
 
 		if (stops_with_work || needs_new_pod || needs_repair || needs_slot || is_taken_out(pod))
 			return true;
@@ -277,7 +277,8 @@ void judge_restarts_end(void)
 		const char *phase = text_at(wish->request, "status.phase");
 		const char *reason = text_at(wish->request, "status.reason");
 		/* A rollout can replace the pod before any daemon has taken the request up. */
-		bool has_come_too_late = !text_at(wish->request, "status.podUID")[0] && is_equal(reason, "NotFound");
+		bool has_come_too_late = !text_at(wish->request, "status.podUID")[0] && is_equal(reason, "NotFound") &&
+					 wish->is_fulfilled && wish->closed_ms >= wish->pod->deleted_ms;
 		bool ends_well = is_duplicate(wish) || is_equal(reason, "PodGone") || has_come_too_late;
 
 		if (wish->is_fulfilled && !wish->is_deleted && !ends_well)

@@ -160,7 +160,7 @@ static void judge_proof(const struct pod *pod, const struct api_request *request
 	if (!(is_taken_out(pod) || is_restart_wanted(pod)) || !has_new_coordinator || !can_know)
 		return;
 	if (!is_serving(&pod->ticdc))
-		return; /* it cannot be refilled */
+		return; /* a TiCDC that does not serve cannot be refilled */
 	if (!is_taken_out(pod) && has_stayed_empty)
 		sim_count("judge: a kept pod was evicted after it had stayed empty under a new coordinator");
 	else if (is_proven_by_duration(pod))

@@ -17,7 +17,7 @@
 	}
 
 /* What the user does with the request after applying it. */
-enum sequel { LEAVES_IT, DELETES_IT_AT_ONCE, DELETES_IT_WHEN_DRAINED, SHORTENS_ITS_HOLD };
+enum sequel { LEAVES_IT, DELETES_IT_AT_ONCE, DELETES_IT_WHEN_DRAINED, SHORTENS_ITS_HOLD, DELETES_IT_IF_NO_POD_WAITS };
 
 struct script {
 	const char *name;
@@ -59,9 +59,9 @@ static const struct script scripts[] = {
 	{"all pods, in Look", 3, .is_for_all_pods = true, .mode = MODE_LOOK, .lacks_sidecars = true,
 	 .traits.join_delay_ms = SECONDS(40)},
 	{"both of two pods, with a hold", 2, .hold_s = 90, .is_for_all_pods = true, .replicas = 2, .mode = MODE_ALL_PODS},
-	/* A coordinator need not wait: its resignation frees the slot. */
 	{"a terminating pod waits for the slot", 1, .hold_s = LONG_HOLD_S, .mode = MODE_ALL_PODS,
-	 .faults = {{FAULT_POD_DELETED, MOMENT_DRAINED, AIM_OTHER_FOLLOWER, FOR(1), AFTER(30)}}},
+	 .sequel = DELETES_IT_IF_NO_POD_WAITS,
+	 .faults = {{FAULT_POD_DELETED, MOMENT_DRAINED, AIM_OTHER, FOR(1), AFTER(30)}}},
 	{"a terminating pod has no other destination", 1, .hold_s = LONG_HOLD_S, .replicas = 2, .mode = MODE_ALL_PODS,
 	 .traits.arch = CLASSIC, .faults = {{FAULT_POD_DELETED, MOMENT_DRAINED, AIM_OTHER, FOR(1), AFTER(30)}}},
 	{"the only other pod's node dies", 1, .hold_s = LONG_HOLD_S, .replicas = 2, .mode = MODE_ALL_PODS,
@@ -97,6 +97,22 @@ static void finish(void *userdata)
 		(void)api_delete("drainrequests", pod->name);
 }
 
+/* A terminating coordinator resigns, which can free the slot before its pod has waited. The hold then rightly goes on. */
+static void follow_terminating_pod(void *userdata)
+{
+	FOR_EACH_POD (pod) {
+		const struct record *report = report_of(pod);
+
+		if (report && is_equal(text_at(report->object, "status.reason"), "WaitingForSlot"))
+			return;
+		if (report && pod->is_gone) {
+			finish(userdata);
+			return;
+		}
+	}
+	sim_after(TICK_MS, follow_terminating_pod, userdata);
+}
+
 static void follow(void *userdata)
 {
 	const struct pod *pod = userdata;
@@ -107,6 +123,8 @@ static void follow(void *userdata)
 		apply(pod);
 	if (script.sequel == DELETES_IT_AT_ONCE && (is_draining(pod) || world.ticdc.target == pod->capture))
 		finish(userdata);
+	else if (script.sequel == DELETES_IT_IF_NO_POD_WAITS)
+		follow_terminating_pod(userdata);
 	else if (script.sequel != LEAVES_IT && is_drained)
 		sim_after(sim_range(0, SECONDS(90)), finish, userdata);
 	else if (sim_now_ms() < REQUEST_MS + AWAY_MS)
