@@ -89,7 +89,7 @@ class LoopbackNode(threading.Thread):
 
     @staticmethod
     def _probe(url):
-        context = ssl.create_default_context()
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # as the kubelet's probes
         try:
             with urllib.request.urlopen(url, timeout=5, context=context):
