@@ -1,6 +1,7 @@
 """The scenarios' client of kube-sim. It keeps its connections, because they poll, and a TLS handshake costs many times
 as much as a request."""
 
+import contextlib
 import http.client
 import json
 import queue
@@ -42,8 +43,9 @@ class ApiClient:
         return json.loads(text)
 
     def close(self):
-        while not self._idle.empty():
-            self._idle.get().close()
+        with contextlib.suppress(queue.Empty):
+            while True:
+                self._idle.get_nowait().close()
 
     def _take_connection(self):
         try:
