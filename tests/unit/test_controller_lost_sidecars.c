@@ -31,7 +31,7 @@ struct test {
 	struct td_event_recorder events;
 	struct td_lost_sidecars lost;
 	struct td_clock clock;
-	bool is_stale;
+	int64_t staleness_ms;
 };
 
 static void ignore_reconcile(struct td_clock *clock, void *userdata)
@@ -66,7 +66,7 @@ static size_t reconcile(struct test *test, const char *template)
 
 	td_sidecartemplate_from_json(json, &value);
 	json_decref(json);
-	td_lost_sidecars_reconcile(&test->lost, &object, test->is_stale, &test->clock);
+	td_lost_sidecars_reconcile(&test->lost, &object, test->clock.wall_ms - test->staleness_ms, &test->clock);
 	return test->lost.count;
 }
 
@@ -160,7 +160,7 @@ static void a_stale_template_adds_no_pod_and_keeps_none_that_has_gone(void **sta
 	(void)state;
 	start(&test, POD("a", 25, "", BARE));
 	assert_int_equal(reconcile(&test, TEMPLATE(1, "", MODE("NewPods"), "")), 1);
-	test.is_stale = true;
+	test.staleness_ms = (NOW_S - 24) * INT64_C(1000);
 	assert_int_equal(reconcile(&test, TEMPLATE(1, "", MODE("NewPods"), "")), 1);
 	(void)snprintf(test.lost.pods[0].uid, sizeof(test.lost.pods[0].uid), "its predecessor");
 	assert_int_equal(reconcile(&test, TEMPLATE(1, "", MODE("NewPods"), "")), 0);
@@ -194,7 +194,7 @@ static void each_pod_gets_its_warning_and_again_after_ten_minutes(void **state)
 	assert_int_equal(test.clock.wake_ms, 600000);
 	test.clock.now_ms = 600000;
 	assert_int_equal(next_warned_pod(&test), 'a');
-	td_lost_sidecars_reconcile(&test.lost, NULL, false, &test.clock);
+	td_lost_sidecars_reconcile(&test.lost, NULL, 0, &test.clock);
 	assert_int_equal(test.lost.count, 0);
 	stop(&test);
 }

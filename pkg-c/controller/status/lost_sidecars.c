@@ -86,7 +86,7 @@ static const struct td_lost_sidecar *find_entry(const struct td_lost_sidecars *l
 }
 
 static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemplate *template,
-		      bool is_stale)
+		      int64_t confirmed_wall_ms)
 {
 	const struct td_informer *pods = lost->events->queue->context->pods;
 	struct td_lost_sidecar found[TD_LOST_SIDECARS_MAX] = {0};
@@ -95,8 +95,9 @@ static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemp
 
 	for (size_t i = 0; count < TD_LOST_SIDECARS_MAX && (pod = td_informer_at(pods, i)); i++) {
 		const struct td_lost_sidecar *known = find_entry(lost, pod->uid);
+		bool is_in_doubt = td_pod_info_of(pod)->pod.created_wall_ms > confirmed_wall_ms;
 
-		if (!has_lost_sidecar(lost, pod, template) || (is_stale && !known))
+		if (!has_lost_sidecar(lost, pod, template) || (is_in_doubt && !known))
 			continue;
 		(void)td_strlcpy_utf8(found[count].pod, sizeof(found[count].pod), pod->name);
 		(void)td_strlcpy_utf8(found[count].uid, sizeof(found[count].uid), pod->uid);
@@ -129,7 +130,7 @@ static void warn_of_next_pod(struct td_lost_sidecars *lost, struct td_clock *clo
 }
 
 void td_lost_sidecars_reconcile(struct td_lost_sidecars *lost,
-				const struct td_kube_object *template, bool is_stale,
+				const struct td_kube_object *template, int64_t confirmed_wall_ms,
 				struct td_clock *clock)
 {
 	/* What is known about a former SidecarTemplate ends with it. */
@@ -138,6 +139,6 @@ void td_lost_sidecars_reconcile(struct td_lost_sidecars *lost,
 	if (!template)
 		return;
 	follow_period(lost, template, clock->wall_ms);
-	find_pods(lost, td_sidecartemplate_of(template), is_stale);
+	find_pods(lost, td_sidecartemplate_of(template), confirmed_wall_ms);
 	warn_of_next_pod(lost, clock);
 }

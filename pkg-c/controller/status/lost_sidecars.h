@@ -40,10 +40,10 @@ struct td_lost_sidecars {
 };
 
 /* Updates the period and the pods, and records at most one Event. template is NULL if the
- * SidecarTemplate does not exist. While its watch fails (is_stale), no pod is added, because the
- * template may have stopped asking for sidecars. */
+ * SidecarTemplate does not exist. confirmed_wall_ms is when its watch last showed that it is
+ * up to date. A later pod is not blamed yet: the template may have stopped asking for sidecars. */
 void td_lost_sidecars_reconcile(struct td_lost_sidecars *lost,
-				const struct td_kube_object *template, bool is_stale,
+				const struct td_kube_object *template, int64_t confirmed_wall_ms,
 				struct td_clock *clock);
 
 #endif
