@@ -126,7 +126,8 @@ class Workflows(unittest.TestCase):
         return parse(read(".github", "workflows", name))[0]["jobs"]
 
     def test_each_test_of_ci_has_a_job(self):
-        targets = " ".join(re.findall(r"(?m)^(?:step make|in_background make fetch-\S+) (.*)$", read(".ci", "run"))).split()
+        lines = re.findall(r"(?m)^(?:step make|in_background make fetch-\S+) (.*)$", read(".ci", "run"))
+        targets = " ".join(lines).split()
         jobs = self.jobs("test.yaml").values()
         self.assertCountEqual([target for job in jobs for target in job["strategy"]["matrix"]["target"]], targets)
 
