@@ -23,6 +23,7 @@ for simulation in simulate simulate-controller simulate-reports simulate-restart
 done
 step simulate-moves FIRST="$first" SEEDS=$((seeds / 10 + 1)) # its lives take ten times as long
 step costs
+step contract
 step unit-arm64
 step test-cluster CLUSTERS=2
 # That step has run each of these scenarios on the other version of Kubernetes.

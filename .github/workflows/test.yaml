@@ -21,7 +21,6 @@ jobs:
           - test-more
           - lint
           - e2e
-          - contract
           - fuzz
           - demo
           - plugin
