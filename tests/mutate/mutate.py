@@ -154,9 +154,9 @@ def main():
     scenarios, unbroken = any(mutation.scenario for mutation in chosen), Mutation("")
     if scenarios:
         unbroken.scenario = "deleted_native"  # that all others pass as well, `make e2e` tells
-    kinds = {("", mutation.judges) if mutation.judges else (os.path.dirname(mutation.file) + "/", "") for mutation in chosen}
-    for unbroken.file, unbroken.judges in [("", "")] if scenarios else kinds:
-        caught = first_failure(".", unbroken)
+    suites = {repr(sorted(tests_of(mutation))): mutation for mutation in ([unbroken] if scenarios else chosen)}
+    for sample in suites.values():
+        caught = first_failure(".", sample)
         if caught:
             sys.exit("mutate: fails as it is, before any mutation: " + caught)
     missed = 0
