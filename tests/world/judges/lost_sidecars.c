@@ -4,6 +4,8 @@
 #include "rollout.h"
 
 #define NOTICE_MS SECONDS(15)
+/* If a new pod changes no status, only the next bookmark confirms the SidecarTemplate, and the next reconcile sees that. */
+#define CONFIRMATION_MS SECONDS(150)
 /* An Event that an outage has dropped is sent again after ten minutes. */
 #define EVENT_MS (SECONDS(600) + NOTICE_MS)
 /* The API server's times have whole seconds. */
@@ -63,11 +65,12 @@ static void judge_pod(const struct pod *pod, bool is_named)
 	/* After a change of the spec, a controller that was away cannot tell what the former spec asked for. */
 	bool is_due = has_lost_sidecar(pod) && !pod_is_terminating(pod) && asks_since_ms != NEVER &&
 		      pod->created_ms > world.release.changed_ms + TIME_GRAIN_MS;
+	bool is_confirmed = !is_recent(pod->created_ms, CONFIRMATION_MS);
 	struct sidecar_record *record = &records[pod - world.pods];
 
 	if (is_named && has_lost_sidecar(pod))
 		sim_count("judge: a lost sidecar was reported");
-	if (outlasts(&record->unnamed, is_named ? !has_lost_sidecar(pod) : is_due, NOTICE_MS))
+	if (outlasts(&record->unnamed, is_named ? !has_lost_sidecar(pod) : is_due && is_confirmed, NOTICE_MS))
 		sim_fail("rule 4: the metric is wrong about whether %s has lost its sidecar", pod->name);
 	if (outlasts(&record->unwarned, is_due && !record->is_warned, EVENT_MS))
 		sim_fail("rule 4: %s has lost its sidecar, and no Event says so", pod->name);
