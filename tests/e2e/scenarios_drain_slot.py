@@ -6,10 +6,13 @@ from scenarios_rollout import own_drains, rollout_of
 
 
 def scenario_pod_without_a_sidecar_stops_during_the_rollouts_drain():
-    with rollout_of(pods=3, early_allowed=True, own_hook=["sleep", "3"], sim_args=("--move-ms", "4000")) as cluster:
+    with rollout_of(pods=3, early_allowed=True, own_hook=["sleep", "20"], sim_args=("--move-ms", "4000")) as cluster:
         uids = cluster.uids()
         cluster.release(rollout="AllPods")
-        drained = wait_for("a pod is drained", lambda: own_drains(cluster), 60)[0]["spec"]["podName"]
+        request = wait_for("the rollout asks for a drain", lambda: own_drains(cluster), 60)[0]
+        # TiCDC's coordinator first hands over its role, and the slot is free in that time.
+        cluster.wait_phase(request["metadata"]["name"], "Draining")
+        drained = request["spec"]["podName"]
         deleted = next(pod for pod in cluster.pods if pod != drained)
         cluster.delete_pod(deleted)
         messages = wait_for("an Event says so", lambda: events_of(cluster, uids[deleted], "DrainSlotTaken"), 20)

@@ -13,11 +13,14 @@ _CATCH_UP_MS = 2000  # in each look, 200 ms apart: what was missed is replicated
 
 
 def place_first(cluster):
-    """All work at once, evenly, as soon as the expected captures are there."""
+    """All work at once, evenly, as soon as the expected captures are there.
+
+    It begins at the coordinator, so that the layout does not depend on which process has started first."""
     coordinator = cluster.coordinator()
     nodes = sorted((c for c in cluster.members() if c.up), key=lambda c: c.address)
     if cluster.placed or len(nodes) < cluster.expect or not coordinator or not coordinator.bootstrapped:
         return
+    nodes.sort(key=lambda node: node is not coordinator.capture)
     spans = 0
     for index, changefeed in enumerate(cluster.changefeeds.values()):
         node = nodes[index % len(nodes)]
