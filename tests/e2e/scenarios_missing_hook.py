@@ -11,7 +11,11 @@ INSTALL = Path(__file__).parents[2] / "docs" / "install.md"
 SLOW = ("--move-ms", "5000")
 LATE_S = 20  # twice the time after which a sidecar's lone hook suggests that TiCDC is down
 LATE = f'sleep {LATE_S}; exec "$@"'
-GIVES_UP = 'exec timeout 3 "$@"'
+# The sidecar blames the hook only if TiCDC has responded afterwards, because a crash ends a hook, too. So these hooks
+# leave it time to ask: kube-sim sends SIGTERM in the millisecond in which a hook ends.
+TIME_TO_ASK_S = 2
+FAILS = f"sleep {TIME_TO_ASK_S}; exit 127"
+GIVES_UP = f'timeout 3 "$@"; sleep {TIME_TO_ASK_S}; exit 124'
 
 
 def with_script(script):
@@ -50,7 +54,7 @@ def check_hook_is_named(stop, phase, fact="never reached.*curl"):
 
 
 def scenario_missing_hook_is_named():
-    with Cluster("N1", pods=2, changefeeds=2, tables=4, hook_args=("--no-such-option",), sim_args=SLOW) as cluster:
+    with with_script(FAILS)("N1", pods=2, changefeeds=2, tables=4, sim_args=SLOW) as cluster:
         check_hook_is_named(Stop(cluster), "Undrained")
 
 
