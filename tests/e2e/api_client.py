@@ -16,6 +16,14 @@ class ApiError(Exception):
         self.status = status
 
 
+def request_parts(method, body, token):
+    """The body and the headers of a request with JSON."""
+    headers = {"Content-Type": "application/merge-patch+json" if method == "PATCH" else "application/json"}
+    if token:
+        headers["Authorization"] = f"Bearer {token}"
+    return None if body is None else json.dumps(body).encode(), headers
+
+
 class ApiClient:
     """Threads may share it. kube-sim ends no idle connection, so no request is ever sent twice."""
 
@@ -26,12 +34,10 @@ class ApiClient:
 
     def call(self, method, path, body=None, token=None):
         """The response's JSON. Raises ApiError on an error status, and OSError if there is no response."""
-        headers = {"Content-Type": "application/merge-patch+json" if method == "PATCH" else "application/json"}
-        if token:
-            headers["Authorization"] = f"Bearer {token}"
+        data, headers = request_parts(method, body, token)
         connection = self._take_connection()
         try:
-            connection.request(method, path, None if body is None else json.dumps(body).encode(), headers)
+            connection.request(method, path, data, headers)
             response = connection.getresponse()
             text = response.read().decode()
         except BaseException:
