@@ -1,6 +1,7 @@
 /* A pod that a DrainRequest has drained, and that stays, is never a secret.
  *
- *  - A Warning names it within two minutes, if its sidecar is well. A pod that is kept as its user has asked gets none.
+ *  - A Warning names it within two minutes of its last drain, if its sidecar is well.
+ *  - A pod that is kept as its user has asked gets none.
  *  - No other pod gets that Warning, and no pod does in a life without a mishap. */
 #include "restarts.h"
 #include "rollout.h"
@@ -38,7 +39,7 @@ void judge_marked_pods(void)
 	FOR_EACH_REPLICA (pod) {
 		struct marked_pod *marked = &marked_pods[pod - world.pods];
 		bool stays = has_drain_begun(pod) && !pod_is_terminating(pod);
-		bool is_drained_again = is_restart_wanted(pod) && is_recent(record_of(pod)->requested_ms, SECONDS(2));
+		bool is_drained_again = is_recent(record_of(pod)->requested_ms, SECONDS(2));
 
 		if (stays)
 			marked->stayed_ms = sim_now_ms();
