@@ -94,10 +94,13 @@ static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemp
 	size_t count = 0;
 
 	for (size_t i = 0; count < TD_LOST_SIDECARS_MAX && (pod = td_informer_at(pods, i)); i++) {
-		const struct td_lost_sidecar *known = find_entry(lost, pod->uid);
 		bool is_in_doubt = td_pod_info_of(pod)->pod.created_wall_ms > confirmed_wall_ms;
+		const struct td_lost_sidecar *known;
 
-		if (!has_lost_sidecar(lost, pod, template) || (is_in_doubt && !known))
+		if (!has_lost_sidecar(lost, pod, template))
+			continue;
+		known = find_entry(lost, pod->uid);
+		if (is_in_doubt && !known)
 			continue;
 		(void)td_strlcpy_utf8(found[count].pod, sizeof(found[count].pod), pod->name);
 		(void)td_strlcpy_utf8(found[count].uid, sizeof(found[count].uid), pod->uid);
