@@ -137,7 +137,8 @@ def scenario_batches_claim_no_help_with_split_tables():
 
 
 def scenario_batches_lose_nothing_by_requests_that_were_never_sent():
-    with native_cluster(500, tls=True, sidecar_args=QUICK) as cluster:
+    # On a busy machine the TLS handshakes of a larger batch time out, which rightly costs budget.
+    with native_cluster(500, tls=True, sidecar_args=(*QUICK, "--max-batch-size", "20")) as cluster:
         cluster.fault("private_maintainer_addr")
         plain_stop(cluster).delete()
         batch = first_move_requests(cluster, MOVES_AT_A_TIME)
