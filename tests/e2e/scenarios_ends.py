@@ -93,10 +93,12 @@ def scenario_process_dies_and_the_sidecar_restarts():
 def scenario_process_dies_and_is_started_again():
     """A busy kubelet may restart the container before it stops the pod. The new process is empty, but the work of the first one was lost."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
+        cluster.fault("freeze", work="dispatchers")
         stop = Stop(cluster).delete()
         wait_for("its report counts its tables", lambda: stop.status().get("tables", "").endswith("/200"), 20)
         kill(cluster, stop.pod)
         wait_for("its container has ended", lambda: stop.event("exited"), 10)
+        cluster.sim("DELETE", "/sim/fault")
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/restart")
         gone(stop, 100)
         assert (stop.status()["phase"], stop.status()["reason"], stop.status()["captureID"]) == ("Undrained", "CaptureGone", stop.id), stop.status()

@@ -58,6 +58,15 @@ def scenario_missing_hook_is_named():
         check_hook_is_named(Stop(cluster), "Undrained")
 
 
+def scenario_hook_that_fails_at_once_is_reported():
+    # Whether the report blames the hook or TiCDC depends on a race with SIGTERM.
+    with with_script("exit 127")("N1", pods=2, changefeeds=2, tables=4, sim_args=SLOW) as cluster:
+        stop = Stop(cluster).delete()
+        assert closed_report(stop)["phase"] == "Undrained", stop.status()
+        events = wait_for("its last event", lambda: events_of(stop, "Undrained"), 10)
+        assert [event["type"] for event in events] == ["Warning"], events
+
+
 def scenario_missing_hook_is_named_although_the_pod_was_empty():
     # The time in which this hook fails lets the drain win.
     with with_script(f"sleep {LATE_S}; exit 127")("N1", pods=2, changefeeds=2, tables=4) as cluster:

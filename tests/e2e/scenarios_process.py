@@ -135,10 +135,12 @@ def scenario_sidecar_killed_at_any_moment():
 def scenario_sidecar_is_out_of_memory():
     """It gets no more from one moment on, and ends; another one goes on."""
     with cluster_of("N1", mode=NOT_SANITIZED, sim_args=SLOW, grace=90) as cluster:
+        cluster.fault("freeze")
         stop = Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop), 20)
         resource.prlimit(daemon_of(cluster, stop.pod), resource.RLIMIT_DATA, (0, 0))
         cluster.apply("huge", podName="nobody", reason="x" * 1000000)  # which every sidecar is told
+        cluster.sim("DELETE", "/sim/fault")
         stop.drained(50)
         assert "no memory left" in cluster.log_of(stop.pod), "it has not ended"
 
@@ -198,8 +200,10 @@ def assert_proven_anew(stop):
 def scenario_kubelet_is_away_until_after_the_deadline():
     """When it comes back it asks anew, and waits anew."""
     with cluster_of("N1", grace=20) as cluster:
+        cluster.fault("freeze")
         stop = Stop(cluster).delete()
         kubelet_goes_away(stop)
+        cluster.sim("DELETE", "/sim/fault")
         stop.drained(60)
         assert_proven_anew(stop)
 

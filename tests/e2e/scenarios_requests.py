@@ -120,9 +120,11 @@ def scenario_request_deleted_in_the_middle():
     """What has begun stays true: TiCDC keeps the capture drained, and the next one is drained all the same."""
     with cluster_of("N1", sim_args=("--move-ms", "1500")) as cluster:
         first, second = (Stop(cluster, pod) for pod in followers(cluster))
+        cluster.fault("freeze")
         cluster.apply("one", podName=first.pod)
         cluster.wait_phase("one", "Draining")
         cluster.kube("DELETE", f"{DRAINS}/one")
+        cluster.sim("DELETE", "/sim/fault")
         second.delete().drained(50)
 
 

@@ -86,6 +86,7 @@ def scenario_request_ends_with_its_process():
         assert cluster.status("one")["phase"] == "Drained"
         wait_for("its successor works", lambda: cluster.capture_of(first.pod) and not cluster.capture_of(first.pod)["liveness"], 30)
 
+        cluster.fault("freeze", work="dispatchers")
         cluster.apply("two", captureID=second.id)
         wait_for("work leaves", lambda: cluster.status("two").get("phase") == "Draining", 30)
         second.delete(grace=0)
