@@ -39,7 +39,7 @@ spec:
           imagePullPolicy: IfNotPresent
           restartPolicy: Always # this makes it a native sidecar
           args: # ticdc-drain-sidecar --help lists all options
-            - --cluster=ticdc
+            - --cluster=ticdc # the name of the Lease in rbac.yaml ends with this
             - --pod-selector=app.kubernetes.io/component=ticdc
             - --ticdc-address=127.0.0.1:8300
           env:

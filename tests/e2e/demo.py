@@ -20,7 +20,7 @@ COLUMN = re.compile(r"- {name: (\w+), type: (\w+), jsonPath: ([^,}]+)(.*)}")
 BATCHES_SHOWN = 6
 CODES = {"native": "N1", "managed": "M", "classic": "C", "undrainable": "N0"}  # the simulator's own
 FAMILIES = {"N1": "TiCDC v8.5.8, which drains itself", "C": "the classic TiCDC", "M": "a TiCDC that only takes orders: the sidecars move",
-            "N0": "what you see with v8.5.4 to v8.5.6, which cannot be drained"}
+            "N0": "what you see with the new architecture in v8.5.4 to v8.5.6, which cannot be drained"}
 
 
 def amount(truth, family):
