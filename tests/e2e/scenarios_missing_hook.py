@@ -12,7 +12,7 @@ SLOW = ("--move-ms", "5000")
 LATE_S = 20  # twice the time after which a sidecar's lone hook suggests that TiCDC is down
 LATE = f'sleep {LATE_S}; exec "$@"'
 # The sidecar blames the hook only if TiCDC has responded afterwards, because a crash ends a hook, too. So these hooks
-# leave it time to ask: kube-sim sends SIGTERM in the millisecond in which a hook ends.
+# leave it time to ask: kube-sim sends SIGTERM as soon as a hook ends.
 TIME_TO_ASK_S = 2
 FAILS = f"sleep {TIME_TO_ASK_S}; exit 127"
 GIVES_UP = f'timeout 3 "$@"; sleep {TIME_TO_ASK_S}; exit 124'

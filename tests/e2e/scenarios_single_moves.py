@@ -137,7 +137,7 @@ def scenario_batches_claim_no_help_with_split_tables():
 
 
 def scenario_batches_lose_nothing_by_requests_that_were_never_sent():
-    # On a busy machine the TLS handshakes of a larger batch time out, which rightly costs budget.
+    # On a busy machine the requests of a larger batch time out, which rightly costs budget.
     with native_cluster(500, tls=True, sidecar_args=(*QUICK, "--max-batch-size", "20")) as cluster:
         cluster.fault("private_maintainer_addr")
         plain_stop(cluster).delete()
