@@ -265,22 +265,29 @@ static void a_classic_changefeed_of_another_namespace_is_no_error(void **state)
 	assert_int_equal(run.last.skipped.cause, TD_SKIPPED_NAMESPACE);
 }
 
-static void with_a_password_the_first_move_goes_alone(void **state)
+static void with_a_password_the_first_classic_move_goes_alone(void **state)
 {
-	const struct run runs[] = {classic(1), {.kinds = TD_MOVES_HAND_OFF, .move_status = 200, .seconds = 1}};
+	struct run run = classic(1);
+	size_t without_password = count_moves(*state, &run);
 
-	for (size_t i = 0; i < COUNT(runs); i++) {
-		struct run run = runs[i];
-		size_t without_password = count_moves(*state, &run);
+	assert_true(without_password > 1);
+	run.has_password = true;
+	assert_int_equal(count_moves(*state, &run), without_password);
+	run.move_status = NO_RESPONSE;
+	assert_int_equal(count_moves(*state, &run), 1);
+	run.seconds = 7; /* the first move times out, and the second is alone again */
+	assert_int_equal(count_moves(*state, &run), 2);
+}
 
-		assert_true(without_password > 1);
-		run.has_password = true;
-		assert_int_equal(count_moves(*state, &run), without_password);
-		run.move_status = NO_RESPONSE;
-		assert_int_equal(count_moves(*state, &run), 1);
-		run.seconds = 7; /* the first move times out, and the second is alone again */
-		assert_int_equal(count_moves(*state, &run), 2);
-	}
+/* TiCDC v8.5.4 and v8.5.5 respond to a move only when it has ended. */
+static void with_a_password_slow_moves_of_a_hand_off_go_together(void **state)
+{
+	struct run run = {.kinds = TD_MOVES_HAND_OFF, .move_status = NO_RESPONSE, .seconds = 1};
+	size_t without_password = count_moves(*state, &run);
+
+	assert_true(without_password > 1);
+	run.has_password = true;
+	assert_int_equal(count_moves(*state, &run), without_password);
 }
 
 int main(void)
@@ -299,7 +306,8 @@ int main(void)
 		peer_test(forgotten_tables_go_ten_at_a_time_even_after_a_minute),
 		peer_test(a_pass_without_moves_only_lists),
 		peer_test(a_hand_off_requests_each_table_at_once),
-		peer_test(with_a_password_the_first_move_goes_alone),
+		peer_test(with_a_password_the_first_classic_move_goes_alone),
+		peer_test(with_a_password_slow_moves_of_a_hand_off_go_together),
 		peer_test(dropped_classic_moves_are_repeated_with_backoff),
 		peer_test(only_between_two_marks_is_such_a_move_repeated),
 		peer_test(classic_split_tables_are_left_out_even_between_two_marks),
