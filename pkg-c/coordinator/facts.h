@@ -11,6 +11,9 @@ uint32_t td_work_total(const struct td_work_counts *counts);
 /* True if the pod is terminating, or a DrainRequest asks to drain it. */
 bool td_core_wants_drain(const struct td_core *core);
 
+/* True if this is the pod's own sidecar, and another pod has taken over its drain. */
+bool td_core_has_helper(const struct td_core *core);
+
 /* True if a recent read of the capture's metrics showed work. Reads from before the last change of
  * core->state do not count. */
 bool td_core_is_read_with_work(const struct td_core *core);

@@ -179,6 +179,23 @@ static void a_coordinator_resigns_only_for_a_peer_that_responds(void **state)
 	}
 }
 
+/* If the pod's own sidecar and a helper both asked, the second request would depose the new coordinator. */
+static void the_writer_of_the_status_asks_for_the_resignation(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.status.is_coordinator = true;
+	s.others = (struct td_peers){.registered = true, .coordinator = "mine", .available = 1};
+	s.goal.has_other_writer = true;
+	script_delete(&s);
+	script_pass(&s, 9000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+	script_pass(&s, 1500); /* that writer may have died */
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
+}
+
 /* The local capture may have won an election that its last status does not show yet. */
 static void the_drain_slot_is_not_freed_while_no_peer_responds(void **state)
 {
@@ -406,6 +423,7 @@ int main(void)
 		cmocka_unit_test(a_coordinator_that_responds_is_a_live_peer),
 		cmocka_unit_test(peers_that_are_only_listed_are_lost),
 		cmocka_unit_test(a_coordinator_resigns_only_for_a_peer_that_responds),
+		cmocka_unit_test(the_writer_of_the_status_asks_for_the_resignation),
 		cmocka_unit_test(the_drain_slot_is_not_freed_while_no_peer_responds),
 		cmocka_unit_test(no_resignation_is_requested_while_the_coordinator_is_unknown),
 		cmocka_unit_test(an_earlier_probe_does_not_vouch_for_a_capture_that_appears),

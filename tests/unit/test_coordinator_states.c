@@ -1161,7 +1161,7 @@ static void nothing_is_handed_off_for_an_unknown_family_while_a_helper_drains(vo
 		s.left = 0;
 		script_delete(&s);
 		script_pass(&s, helper_comes_ms);
-		s.goal.drained_remotely = true;
+		s.goal.has_other_writer = true;
 		script_want(&s);
 		for (; s.counts.dispatchers > 4; s.counts.dispatchers--)
 			script_pass(&s, 20000);

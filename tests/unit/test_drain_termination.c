@@ -290,7 +290,7 @@ static void a_goal_with_any_difference_is_another_one(void **state)
 		others[] = {
 			{.pod_terminating = true},	 {.hook_waits = true}, {.requested = true},	   {.dry_run = true},
 			{.namespace_terminating = true}, {.since_ms = 1},      {.deadline_ms = 1},	   {.hold_ms = 1},
-			{.peers_terminating = 1},	 {.is_down = true},    {.drained_remotely = true},
+			{.peers_terminating = 1},	 {.is_down = true},    {.has_other_writer = true},
 		};
 
 	(void)state;

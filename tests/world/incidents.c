@@ -50,6 +50,25 @@ static void delete_with_coordinator(struct pod *pod, const struct incident *inci
 		delete_pod(world.capture_pods[world.ticdc.coordinator], incident);
 }
 
+static void crash_later(void *userdata)
+{
+	struct pod *pod = userdata;
+
+	container_kill(pod, &pod->ticdc);
+}
+
+static void delete_beside_crash(struct pod *pod, const struct incident *incident)
+{
+	struct pod *coordinator = cluster_has_coordinator() ? world.capture_pods[world.ticdc.coordinator] : NULL;
+
+	if (pod == coordinator)
+		pod = find_pod(!incident->ordinal);
+	if (!pod || !coordinator)
+		return;
+	pod_delete(pod);
+	sim_after(sim_range(100, SECOND), crash_later, coordinator);
+}
+
 static void delete_all(struct pod *pod, const struct incident *incident)
 {
 	(void)pod;
@@ -253,6 +272,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_DELETION] = {"a deletion", 10, .begin = delete_pod},
 	[INCIDENT_DELETION_WITH_COORDINATOR] = {"a deletion together with the coordinator's pod", 3,
 						.begin = delete_with_coordinator},
+	[INCIDENT_DELETION_BESIDE_CRASH] = {"a deletion beside the coordinator's crash", 0, .begin = delete_beside_crash},
 	[INCIDENT_DELETION_OF_ALL] = {"a deletion of all pods", 2, .begin = delete_all},
 	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
