@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/watchdog.h"
+#include "drain/marked_pod.h"
 #include "kube/version.h"
 #include "messages/message.h"
 #include "messages/proof_age.h"
@@ -254,6 +255,29 @@ static void plan_for_copy(const struct td_request_gc *gc, const struct td_drainr
 			 "DrainRequest without that annotation");
 }
 
+/* Closes a request that was edited to name another pod, and says what becomes of its own pod. */
+static void plan_for_redirected_request(const struct td_request_gc *gc,
+					const struct td_drainrequest *drain, struct action *ret)
+{
+	const char *pod = drain->pod;
+
+	plan_closing(gc, drain, TD_PHASE_FAILED, "InvalidRequest", ret);
+	ret->must_read_pod = false;
+	set_message(ret, "this request belongs to %s, but %s. Create a new DrainRequest for that",
+		    pod, drain->invalid);
+	if (!pod_runs(gc, drain->taken_by) || (!drain->is_drained && !drain->is_moving))
+		return;
+	if (drain->is_drained)
+		set_message(ret, "%s. %s is still drained, and takes no work until it restarts",
+			    ret->status.message, pod);
+	else
+		set_message(ret,
+			    "%s. TiCDC goes on draining %s, which takes no work until it restarts",
+			    ret->status.message, pod);
+	td_marked_pod_append_advice(td_marked_pod_advice(gc->context, pod), pod, NULL,
+				    ret->status.message);
+}
+
 /* True if a sidecar of this cluster has taken the request up, and its pod is gone. */
 static bool has_lost_pod(const struct td_request_gc *gc, const struct td_drainrequest *drain)
 {
@@ -301,6 +325,9 @@ static void plan_for_request(const struct td_request_gc *gc, const struct td_kub
 		plan_for_copy(gc, drain, ret);
 	} else if (drain->is_finished) {
 		plan_for_finished_request(gc, request, ret);
+	} else if (drain->is_redirected) {
+		if (is_of_this_cluster(gc, drain))
+			plan_for_redirected_request(gc, drain, ret);
 	} else if (drain->invalid[0]) {
 		plan_closing(gc, drain, TD_PHASE_FAILED, "InvalidRequest", ret);
 		ret->must_read_pod = false;

@@ -481,6 +481,39 @@ static void a_copy_of_an_ended_request_says_why_it_is_not_served(void **state)
 	}
 }
 
+static void a_request_that_names_another_pod_since_its_drain_began_is_closed(void **state)
+{
+#define OF_TICDC_1(phase) "\"phase\":\"" phase "\",\"podName\":\"ticdc-1\",\"podUID\":\"u-ticdc-1\",\"captureID\":\"abc\""
+#define EDITED                                                                                                              \
+	"close r InvalidRequest this request belongs to ticdc-1, but its spec now names another pod or capture. "           \
+	"Create a new DrainRequest for that"
+	static const struct {
+		const char *drain, *done;
+	} cases[] = {
+		{DRAIN("r", "\"podName\":\"ticdc-0\",\"restartAfterSeconds\":5", OF_TICDC_1("Drained")),
+		 EDITED ". ticdc-1 is still drained, and takes no work until it restarts. To restart that pod: kubectl "
+			"-n ns delete pod ticdc-1 (it is empty); "},
+		{DRAIN("r", "\"captureID\":\"def\"", OF_TICDC_1("Draining")),
+		 EDITED ". TiCDC goes on draining ticdc-1, which takes no work until it restarts. To restart that pod: "
+			"kubectl -n ns delete pod ticdc-1; "},
+		{DRAIN("r", "\"podName\":\"ticdc-0\"", OF_TICDC_1("Pending")), EDITED "; "},
+		{DRAIN("r", "\"captureID\":\"abc\"", OF_TICDC_1("Drained")), ""},
+		{DRAIN("r", "\"podName\":\"ticdc-1\",\"restartAfterSeconds\":5", OF_TICDC_1("Drained")), ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test = {0};
+
+		start(&test, "ticdc-0", cases[i].drain);
+		assert_done(&test, 5000, cases[i].done);
+		if (cases[i].done[0])
+			assert_null(td_drainrequest_of_user(test.context.drains, "ticdc-1", "u-ticdc-1"));
+		assert_null(td_drainrequest_of_user(test.context.drains, "ticdc-0", "u-ticdc-0"));
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -506,6 +539,7 @@ int main(void)
 		cmocka_unit_test(a_finished_request_says_when_its_pod_has_gone),
 		cmocka_unit_test(the_rollouts_finished_request_asks_for_nothing),
 		cmocka_unit_test(a_copy_of_an_ended_request_says_why_it_is_not_served),
+		cmocka_unit_test(a_request_that_names_another_pod_since_its_drain_began_is_closed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
