@@ -35,8 +35,8 @@ struct td_outcome_input {
 	const char *request, *slot_pod_request;
 	/* status.kept_since_wall_ms of an earlier outcome for this request, or 0. */
 	int64_t kept_since_wall_ms;
-	/* status.seen_empty_wall_ms of the last outcome. The core forgets its reads when a late
-	 * hook restarts the drain, and the DrainRequest is not written after each read. */
+	/* seen_empty_wall_ms of the last outcome. The core forgets its reads when a drain restarts,
+	 * and the DrainRequest is not written after each read. */
 	int64_t seen_empty_wall_ms;
 	/* When TiCDC's port was first found closed, or 0 if TiCDC may still take work. */
 	int64_t port_closed_ms;
@@ -49,6 +49,8 @@ struct td_outcome {
 	 * earlier. */
 	struct td_core core;
 	struct td_drain_status status;
+	/* If the phase is Drained: when the pod was last seen empty. Otherwise 0. */
+	int64_t seen_empty_wall_ms;
 	/* True if the phase is Drained only because the DrainRequest already says so. */
 	bool repeats_proof;
 	/* True if the pod's own sidecar knows only an old proof, so that the pod's helper must

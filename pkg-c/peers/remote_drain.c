@@ -266,6 +266,7 @@ static void observe_caches(struct entry *entry)
 	}
 	if (!pod->deletion_deadline_wall_ms)
 		return;
+	td_termination_start_limit(&entry->termination, entry->remote->context->config, now(entry));
 	if (pod->ip[0] && pod->sidecar != TD_SIDECAR_NONE && !pod->is_down)
 		entry->needs_report = true;
 	if (object && td_drainrequest_of(object)->has_status &&

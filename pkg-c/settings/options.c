@@ -14,6 +14,11 @@
 		flag, offsetof(struct td_config, member), TD_OPTION_NUMBER, TD_OPTIONS_##group,    \
 			traits, default_value, min, max, NULL, help                                \
 	}
+#define LIMIT(group, flag, member, max, help)                                                      \
+	{                                                                                          \
+		flag, offsetof(struct td_config, member), TD_OPTION_LIMIT, TD_OPTIONS_##group, 0,  \
+			"", 0, max, NULL, help                                                     \
+	}
 #define SWITCH(group, flag, member, traits, help)                                                  \
 	{                                                                                          \
 		flag, offsetof(struct td_config, member), TD_OPTION_SWITCH, TD_OPTIONS_##group,    \
@@ -86,6 +91,9 @@ const struct td_option td_options[] = {
 	NUMBER(DAEMON, "shutdown-reserve-seconds", shutdown_reserve_seconds, 0, "30", 0, 3600,
 	       "seconds of the grace period that are reserved for TiCDC's own shutdown (at most a "
 	       "quarter of that period)"),
+	LIMIT(DAEMON, "max-drain-seconds", max_drain_seconds, 604800,
+	      "longest time that a terminating pod is held, also with --on-timeout=Hold; 0 lets it "
+	      "stop at once, and DrainRequests and rollouts still drain"),
 	NUMBER(DAEMON, "max-batch-size", max_batch_size, 0, "100", 0, 100,
 	       "most tables that the sidecar moves at a time; 0 switches batches off, and tables "
 	       "that TiCDC will not move still go ten at a time"),

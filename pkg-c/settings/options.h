@@ -31,8 +31,15 @@ struct td_option {
 	const char *flag;
 	/* The offset of the option's member in struct td_config. */
 	size_t offset;
-	/* A choice is a switch that may also be unset. */
-	enum { TD_OPTION_TEXT, TD_OPTION_NUMBER, TD_OPTION_SWITCH, TD_OPTION_CHOICE } kind;
+	enum {
+		TD_OPTION_TEXT,
+		TD_OPTION_NUMBER,
+		/* A number that may also be unset. */
+		TD_OPTION_LIMIT,
+		TD_OPTION_SWITCH,
+		/* A switch that may also be unset. */
+		TD_OPTION_CHOICE,
+	} kind;
 	enum td_option_group group;
 	/* A combination of the bits of enum td_option_trait. */
 	int traits;

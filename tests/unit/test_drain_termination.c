@@ -414,6 +414,54 @@ static void a_hook_has_left_early_only_if_ticdc_outlived_it(void **state)
 	}
 }
 
+static void max_drain_seconds_limit_each_kind_of_stop(void **state)
+{
+	static struct {
+		char on_timeout[8];
+		bool is_deleted;
+		int64_t limit_s, until_s;
+		bool is_limited;
+	} cases[] = {
+		{"Release", true, 20, 20, true},  {"Release", true, 0, 0, true}, {"Release", true, 580, 570, false},
+		{"Release", false, 20, 20, true}, {"Hold", true, 20, 20, true},	 {"Hold", true, 580, 580, true},
+		{"Hold", true, 600, 597, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = {.deletion_deadline_wall_ms = cases[i].is_deleted, .grace_ms = 600000};
+		const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+		struct td_config config = *config_with(RESERVE);
+		struct td_termination termination = {0};
+
+		config.on_timeout = cases[i].on_timeout;
+		config.max_drain_seconds = (struct td_limit){true, cases[i].limit_s};
+		td_termination_update(&termination, &mine, 1000, 1000, &config, 1000);
+		/* A later setting does not apply to this stop. */
+		config.max_drain_seconds = (struct td_limit){true, 5};
+		td_termination_update(&termination, &mine, 1000, 1000, &config, 2000);
+		assert_int_equal(termination.until_ms, 1000 + cases[i].until_s * 1000);
+		assert_int_equal(termination.is_limited, cases[i].is_limited);
+		assert_false(termination.is_limited && termination.holds_gate);
+	}
+}
+
+static void neither_a_late_hook_nor_a_late_helper_extends_the_limit(void **state)
+{
+	struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = 600000};
+	const struct td_kube_object mine = {.name = "ticdc-1", .value = &pod};
+	struct td_config config = *config_with(RESERVE);
+	struct td_termination termination = {0};
+
+	(void)state;
+	config.max_drain_seconds = (struct td_limit){true, 20};
+	td_termination_start_limit(&termination, &config, 1000);
+	td_termination_update(&termination, &mine, NEVER, NEVER, &config, 11000);
+	assert_int_equal(termination.until_ms, 21000);
+	td_termination_update(&termination, &mine, 20000, NEVER, &config, 20000);
+	assert_int_equal(termination.until_ms, 21000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -433,6 +481,8 @@ int main(void)
 		cmocka_unit_test(a_lone_hook_after_a_new_image_belongs_to_a_restart),
 		cmocka_unit_test(a_hook_has_left_early_only_if_ticdc_outlived_it),
 		cmocka_unit_test(a_goal_with_any_difference_is_another_one),
+		cmocka_unit_test(max_drain_seconds_limit_each_kind_of_stop),
+		cmocka_unit_test(neither_a_late_hook_nor_a_late_helper_extends_the_limit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,14 +33,19 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 
 /* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
 
+/* True if the pod's preStop hook would drain any work that the pod has got since its proof. */
+static bool hook_checks_again(const struct td_pod_snapshot *pod)
+{
+	return pod->sidecar == TD_SIDECAR_RUNS && !pod->stops_at_once;
+}
+
 bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 {
 	/* A user can delete their own DrainRequest at any moment, and the pod may then get work
-	 * again. So a pod that a user has drained is safe to evict only if its sidecar runs: the
-	 * preStop hook would drain the new work. A request that restarts its pod is exempt: its
-	 * deletion asks for the eviction, too. */
-	bool is_unguarded = pod->drain.is_external && !pod->drain.restarts_pod &&
-			    pod->sidecar != TD_SIDECAR_RUNS;
+	 * again. So a pod that a user has drained is safe to evict only if its hook checks again. A
+	 * request that restarts its pod is exempt: its deletion asks for the eviction, too. */
+	bool is_unguarded =
+		pod->drain.is_external && !pod->drain.restarts_pod && !hook_checks_again(pod);
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
 		return false;
@@ -71,7 +76,7 @@ static bool sidecar_vouches(const struct td_pod_snapshot *pod)
 {
 	bool is_unreachable =
 		pod->process == TD_PROCESS_UNREACHABLE && pod->drain.load == TD_LOAD_UNREADABLE;
-	bool sidecar_works = pod->sidecar == TD_SIDECAR_RUNS && pod->ready;
+	bool sidecar_works = hook_checks_again(pod) && pod->ready;
 
 	return is_unreachable && sidecar_works && pod->drain.is_open &&
 	       pod->drain.is_served_locally;
