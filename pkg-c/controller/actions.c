@@ -13,6 +13,9 @@
  * the same request is repeated. */
 #define WAIT_FIRST_MS 1000
 #define WAIT_MAX_MS 10000
+/* The grace period of a pod with a stuck maintainer. A sidecar that has seen the same lets it go at
+ * once. This bounds the wait of any other hook, such as that of an older sidecar. */
+#define STUCK_GRACE_S 15
 
 bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock)
 {
@@ -22,13 +25,21 @@ bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock 
 	       td_clock_reached_or_wake(clock, actions->next_ms);
 }
 
+/* Says that a pod was deleted past its budget. After a lost response the deletion may have taken
+ * place, too, but the controller claims only what it knows. */
+static void record_bypass(const struct td_actions *actions)
+{
+	const struct td_object_reference pod = {"v1", "Pod", actions->pod_name, actions->pod_uid};
+
+	td_events_warn_once(actions->events, &pod, "BudgetBypassed", actions->justification);
+}
+
 static void on_response(json_t *object, const struct td_error *err, void *userdata)
 {
 	static const char *const steps[] = {
-		[TD_ACTION_UPDATE_IMAGE] = "new_image",
-		[TD_ACTION_DRAIN] = "drain_asked_for",
-		[TD_ACTION_DELETE_REQUEST] = "drained_again",
-		[TD_ACTION_EVICT] = "evicted",
+		[TD_ACTION_UPDATE_IMAGE] = "new_image",	      [TD_ACTION_DRAIN] = "drain_asked_for",
+		[TD_ACTION_DELETE_REQUEST] = "drained_again", [TD_ACTION_EVICT] = "evicted",
+		[TD_ACTION_DELETE_POD] = "deleted",
 	};
 	struct td_actions *actions = userdata;
 	struct td_pod_history *history =
@@ -45,10 +56,42 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		       "the controller tries this step again. If it keeps failing, see what to do: "
 		       "kubectl get sidecartemplates -A",
 		       NULL);
+	if (err->code == TD_OK && actions->action == TD_ACTION_DELETE_POD)
+		record_bypass(actions);
 	if (history)
 		td_history_record_action(history, actions->action, err, now_ms);
 	td_prechecks_action_ended(actions->observer->prechecks, now_ms);
 	actions->next_ms = now_ms + td_backoff_ms(actions->repeats, WAIT_FIRST_MS, WAIT_MAX_MS);
+}
+
+/* Returns the options that delete only the object with this uid, and no later one of its name. */
+static json_t *delete_options_new(const char *uid)
+{
+	return json_pack("{s:s, s:s, s:{s:s}}", "apiVersion", "v1", "kind", "DeleteOptions",
+			 "preconditions", "uid", uid);
+}
+
+/* Builds the eviction or the deletion of the pod. */
+static struct td_kube_request build_stop(const struct td_plan *plan)
+{
+	const struct td_pod_snapshot *pod = plan->pod;
+	struct td_kube_request request = {.resource = &td_pods, .name = pod->name};
+	json_t *options;
+
+	if (plan->action == TD_ACTION_DELETE_POD) {
+		request.verb = TD_KUBE_DELETE;
+		request.body = delete_options_new(pod->uid);
+		options = request.body;
+	} else {
+		request.verb = TD_KUBE_CREATE;
+		request.subresource = "eviction";
+		request.body = td_eviction_new(pod->name, pod->uid);
+		options = json_object_get(request.body, "deleteOptions");
+	}
+	if (pod->maintainers == TD_MAINTAINER_STUCK)
+		(void)json_object_set_new(options, "gracePeriodSeconds",
+					  json_integer(STUCK_GRACE_S));
+	return request;
 }
 
 static struct td_kube_request build_request(const struct td_context *context,
@@ -79,17 +122,11 @@ static struct td_kube_request build_request(const struct td_context *context,
 			.verb = TD_KUBE_DELETE,
 			.resource = &td_drainrequests,
 			.name = pod->drain.name,
-			.body = json_pack("{s:s, s:s, s:{s:s}}", "apiVersion", "v1", "kind",
-					  "DeleteOptions", "preconditions", "uid", pod->drain.uid),
+			.body = delete_options_new(pod->drain.uid),
 		};
 	case TD_ACTION_EVICT:
-		return (struct td_kube_request){
-			.verb = TD_KUBE_CREATE,
-			.resource = &td_pods,
-			.name = pod->name,
-			.subresource = "eviction",
-			.body = td_eviction_new(pod->name, pod->uid),
-		};
+	case TD_ACTION_DELETE_POD:
+		return build_stop(plan);
 	case TD_ACTION_NONE:
 		break;
 	}
@@ -114,6 +151,11 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	 * request even if its response is lost. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
+	if (td_action_stops_pod(plan->action))
+		(void)td_strlcpy_utf8(observer->stuck_changefeed, TD_NAME_MAX,
+				      plan->pod->stuck_changefeed);
+	if (plan->action == TD_ACTION_DELETE_POD)
+		td_plan_describe_bypass(&observer->snapshot, plan->pod, actions->justification);
 	if (plan->action == TD_ACTION_DRAIN || plan->action == TD_ACTION_DELETE_REQUEST)
 		history->drain_asked = true;
 	if (plan->action == TD_ACTION_DRAIN)

@@ -1,5 +1,5 @@
-/* Sends the requests by which the rollout changes a pod. There are four such "actions": update the
- * sidecar's image, create a DrainRequest, delete a DrainRequest, and evict the pod. plan.h decides
+/* Sends the requests by which the rollout changes a pod. These "actions" update the
+ * sidecar's image, create or delete a DrainRequest, and evict or delete the pod. plan.h decides
  * which action is next.
  *
  * At most one request is in flight. A repeated action is sent with backoff. */
@@ -7,11 +7,13 @@
 #define TD_CONTROLLER_ACTIONS_H
 
 #include "controller/observe.h"
+#include "controller/status/events.h"
 
 /* Sends the rollout's requests that change a pod, one at a time. To initialize the struct, set
- * queue and observer, and zero the other members. */
+ * queue, events and observer, and zero the other members. */
 struct td_actions {
 	struct td_queue *queue;
+	struct td_event_recorder *events;
 	/* The observer records each action for later reconciles: which pod is being replaced, and
 	 * whether the request has failed. */
 	struct td_observer *observer;
@@ -20,6 +22,8 @@ struct td_actions {
 	enum td_action action;
 	char pod_name[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
+	/* For TD_ACTION_DELETE_POD: the message of its Event. */
+	char justification[TD_PLAN_MESSAGE_MAX];
 	/* How often the same action was sent for the same pod in a row. */
 	unsigned repeats;
 	/* The next action must not be sent before this time. */

@@ -5,6 +5,7 @@
 #define TD_CONTROLLER_OBSERVE_H
 
 #include "controller/dry_run.h"
+#include "controller/maintainer_watch.h"
 #include "controller/previewer.h"
 #include "controller/plan/history.h"
 #include "controller/plan/ledger.h"
@@ -19,6 +20,7 @@ struct td_observer {
 	const struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	const struct td_ticdc_probe *probe;
+	const struct td_maintainer_watch *maintainer_watch;
 	const struct td_dry_run *dry_run;
 	const struct td_previewer *previewer;
 	/* The version of the sidecar that this controller was installed with. The controller
@@ -32,12 +34,16 @@ struct td_observer {
 	struct td_ledger ledger;
 	/* Since when the rollout has had nothing to wait for but the changefeeds. */
 	struct td_streak unblocked;
+	/* The changefeed for whose stuck maintainer the last pod was replaced, or "". */
+	char stuck_changefeed[TD_NAME_MAX];
 
 	/* The result of td_observe(). It borrows from the informers, so it is valid for one
 	 * reconcile. */
 	struct td_snapshot snapshot;
 	struct td_probe_scope probe_scope;
 	struct td_dry_run_scope dry_run_scope;
+	/* The pod whose maintainers are to be watched, or NULL. */
+	const struct td_pod_snapshot *draining_pod;
 
 	/* The storage that the snapshot points into. Its arrays have room for `capacity` pods. */
 	size_t capacity;

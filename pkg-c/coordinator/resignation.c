@@ -17,6 +17,39 @@ static bool is_left_to_writer(struct td_core *core)
 	return !td_elapsed(core, core->resignation_left_ms, OTHER_WRITER_MS);
 }
 
+/* True unless the sinks have just been found clear. A classic owner closes them before it gives up
+ * its office, and runs no changefeed meanwhile. A blocked send to Kafka cannot be cancelled. */
+static bool may_wait_for_sink(struct td_core *core)
+{
+	const struct td_poll *sinks = &core->polls[TD_REQUEST_SINKS];
+	bool is_recent = sinks->fresh_ms && core->clock.now_ms - sinks->received_ms <= POLL_SLOW_MS;
+
+	if (core->family != TD_FAMILY_CLASSIC)
+		return false;
+	td_poll_every(core, TD_REQUEST_SINKS, POLL_SLOW_MS);
+	return !is_recent || core->blocked_changefeed[0];
+}
+
+void td_resignation_prepare(struct td_core *core)
+{
+	if (core->family == TD_FAMILY_UNKNOWN)
+		td_poll_once_after(core, TD_REQUEST_SINKS, core->entered_event);
+}
+
+bool td_core_spares_blocked_owner(const struct td_core *core)
+{
+	return core->family == TD_FAMILY_CLASSIC && core->status.is_coordinator &&
+	       core->blocked_changefeed[0] && !core->no_coordinator_ms;
+}
+
+bool td_core_stays_in_office(const struct td_core *core, int64_t span_ms)
+{
+	if (!core->status.is_coordinator || td_core_is_failing(core, TD_REQUEST_STATUS))
+		return false;
+	return !core->peers.coordinator[0] &&
+	       td_has_lasted(core->no_coordinator_ms, core->responded_ms, span_ms);
+}
+
 void td_resignation_request(struct td_core *core, int64_t pause_ms)
 {
 	int64_t max_ms = pause_ms * RESIGN_BACKOFF_FACTOR_MAX;
@@ -35,7 +68,7 @@ void td_resignation_request(struct td_core *core, int64_t pause_ms)
 	 * only possible coordinator, whatever its last status says. */
 	if (!td_peer_loss_has_live_peer(core))
 		return;
-	if (is_left_to_writer(core))
+	if (may_wait_for_sink(core) || is_left_to_writer(core))
 		return;
 	td_poll_every(core, TD_REQUEST_RESIGN, td_backoff_ms(core->resigns + 1, pause_ms, max_ms));
 }

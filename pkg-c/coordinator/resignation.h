@@ -9,4 +9,8 @@
  * that are both to be drained could pass the coordinator role back and forth forever. */
 void td_resignation_request(struct td_core *core, int64_t pause_ms);
 
+/* Looks at the sinks while TiCDC's family is still being detected, so that a classic owner's
+ * resignation need not wait for that. */
+void td_resignation_prepare(struct td_core *core);
+
 #endif

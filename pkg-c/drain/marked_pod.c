@@ -108,7 +108,9 @@ bool td_marked_pod_is_left_behind(const struct td_core *core)
 static void append_own_command(const struct td_core *core, const char *pod, const char *request,
 			       char message[TD_MESSAGE_MAX])
 {
-	bool is_safe = !core->desired.is_remote || core->state == TD_STATE_DRAINED;
+	/* A pod with a stuck maintainer never becomes empty. */
+	bool is_safe = !core->desired.is_remote || core->state == TD_STATE_DRAINED ||
+		       core->ending == TD_ENDING_MAINTAINER_STUCK;
 
 	append_command(is_safe ? TD_RESTART_HAS_HOOK : TD_RESTART_ONCE_EMPTY, "it", pod, request,
 		       message);
@@ -121,7 +123,10 @@ void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod
 {
 	append(message, ". %s",
 	       "TiCDC cannot cancel the drain, and gives the pod no work until it restarts");
-	if (is_planned)
+	if (is_planned && core->ending == TD_ENDING_MAINTAINER_STUCK)
+		append(message, ". %s",
+		       "The controller restarts the pod with its work. " TO_SEE_WHY);
+	else if (is_planned)
 		append(message, ". %s",
 		       "The controller finishes the drain, and restarts the pod. " TO_SEE_WHY);
 	else
@@ -168,11 +173,16 @@ void td_marked_pod_warn(const struct td_context *context, const struct td_core *
 	if (*warned_ms && now_ms - *warned_ms < REPEAT_MS)
 		return;
 	*warned_ms = now_ms;
-	td_snprintf_utf8(
-		message, sizeof(message),
-		"%s runs on after a drain, and takes no work until it restarts, even if all "
-		"other pods stop",
-		pod.name);
+	if (core->ending == TD_ENDING_MAINTAINER_STUCK)
+		td_snprintf_utf8(message, sizeof(message),
+				 "%s has a stuck maintainer, so changefeed %s stalls until the pod "
+				 "restarts",
+				 pod.name, core->stuck_changefeed);
+	else
+		td_snprintf_utf8(message, sizeof(message),
+				 "%s runs on after a drain, and takes no work until it restarts, "
+				 "even if all other pods stop",
+				 pod.name);
 	append_own_command(core, pod.name, td_marked_pod_request(context, pod.name), message);
 	td_log(TD_LOG_WARN, "drained_pod_still_runs", "pod", pod.name, "message", message, NULL);
 	/* The plugin ignores an Event from before TiCDC's last start. */

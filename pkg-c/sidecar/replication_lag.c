@@ -1,6 +1,7 @@
 /* Decides from the changefeeds' checkpoints whether replication has caught up. */
 #include "sidecar/replication_lag.h"
 
+#include "base/hash.h"
 #include "base/text.h"
 
 #include <stdio.h>
@@ -21,8 +22,9 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 
 	for (size_t i = 0; i < count; i++) {
 		int64_t checkpoint_ms = changefeeds[i].checkpoint_wall_ms;
+		bool lagged_before = checkpoint_ms < lag->predecessor_wall_ms - lag->lag_ms;
 
-		if (checkpoint_ms < lag->predecessor_wall_ms - lag->lag_ms)
+		if (lagged_before && td_hash_string(changefeeds[i].name) != lag->stuck_changefeed)
 			continue;
 		found.count +=
 			checkpoint_ms < started_wall_ms || checkpoint_ms < wall_ms - lag->lag_ms;

@@ -3,7 +3,8 @@
  *
  * A changefeed's checkpoint is the time up to which all changes are replicated. The changefeed has
  * caught up when its checkpoint is later than the new pod's start, and its lag is below the limit.
- * A changefeed that was lagging even before the old pod terminated is ignored.
+ * A changefeed that was lagging even before the old pod terminated is ignored, unless that pod
+ * stopped because the changefeed's maintainer was stuck.
  *
  * With a slow sink or a wrong clock, the lag never gets below the limit. So the wait also ends when
  * the changefeeds stop catching up. This is measured in "laps": a lap that begins at 12:00 ends
@@ -18,6 +19,9 @@ struct td_replication_lag {
 	/* When the previous pod of this name was deleted. Defaults to this pod's start. The pod
 	 * does not wait for changefeeds that were already behind at that time. */
 	int64_t predecessor_wall_ms;
+	/* The hash of the changefeed for whose stuck maintainer a pod has stopped, or 0. The next
+	 * drain could meet the same DDL, so the pod waits for this changefeed whatever its lag. */
+	uint64_t stuck_changefeed;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
 	/* When this pod started. */

@@ -19,8 +19,8 @@ struct changefeeds_call {
 	struct td_ticdc_call call;
 	/* Exactly one of the two callbacks is set. */
 	td_ticdc_changefeeds_fn done;
-	td_ticdc_paused_fn checked;
-	bool with_failing;
+	td_ticdc_check_fn checked;
+	bool (*is_wanted)(const char *state);
 	/* True if a paused or finished changefeed was listed. */
 	bool has_paused;
 	/* The names of the changefeeds, each ended by a 0 byte. */
@@ -56,14 +56,22 @@ static int compare_names(const void *a, const void *b)
 		      ((const struct td_changefeed *)b)->name);
 }
 
-static bool is_wanted(const struct changefeeds_call *op, const char *state)
+static bool is_normal(const char *state)
+{
+	return strcmp(state, "normal") == 0;
+}
+
+static bool is_running(const char *state)
+{
+	return is_normal(state) || strcmp(state, "warning") == 0;
+}
+
+static bool is_meant_to_run(const char *state)
 {
 	/* The states are sorted, because td_strv_contains() does a binary search. An unknown state
 	 * is not among them, so that it never passes for a pause. */
 	static const char *const resting[] = {"finished", "removed", "stopped"};
 
-	if (!op->with_failing)
-		return strcmp(state, "normal") == 0;
 	return !td_strv_contains(resting, sizeof(resting) / sizeof(resting[0]), state);
 }
 
@@ -85,7 +93,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 		if (!id || !state)
 			return "the response has a changefeed without id or state";
 		op->has_paused |= strcmp(state, "stopped") == 0 || strcmp(state, "finished") == 0;
-		if (!is_wanted(op, state))
+		if (!op->is_wanted(state))
 			continue;
 		if (!(tso > 0 && tso < 0x1p64))
 			return "the response has a changefeed without a valid checkpoint_tso";
@@ -115,8 +123,9 @@ static void handle_list(struct td_ticdc_call *call, const struct td_http_respons
 }
 
 static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
-					const struct td_ticdc_endpoint *endpoint, bool with_failing,
-					td_ticdc_changefeeds_fn done, td_ticdc_paused_fn checked,
+					const struct td_ticdc_endpoint *endpoint,
+					bool (*is_wanted)(const char *state),
+					td_ticdc_changefeeds_fn done, td_ticdc_check_fn checked,
 					void *userdata)
 {
 	struct changefeeds_call *op =
@@ -124,7 +133,7 @@ static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 
 	op->done = done;
 	op->checked = checked;
-	op->with_failing = with_failing;
+	op->is_wanted = is_wanted;
 	td_buf_init(&op->names, NAMES_MAX);
 	return td_ticdc_send(
 		&op->call,
@@ -138,19 +147,27 @@ struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *c
 						       const struct td_ticdc_endpoint *endpoint,
 						       td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, false, done, NULL, userdata);
+	return start_list(client, endpoint, is_normal, done, NULL, userdata);
+}
+
+struct td_ticdc_call *td_ticdc_list_running_changefeeds(struct td_ticdc_client *client,
+							const struct td_ticdc_endpoint *endpoint,
+							td_ticdc_changefeeds_fn done,
+							void *userdata)
+{
+	return start_list(client, endpoint, is_running, done, NULL, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, true, done, NULL, userdata);
+	return start_list(client, endpoint, is_meant_to_run, done, NULL, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_check_paused(struct td_ticdc_client *client,
 					    const struct td_ticdc_endpoint *endpoint,
-					    td_ticdc_paused_fn done, void *userdata)
+					    td_ticdc_check_fn done, void *userdata)
 {
-	return start_list(client, endpoint, true, NULL, done, userdata);
+	return start_list(client, endpoint, is_meant_to_run, NULL, done, userdata);
 }

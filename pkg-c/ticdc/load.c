@@ -29,6 +29,7 @@ struct load_call {
 	struct td_capture_load load;
 	/* The arrays behind load.changefeeds. Their strings belong to `metrics`. */
 	const char **names[TD_WORK_COUNT];
+	const char **ddl_names;
 	struct td_dispatcher_counts *dispatchers;
 };
 
@@ -46,6 +47,7 @@ static void release(struct td_ticdc_call *call)
 	td_ticdc_metrics_done(&op->metrics);
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		free(op->names[work]);
+	free(op->ddl_names);
 	free(op->dispatchers);
 }
 
@@ -116,6 +118,9 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 					  &op->load.changefeed_counts[work]);
 		op->load.changefeeds[work] = op->names[work];
 	}
+	op->ddl_names = sort_unique_names(&op->metrics.ddl_names, op->metrics.ddl_count,
+					  &op->load.ddl_count);
+	op->load.ddl_changefeeds = op->ddl_names;
 	sum_dispatchers(op);
 }
 

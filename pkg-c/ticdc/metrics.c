@@ -35,6 +35,7 @@ static const struct {
 	{"ticdc_dispatchermanager_table_trigger_event_dispatcher_count", TD_SERIES_TRIGGERS},
 	{"ticdc_event_service_dispatcher_status_count", TD_SERIES_BROKERS},
 	{"ticdc_processor_num_of_tables", TD_SERIES_TABLES},
+	{"ticdc_ddl_exec_running", TD_SERIES_DDLS},
 	{"ticdc_owner_ownership_counter", TD_SERIES_OWNERSHIP},
 	{"ticdc_dispatcher_event_collector_registered_dispatcher_count", TD_SERIES_REGISTERED},
 };
@@ -56,6 +57,7 @@ void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics)
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		td_buf_init(&metrics->names[work], TD_TICDC_NAMES_MAX);
 	td_buf_init(&metrics->dispatchers, TD_TICDC_NAMES_MAX);
+	td_buf_init(&metrics->ddl_names, TD_TICDC_NAMES_MAX);
 }
 
 void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics)
@@ -64,6 +66,7 @@ void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics)
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		td_buf_done(&metrics->names[work]);
 	td_buf_done(&metrics->dispatchers);
+	td_buf_done(&metrics->ddl_names);
 }
 
 /* Invalidates the scrape. Only its first error is kept. */
@@ -152,9 +155,8 @@ static void add_sample(struct td_ticdc_metrics *metrics, int index, double value
 	double sum = value + (double)metrics->sum[series];
 
 	metrics->seen[series] = true;
-	/* Only the presence of this series matters. Skip the checks below, because its value may be
-	 * a fraction. */
-	if (series == TD_SERIES_OWNERSHIP)
+	/* These series count no work, so an odd value must not invalidate the scrape. */
+	if (series == TD_SERIES_OWNERSHIP || series == TD_SERIES_DDLS)
 		return;
 	if (value < 0 || value != floor(value))
 		invalidate(metrics, known[index].name, "is negative or not a whole number");
@@ -171,21 +173,30 @@ static bool names_changefeeds(enum td_ticdc_series series)
 	       series == TD_SERIES_TABLES;
 }
 
+/* Appends "keyspace/name" to a list. Returns false if a label is missing, or the list is full. */
+static bool append_name(struct td_buf *names, const struct labels *labels)
+{
+	struct slice keyspace = labels->keyspace;
+	struct slice changefeed = labels->changefeed;
+
+	if (!changefeed.len || !keyspace.len)
+		return false;
+	return td_buf_append_format(names, "%.*s/%.*s%c", (int)keyspace.len, keyspace.text,
+				    (int)changefeed.len, changefeed.text, '\0');
+}
+
 static void add_name(struct td_ticdc_metrics *metrics, enum td_ticdc_series series,
 		     const struct labels *labels, double value)
 {
 	enum td_work_kind work =
 		series == TD_SERIES_MAINTAINERS ? TD_WORK_MAINTAINERS : TD_WORK_DISPATCHERS;
-	struct slice keyspace = labels->keyspace;
-	struct slice changefeed = labels->changefeed;
 	uint32_t count = value < UINT32_MAX ? (uint32_t)value : UINT32_MAX;
 	const struct td_dispatcher_counts dispatchers = {
 		.all = count, .redo = equals(labels->event_type, "redoDispatcher") ? count : 0};
 
-	if (!names_changefeeds(series) || !changefeed.len || !keyspace.len)
-		return;
-	if (!td_buf_append_format(&metrics->names[work], "%.*s/%.*s%c", (int)keyspace.len,
-				  keyspace.text, (int)changefeed.len, changefeed.text, '\0'))
+	if (series == TD_SERIES_DDLS)
+		metrics->ddl_count += append_name(&metrics->ddl_names, labels);
+	if (!names_changefeeds(series) || !append_name(&metrics->names[work], labels))
 		return;
 	metrics->name_counts[work]++;
 	if (work == TD_WORK_DISPATCHERS)

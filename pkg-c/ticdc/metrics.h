@@ -26,6 +26,8 @@ enum td_ticdc_series {
 	TD_SERIES_BROKERS,
 	/* The number of tables, in TiCDC's classic architecture. */
 	TD_SERIES_TABLES,
+	/* The number of DDLs that are being executed in the sink. */
+	TD_SERIES_DDLS,
 	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
 	TD_SERIES_OWNERSHIP,
 	/* The number of dispatchers (replication tasks) ever registered. TiCDC's new architecture
@@ -50,6 +52,9 @@ struct td_ticdc_metrics {
 	size_t name_counts[TD_WORK_COUNT];
 	/* An array with a struct td_dispatcher_counts for each name in the second list. */
 	struct td_buf dispatchers;
+	/* A list of the same form, of the changefeeds that are executing a DDL. */
+	struct td_buf ddl_names;
+	size_t ddl_count;
 };
 
 void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics);

@@ -120,6 +120,7 @@ static void end_moves(struct ticdc *t)
 		if (t->arch == CLASSIC && t->captures[to].listed && !t->captures[to].runs)
 			continue; /* the owner waits for a dead capture until it leaves the list */
 		piece->to = NOBODY;
+		feed_of(t, i)->is_closing &= !is_maintainer(i);
 		if (!is_up(t, to))
 			continue; /* it stays, and is tried again */
 		piece->from = piece->at;
@@ -174,9 +175,13 @@ void ticdc_stop(struct ticdc *t, int capture, bool crash)
 static void delist(struct ticdc *t, int capture)
 {
 	t->captures[capture].listed = false;
-	for (int i = 0; i < PIECES; i++)
-		if (t->pieces[i].at == capture)
-			t->pieces[i].at = t->pieces[i].to = NOBODY;
+	for (int i = 0; i < PIECES; i++) {
+		if (t->pieces[i].at != capture)
+			continue;
+		t->pieces[i].at = t->pieces[i].to = NOBODY;
+		if (is_maintainer(i))
+			feed_of(t, i)->is_closing = feed_of(t, i)->is_stuck = false;
+	}
 	if (t->target != capture)
 		return;
 	t->target = NOBODY;
@@ -234,6 +239,16 @@ static int count_left(const struct ticdc *t, int capture)
 	return count;
 }
 
+static void meet_ddl(struct ticdc *t, struct piece *maintainer, struct feed *feed)
+{
+	t->ddls_to_come--;
+	feed->is_closing = true;
+	feed->ddl_end_ms = t->now_ms + t->ddl_ms;
+	feed->is_stuck = t->hangs_to_come > 0;
+	t->hangs_to_come -= feed->is_stuck;
+	maintainer->move_ms = feed->is_stuck ? NEVER : maintainer->move_ms + t->ddl_ms;
+}
+
 static void move_off(struct ticdc *t, int capture)
 {
 	int busy = 0;
@@ -249,6 +264,8 @@ static void move_off(struct ticdc *t, int capture)
 		if (!is_maintainer(i) && (!is_led(t, i) || maintainer->at == capture || !feed_of(t, i)->tracked))
 			continue;
 		send(t, piece, destination(t, i));
+		if (is_maintainer(i) && piece->to != NOBODY && t->ddls_to_come)
+			meet_ddl(t, piece, feed_of(t, i));
 		busy++;
 	}
 }

@@ -6,8 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *const names[TD_REQUEST_COUNT] = {"status", "counts", "sharing", "captures", "family", "resign",
-						    "drain",  "move",	"peers",   "network",  "pods",	 "changefeeds"};
+static const char *const names[TD_REQUEST_COUNT] = {"status", "counts",	     "sharing", "captures", "family",
+						    "resign", "drain",	     "move",	"peers",    "network",
+						    "pods",   "changefeeds", "sinks"};
 
 void trace(const struct world *w, const struct pod *pod, const char *format, ...)
 {
@@ -62,6 +63,8 @@ static void say(const struct td_response *a, char *into, size_t size)
 		(void)snprintf(into, size, a->all_terminating ? "all leave" : "some may stay");
 	else if (a->kind == TD_REQUEST_CHANGEFEEDS)
 		(void)snprintf(into, size, a->all_paused ? "all are paused" : "some run");
+	else if (a->kind == TD_REQUEST_SINKS)
+		(void)snprintf(into, size, "none is blocked");
 	else if (a->kind == TD_REQUEST_SHARING)
 		(void)snprintf(into, size, a->shares_data ? "data is shared" : "no");
 	else

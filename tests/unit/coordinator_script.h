@@ -24,6 +24,7 @@ struct script {
 	struct td_capture_status status;
 	struct td_work_counts counts;
 	bool has_wave_tables;
+	const char *stuck_changefeed, *blocked_changefeed;
 	struct td_peers others;
 	struct td_peer_probe peers;
 	bool is_cut_off;   /* from the API server */
@@ -79,6 +80,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.status = s->status,
 		.counts = s->counts,
 		.has_wave_tables = s->has_wave_tables,
+		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
 		.peers = s->others,
 		.family = s->family,
 		.remaining = s->left,

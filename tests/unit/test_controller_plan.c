@@ -15,6 +15,7 @@
 #define DRAIN TD_ACTION_DRAIN
 #define DELETE TD_ACTION_DELETE_REQUEST
 #define EVICT TD_ACTION_EVICT
+#define BYPASS TD_ACTION_DELETE_POD
 
 #define PODS_MAX 12
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -109,6 +110,9 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		.drain_asked = has(words, "asked"),
 		.process_is_outdated = has(words, "seen-before"),
 		.action_error = has(words, "action-fails") ? "403" : "",
+		.may_not_delete = has(words, "old-role"),
+		.waits_for_slot = has(words, "waits-for-slot"),
+		.stuck_changefeed = "default/orders",
 	};
 	if (has(words, "bare") || has(words, "old"))
 		pod->drift |= TD_DRIFT_SPEC;
@@ -122,6 +126,10 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		pod->restart = TD_RESTART_DUE;
 	if (has(words, "awaits-successor"))
 		pod->restart = TD_RESTART_AWAITS_SUCCESSOR;
+	if (has(words, "suspect"))
+		pod->maintainers = TD_MAINTAINER_SUSPECT;
+	if (has(words, "stuck"))
+		pod->maintainers = TD_MAINTAINER_STUCK;
 	if (has(words, "unseen"))
 		pod->preview = TD_PREVIEW_PENDING;
 	make_drain(words, &pod->drain);
@@ -134,7 +142,8 @@ static void make_checks(const char *words, struct world *world)
 		enum td_condition_type type;
 		enum td_cause cause;
 	} refusals[] = {
-		{"budget", TD_CONDITION_EVICTION_ALLOWED, TD_CAUSE_OTHER},
+		{"budget", TD_CONDITION_EVICTION_ALLOWED, TD_CAUSE_BUDGET},
+		{"eviction-denied", TD_CONDITION_EVICTION_ALLOWED, TD_CAUSE_OTHER},
 		{"quota", TD_CONDITION_POD_ADMITTED, TD_CAUSE_OTHER},
 		{"no-webhook", TD_CONDITION_POD_ADMITTED, TD_CAUSE_NO_SIDECAR},
 		{"sidecar-refused", TD_CONDITION_POD_ADMITTED, TD_CAUSE_SIDECAR_REFUSED},
@@ -193,6 +202,7 @@ static void make_surroundings(const char *words, struct world *world)
 		.surveyed = !has(words, "unsurveyed"),
 		.age_ms = has(words, "old-survey") ? TD_FRESH_CHECK_MS + 1 : 0,
 		.leaderless_ms = has(words, "headless") ? 10000 : -1,
+		.has_destination = !has(words, "no-destination"),
 		.progress = {.is_awaited = has(words, "stuck"),
 			     .is_overdue = has(words, "for-long"),
 			     .stuck.text = "default/orders"},
@@ -306,7 +316,7 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"or starts", ALL, "new unready | bare draining", "budget", "Draining", WAIT, "ticdc-1"},
 		{"unless it crashes", ALL, "new crashes | bare draining", "budget", "Refused!", WAIT, "delete pod ticdc-1"},
 		{"or does not come", ALL, "- | bare draining", "budget missing for-long", "Refused!", WAIT, "delete pod ticdc-1"},
-		{"a stopping pod with work cannot wait", ALL, "terminating with-work | bare draining", "budget", "Refused!", WAIT, "ticdc-1"},
+		{"a stopping pod with work cannot wait", ALL, "terminating with-work | - | bare draining", "budget", "Refused!", WAIT, "ticdc-2"},
 		{"nor can an empty pod", ALL, "terminating | bare drained empty", "budget", "Refused!", WAIT, "delete pod ticdc-1"},
 		{"a new pod does not wait for itself", ALL, "- | bare new young draining", "budget", "Refused!", WAIT, "ticdc-1"},
 		{"a quota still counts a stopping pod", ALL, "terminating | bare draining", "quota", "Draining", WAIT, "ticdc-1"},
@@ -326,8 +336,8 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"not during an election", ALL, "node-lost | bare marked draining", "election", "Draining", WAIT, ""},
 		{"not by an old survey", ALL, "node-lost | bare marked draining", "headless old-survey", "Replacing", WAIT, ""},
 		{"not if the pod can be elected", ALL, "node-lost | bare draining", "headless", "Draining", WAIT, ""},
-		{"not against a budget", ALL, "node-lost | bare marked draining", "headless budget", "Refused!", WAIT, "no coordinator"},
-		{"which a deletion bypasses", ALL, "node-lost | bare marked draining", "headless budget", "Refused!", WAIT, "kubectl delete pod ticdc-1"},
+		{"not if its eviction is denied", ALL, "node-lost | bare marked draining", "headless eviction-denied", "Refused!", WAIT, "no coordinator"},
+		{"which a deletion bypasses", ALL, "node-lost | bare marked draining", "headless eviction-denied", "Refused!", WAIT, "kubectl delete pod ticdc-1"},
 		{"also if only the real eviction is refused", ALL, "node-lost | bare marked draining action-fails", "headless", "Refused!", EVICT,
 		 "no coordinator until ticdc-1 restarts. Delete it now, which bypasses any disruption budget: kubectl delete pod ticdc-1"},
 		{"not without a successor", ALL, "node-lost | bare marked draining", "headless quota", "Refused!", WAIT, "cannot be replaced: quota"},
@@ -511,7 +521,6 @@ static void wrong_values_cost_no_healthy_pod(void **state)
 static void a_healthy_table_fits_a_terminal(void **state)
 {
 	static const char other_columns[] = "ticdc-drain   AllPods   PODS   UP-TO-DATE      ";
-	static const enum td_situation emergency = TD_SITUATION_EVICTING_FOR_COORDINATOR;
 	static const struct example examples[] = {
 		{.mode = ALL, .pods = "old | -", .surroundings = ""},
 		{.mode = ALL, .pods = "just-now | opted-out", .surroundings = "only replaced missing"},
@@ -523,10 +532,12 @@ static void a_healthy_table_fits_a_terminal(void **state)
 		struct world world;
 		const struct td_plan plan = {.situation = (enum td_situation)(i / COUNT(examples)), .pod = world.pods};
 		char message[TD_PLAN_MESSAGE_MAX];
+		bool is_emergency = plan.situation == TD_SITUATION_EVICTING_FOR_COORDINATOR ||
+				    plan.situation == TD_SITUATION_EVICTING_FOR_MAINTAINER;
 		const char *note;
 		size_t columns;
 
-		if (td_situation_health(plan.situation) == TD_HEALTH_STALLED || plan.situation == emergency)
+		if (td_situation_health(plan.situation) == TD_HEALTH_STALLED || is_emergency)
 			continue;
 		make_world(&examples[i % COUNT(examples)], &world);
 		world.pods[0].name = "tidb-cluster-ticdc-0"; /* as TiDB Operator names its pods */
@@ -609,6 +620,53 @@ static void every_situation_has_a_reason_and_a_message_with_known_placeholders(v
 	}
 }
 
+static void a_pod_with_a_stuck_maintainer_is_replaced_with_its_work(void **state)
+{
+	/* clang-format off */
+	static const struct example examples[] = {
+		{"its request has given up", ALL, "- | old marked failed stuck", "", "Replacing", EVICT, "default/orders is stuck"},
+		{"an older sidecar has not", ALL, "- | old marked draining stuck", "", "Replacing", EVICT, ""},
+		{"a user wants it restarted", NEW, "- | marked stuck due", "", "Replacing", EVICT, ""},
+		{"even if its successor gets no sidecar", ALL, "- | old marked failed stuck", "no-webhook", "Replacing", EVICT, ""},
+		{"not without a successor", ALL, "- | old marked failed stuck", "quota", "Refused!", WAIT, "default/orders stalls"},
+		{"not on an old survey", ALL, "- | old marked failed stuck", "old-survey", "Replacing", WAIT, ""},
+		{"not before the controller has seen it", ALL, "- | old marked failed suspect retry-due", "", "Draining", WAIT, ""},
+		{"not for another request", NEW, "- | marked draining by-user stuck", "", "Complete+", WAIT, ""},
+	};
+	/* clang-format on */
+
+	(void)state;
+	assert_examples(examples, COUNT(examples));
+}
+
+static void a_budget_keeps_no_pod_that_replication_needs_restarted(void **state)
+{
+	/* clang-format off */
+	static const struct example examples[] = {
+		{"a terminating pod has no other destination", NEW, KEPT "empty due | terminating with-work", "budget", "Replacing", BYPASS, ""},
+		{"or waits for the slot", NEW, KEPT "empty due | terminating with-work waits-for-slot | -", "budget", "Replacing", BYPASS, ""},
+		{"also beside a rollout", ALL, "terminating with-work | old marked drained empty", "budget", "Replacing", BYPASS, ""},
+		{"but only an empty pod goes", ALL, "terminating with-work | old marked draining", "budget", "Draining", WAIT, ""},
+		{"and only on a confirmed watch", NEW, KEPT "empty due | terminating with-work", "budget old-list", "Replacing", WAIT, ""},
+		{"without a refusal it is evicted", NEW, KEPT "empty due | terminating with-work", "", "Replacing", EVICT, ""},
+		{"another refusal stands", NEW, KEPT "empty due | terminating with-work", "eviction-denied", "Refused!", WAIT, ""},
+		{"a terminating pod that drains needs nothing", NEW, KEPT "empty due | terminating with-work | -", "budget", "Refused!", WAIT, ""},
+		{"a pod that no request restarts stays", NEW, "marked drained by-user empty | terminating with-work", "budget", "WaitingForPod", WAIT, ""},
+		{"TiCDC has no coordinator", ALL, "node-lost | bare marked draining", "headless budget", "Replacing", BYPASS, "no coordinator"},
+		{"a maintainer is stuck", ALL, "- | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
+		{"but another pod is not Ready", ALL, "- | unready | old marked failed stuck", "budget", "Refused!", WAIT, "default/orders stalls"},
+		{"or terminates", ALL, "terminating with-work waits-for-slot | - | old marked failed stuck", "budget", "Refused!", WAIT, ""},
+		{"or is missing", ALL, "- | old marked failed stuck", "budget missing", "Refused!", WAIT, ""},
+		{"or no capture takes work", ALL, "- | old marked failed stuck", "budget no-destination", "Refused!", WAIT, ""},
+		{"the system chart is old", NEW, KEPT "empty due action-fails old-role | terminating with-work", "budget", "Refused!", BYPASS,
+		 "Upgrade the system chart"},
+	};
+	/* clang-format on */
+
+	(void)state;
+	assert_examples(examples, COUNT(examples));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -624,6 +682,8 @@ int main(void)
 		cmocka_unit_test(pods_that_leave_or_are_being_replaced_are_not_up_to_date),
 		cmocka_unit_test(the_advice_for_an_outdated_template_says_what_its_command_does),
 		cmocka_unit_test(every_situation_has_a_reason_and_a_message_with_known_placeholders),
+		cmocka_unit_test(a_pod_with_a_stuck_maintainer_is_replaced_with_its_work),
+		cmocka_unit_test(a_budget_keeps_no_pod_that_replication_needs_restarted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

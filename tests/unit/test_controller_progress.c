@@ -146,6 +146,23 @@ static void three_changefeeds_are_named_and_the_others_counted(void **state)
 	td_checkpoints_done(&checkpoints);
 }
 
+static void the_changefeed_of_a_stuck_maintainer_counts_although_it_had_stopped_before(void **state)
+{
+	const struct td_changefeed stuck = {.name = "default/orders", .checkpoint_wall_ms = 1000};
+	struct td_progress_input input = {.start_wall_ms = START_S * 1000, .drain_wall_ms = DRAIN_S * 1000};
+	struct td_checkpoints checkpoints = {0};
+	struct td_progress progress;
+
+	(void)state;
+	list(&checkpoints, &stuck, 1, AVAILABLE_S);
+	td_progress_assess(&checkpoints, &input, &progress);
+	assert_false(progress.is_awaited);
+	input.stuck_changefeed = "default/orders";
+	td_progress_assess(&checkpoints, &input, &progress);
+	assert_true(progress.is_awaited);
+	td_checkpoints_done(&checkpoints);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -154,6 +171,7 @@ int main(void)
 		cmocka_unit_test(only_lasting_empty_lists_show_that_all_changefeeds_are_paused),
 		cmocka_unit_test(a_cluster_without_changefeeds_waits_only_for_a_second_list),
 		cmocka_unit_test(three_changefeeds_are_named_and_the_others_counted),
+		cmocka_unit_test(the_changefeed_of_a_stuck_maintainer_counts_although_it_had_stopped_before),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -274,6 +274,16 @@ static void an_urgent_restart_does_not_wait_for_the_watches(void **state)
 	assert_int_equal(td_plan_next_action(&test->snapshot).action, TD_ACTION_EVICT);
 }
 
+static void a_stuck_maintainer_ends_the_wait_for_the_drain(void **state)
+{
+	struct test *test = *state;
+
+	test->request.kept_since_wall_ms = 0;
+	assert_int_equal(decide_at(test, 1), TD_RESTART_NOT_DUE);
+	test->pods[0].maintainers = TD_MAINTAINER_STUCK;
+	assert_int_equal(decide_at(test, 30), TD_RESTART_DUE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -294,6 +304,7 @@ int main(void)
 		cmocka_unit_test_setup(another_restart_ends_the_hold_only_if_its_drain_is_not_done, set_up),
 		cmocka_unit_test_setup(a_restart_needs_watches_that_are_up_to_date, set_up),
 		cmocka_unit_test_setup(an_urgent_restart_does_not_wait_for_the_watches, set_up),
+		cmocka_unit_test_setup(a_stuck_maintainer_ends_the_wait_for_the_drain, set_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -118,8 +118,10 @@ static void an_empty_pod_stays_while_it_may_be_needed_or_cannot_be_read(void **s
 
 		begin_empty_and_alone(&s, TD_FAMILY_CLASSIC);
 		s.others.has_terminating = i == OTHER_POD_STOPS;
-		if (i == NO_COORDINATOR)
+		if (i == NO_COORDINATOR) {
 			s.others.coordinator[0] = '\0';
+			s.status.is_coordinator = false;
+		}
 		s.goal = (struct td_desired){.requested = true, .since_ms = s.now_ms};
 		s.goal.pod_terminating = s.goal.hook_waits = i != ONLY_REQUESTED;
 		script_want(&s);

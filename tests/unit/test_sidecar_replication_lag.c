@@ -1,6 +1,7 @@
 /* Whom a new pod waits for. My pod started at second 0, its predecessor began to leave 20 s before. */
 #include "sidecar/replication_lag.h"
 
+#include "base/hash.h"
 #include "base_test.h"
 
 #define WALL_S 1700000000 /* at second 0 */
@@ -124,6 +125,16 @@ static void an_error_is_no_news_unless_it_is_for_ever(void **state)
 						    5000, 0, test.text));
 }
 
+static void the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	test.catch_up.stuck_changefeed = td_hash_string("default/orders");
+	assert_false(is_over(&test, 5, -90, 3));
+	assert_true(is_over(&test, 9, 8, -90));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -135,6 +146,7 @@ int main(void)
 		cmocka_unit_test(a_clock_that_is_ahead_delays_nobody),
 		cmocka_unit_test(when_the_time_is_over_it_is_said_who_is_behind),
 		cmocka_unit_test(an_error_is_no_news_unless_it_is_for_ever),
+		cmocka_unit_test(the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

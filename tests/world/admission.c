@@ -12,13 +12,13 @@
 
 /* ---- RBAC ---- */
 
-/* The Role and the ClusterRole of release 0.3. An upgrade does not always replace the
- * ClusterRole. */
+/* The Role and the ClusterRole of release 0.3, because an upgrade does not always replace the ClusterRole. The one later
+ * right is the deletion of pods, which traits.has_old_role takes away. */
 static const struct {
 	const char *plural, *subresource;
 	unsigned of_controller, of_sidecar;
 } rights[] = {
-	{"pods", "", READ | VERB(CREATE) | PATCHES, READ},
+	{"pods", "", READ | VERB(CREATE) | PATCHES | VERB(DELETE), READ},
 	{"pods", "eviction", VERB(CREATE), 0},
 	{"drainrequests", "", READ | WRITE | VERB(DELETE), READ | WRITE | VERB(DELETE)},
 	{"drainrequests", "status", VERB(MERGE_PATCH), VERB(MERGE_PATCH)},
@@ -200,6 +200,37 @@ bool budget_allows_eviction(const struct pod *pod)
 	return !world.traits.has_budget || healthy_others >= wanted_pod_count() - 1;
 }
 
+static void stop_pod(struct pod *pod, const json_t *options, const struct api_request *request)
+{
+	const json_t *grace_s = json_object_get(options, "gracePeriodSeconds");
+
+	if (pod_is_terminating(pod))
+		return;
+	judge_eviction(pod, request);
+	pod_delete_within(pod, grace_s ? json_integer_value(grace_s) : pod->grace_ms / SECOND);
+	if (has_fault(FAULT_CHANGEFEED_STALLS) && world.stalled_since_ms == NEVER)
+		world.stalled_since_ms = sim_now_ms();
+	faults_notice(MOMENT_EVICTED, pod->name);
+}
+
+static json_t *delete_pod(const struct api_request *request)
+{
+	struct pod *pod = pod_named(request->name);
+
+	if (world.traits.has_old_role) {
+		sim_count("admission: the old role refused a deletion");
+		return api_status(403, "Forbidden",
+				  "pods \"%s\" is forbidden: User \"rollout\" cannot delete resource \"pods\"",
+				  request->name);
+	}
+	if (!pod)
+		return api_status(404, "NotFound", "pods \"%s\" not found", request->name);
+	if (node_at(request->body, "preconditions.uid") && !is_equal(text_at(request->body, "preconditions.uid"), pod->uid))
+		return api_status(409, "Conflict", "Precondition failed: UID in precondition");
+	stop_pod(pod, request->body, request);
+	return api_status(200, "", "deleted");
+}
+
 static json_t *evict(const struct api_request *request)
 {
 	const char *uid = text_at(request->body, "deleteOptions.preconditions.uid");
@@ -211,6 +242,7 @@ static json_t *evict(const struct api_request *request)
 	if (!pod)
 		return api_status(404, "NotFound", "pods \"%s\" not found", request->name);
 	if (!budget_allows_eviction(pod)) {
+		judge_budget_refusal(pod);
 		refusal = api_status(429, "TooManyRequests",
 				     "Cannot evict pod as it would violate the pod's disruption budget.");
 		(void)json_object_set_new(refusal, "details",
@@ -220,16 +252,10 @@ static json_t *evict(const struct api_request *request)
 	}
 	if (*uid && !is_equal(uid, pod->uid))
 		return api_status(409, "Conflict", "Precondition failed: UID in precondition: %s", uid);
-	if (request->is_dry_run) {
-		if (is_drained(pod))
-			faults_notice(MOMENT_EVICTION_CHECKED, pod->name);
-	} else if (!pod_is_terminating(pod)) {
-		judge_eviction(pod, request);
-		pod_delete(pod);
-		if (has_fault(FAULT_CHANGEFEED_STALLS) && world.stalled_since_ms == NEVER)
-			world.stalled_since_ms = sim_now_ms();
-		faults_notice(MOMENT_EVICTED, pod->name);
-	}
+	if (!request->is_dry_run)
+		stop_pod(pod, json_object_get(request->body, "deleteOptions"), request);
+	else if (is_drained(pod))
+		faults_notice(MOMENT_EVICTION_CHECKED, pod->name);
 	return api_status(201, "", "evicted");
 }
 
@@ -298,6 +324,8 @@ json_t *admission_intercept(const struct api_request *request)
 		prune_as_old_crd(json_object_get(request->body, "status"));
 	if (is_pod && is_equal(request->subresource, "eviction"))
 		return evict(request);
+	if (is_pod && request->verb == TD_KUBE_DELETE)
+		return delete_pod(request);
 	if (is_pod && request->verb == TD_KUBE_CREATE && !request->is_dry_run)
 		sim_fail("the controller creates a pod");
 	if (is_pod && request->verb == TD_KUBE_CREATE)

@@ -43,11 +43,17 @@ static void delete_pod(struct pod *pod, const struct incident *incident)
 	pod_delete(pod);
 }
 
+static void delete_coordinator(struct pod *pod, const struct incident *incident)
+{
+	(void)pod;
+	if (world.ticdc.coordinator != NOBODY)
+		delete_pod(world.capture_pods[world.ticdc.coordinator], incident);
+}
+
 static void delete_with_coordinator(struct pod *pod, const struct incident *incident)
 {
 	delete_pod(pod, incident);
-	if (world.ticdc.coordinator != NOBODY)
-		delete_pod(world.capture_pods[world.ticdc.coordinator], incident);
+	delete_coordinator(pod, incident);
 }
 
 static void crash_later(void *userdata)
@@ -198,6 +204,14 @@ static void delete_stuck_coordinator(struct pod *pod, const struct incident *inc
 	pod_delete(pod);
 }
 
+static void block_sink(struct pod *pod, const struct incident *incident)
+{
+	(void)pod;
+	world.sink_blocked_until_ms = later(world.sink_blocked_until_ms, sim_now_ms() + incident->span_ms);
+	note_mishap(MISHAP_MOVES, incident->span_ms);
+	note_mishap(MISHAP_CHANGEFEED, incident->span_ms);
+}
+
 static void kill_daemon(struct pod *pod, const struct incident *incident)
 {
 	(void)incident;
@@ -272,6 +286,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_DELETION] = {"a deletion", 10, .begin = delete_pod},
 	[INCIDENT_DELETION_WITH_COORDINATOR] = {"a deletion together with the coordinator's pod", 3,
 						.begin = delete_with_coordinator},
+	[INCIDENT_DELETION_OF_COORDINATOR] = {"a deletion of the coordinator's pod", 0, .begin = delete_coordinator},
 	[INCIDENT_DELETION_BESIDE_CRASH] = {"a deletion beside the coordinator's crash", 0, .begin = delete_beside_crash},
 	[INCIDENT_DELETION_OF_ALL] = {"a deletion of all pods", 2, .begin = delete_all},
 	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
@@ -302,6 +317,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_KUBELET_LOST] = {"only a kubelet is lost", 2, .begin = lose_kubelet},
 	[INCIDENT_TICDC_HUNG] = {"TiCDC hangs", 2, begin_trouble, TROUBLE_TICDC_HUNG},
 	[INCIDENT_COORDINATOR_STUCK] = {"a stuck coordinator is deleted", 2, delete_stuck_coordinator, TROUBLE_LOOP_STUCK},
+	[INCIDENT_SINK_BLOCKED] = {"a sink is blocked", 0, .begin = block_sink},
 	[INCIDENT_TICDC_LOSSY] = {"requests to TiCDC are lost or late", 2, begin_trouble, TROUBLE_TICDC_LOSSY},
 	[INCIDENT_TICDC_SILENT] = {"all requests to TiCDC are lost", 0, begin_trouble, TROUBLE_TICDC_SILENT},
 	[INCIDENT_METRICS_LOST] = {"reads of TiCDC's metrics are lost", 0, begin_trouble, TROUBLE_METRICS_LOST},

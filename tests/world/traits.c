@@ -94,6 +94,11 @@ void traits_trace(void)
 	TRACE_TRAIT(has_quick_drain);
 	TRACE_TRAIT(has_all_at_once);
 	TRACE_TRAIT(has_waves_off);
+	TRACE_TRAIT(ddls);
+	TRACE_TRAIT(stuck_maintainers);
+	TRACE_TRAIT(has_kafka);
+	TRACE_TRAIT(has_drain_limit);
+	TRACE_TRAIT(has_old_role);
 	TRACE_TRAIT(has_budget);
 	TRACE_TRAIT(has_exact_quota);
 	TRACE_TRAIT(has_scoped_quota);

@@ -192,6 +192,7 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 	ret->is_new = !history->has_been_available;
 	ret->stuck_reason = find_stuck_reason(history, pod, clock);
 	ret->action_error = history->action_error;
+	ret->may_not_delete = history->may_not_delete;
 	follow_image(history, pod, clock, ret);
 }
 
@@ -314,6 +315,7 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 		return;
 	}
 	(void)td_strlcpy_utf8(history->action_error, sizeof(history->action_error), err->text);
+	history->may_not_delete = action == TD_ACTION_DELETE_POD && td_error_lacks_permission(err);
 }
 
 void td_history_record_drain_sent(struct td_pod_history *history, int64_t now_ms)
@@ -334,7 +336,7 @@ void td_history_record_action(struct td_pod_history *history, enum td_action act
 	}
 	history->action_failures = 0;
 	history->action_error[0] = '\0';
-	if (err->code == TD_OK && action == TD_ACTION_EVICT)
+	if (err->code == TD_OK && td_action_stops_pod(action))
 		history->evicted = true;
 	if (err->code == TD_OK && action == TD_ACTION_UPDATE_IMAGE) {
 		history->image_updates++;

@@ -73,6 +73,7 @@ struct td_pod_history {
 	 * failures, action_error holds the last error, which the status then reports. */
 	unsigned action_failures;
 	char action_error[sizeof(((struct td_error *)0)->text)];
+	bool may_not_delete;
 };
 
 /* The histories of all selected pods. The struct starts zeroed. */

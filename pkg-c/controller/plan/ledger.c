@@ -94,7 +94,7 @@ void td_ledger_commit(struct td_ledger *ledger, const struct td_snapshot *snapsh
 	target->after_wall_ms = find_newest(snapshot)->created_wall_ms;
 	if (pod->drain.phase != TD_DRAIN_NONE)
 		target->drain_wall_ms = pod->drain.created_wall_ms;
-	if (action == TD_ACTION_EVICT)
+	if (td_action_stops_pod(action))
 		target->evicted = true;
 }
 

@@ -13,7 +13,14 @@ enum td_action {
 	/* Deletes a DrainRequest that has failed or expired, so that another can be created. */
 	TD_ACTION_DELETE_REQUEST,
 	TD_ACTION_EVICT,
+	/* Takes the place of an eviction that a budget refuses (td_must_bypass_budget). */
+	TD_ACTION_DELETE_POD,
 };
+
+static inline bool td_action_stops_pod(enum td_action action)
+{
+	return action == TD_ACTION_EVICT || action == TD_ACTION_DELETE_POD;
+}
 
 /* The situations of a rollout. plan_text.c maps each to a status.reason and a message. Several
  * situations can share a reason. */
@@ -69,6 +76,7 @@ enum td_situation {
 	TD_SITUATION_DRAIN_UNCONFIRMED,
 	TD_SITUATION_EVICTING,
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
+	TD_SITUATION_EVICTING_FOR_MAINTAINER,
 	TD_SITUATION_ACTION_REFUSED,
 
 	/* In the remaining situations, the rollout changes no more pods. Either all pods are up to
@@ -119,6 +127,10 @@ enum td_health td_situation_health(enum td_situation situation);
 /* Writes status.message: the current situation, and what the user can do about it. */
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
 		     char into[TD_PLAN_MESSAGE_MAX]);
+
+/* Writes the message of the Event that says why the pod is deleted past a budget. */
+void td_plan_describe_bypass(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+			     char into[TD_PLAN_MESSAGE_MAX]);
 
 /* These return the SidecarTemplate's status.pods (how many pods there should be) and status.updated
  * (how many match the template). */

@@ -141,6 +141,9 @@ static void describe_failed_check(const struct facts *facts, char *message)
 
 	if (lacks_coordinator)
 		append(message, "TiCDC has no coordinator until %s restarts. ", pod->name);
+	if (is_started && td_has_stuck_maintainer(pod))
+		append(message, "changefeed %s stalls until %s restarts. ", pod->stuck_changefeed,
+		       pod->name);
 	if (is_started && would_be_recreated) {
 		append(message, "%s is %s and gets no work until it restarts, but %s: ", pod->name,
 		       drain_progress(pod),
@@ -284,17 +287,48 @@ static void describe_refused_action(const struct facts *facts, char *message)
 	const struct td_pod_snapshot *pod = facts->pod;
 
 	append_refusal(pod, "a request to the API server keeps failing", message);
-	append(message, ". Fix what the error names. The error: %s", pod->action_error);
+	append(message, ". %s. The error: %s",
+	       pod->may_not_delete
+		       ? "Upgrade the system chart (ticdc-drain-system), which lets the "
+			 "controller delete such a pod"
+		       : "Fix what the error names",
+	       pod->action_error);
 	if (td_only_restart_helps(facts->snapshot, pod))
 		append(message,
 		       ". TiCDC has no coordinator until %s restarts. Delete it now, which "
 		       "bypasses any disruption budget: ",
 		       pod->name);
+	else if (td_has_stuck_maintainer(pod) || (td_pod_looks_empty(pod) && pod->may_not_delete))
+		append(message, ". Replication needs its restart. Delete it now, which bypasses "
+				"any disruption budget: ");
 	else if (td_pod_looks_empty(pod))
 		append(message, ". Only if you cannot wait, replace the empty pod now: ");
 	else
 		return;
 	append_deletion(pod, message);
+}
+
+static void describe_stuck_maintainer(const struct facts *facts, char *message)
+{
+	append(message, "%s is replaced undrained: the maintainer of %s is stuck", facts->pod->name,
+	       facts->pod->stuck_changefeed);
+}
+
+void td_plan_describe_bypass(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
+			     char into[TD_PLAN_MESSAGE_MAX])
+{
+	into[0] = '\0';
+	append(into,
+	       "a PodDisruptionBudget refused the eviction of %s, so the controller has deleted "
+	       "the pod: ",
+	       pod->name);
+	if (td_only_restart_helps(snapshot, pod))
+		append(into, "TiCDC has no coordinator until it restarts");
+	else if (td_has_stuck_maintainer(pod))
+		append(into, "the maintainer of changefeed %s is stuck in it",
+		       pod->stuck_changefeed);
+	else
+		append(into, "it is empty, and the drain of a terminating pod needs its restart");
 }
 
 /* ---- messages about a rollout that changes no more pods ---- */
@@ -500,6 +534,8 @@ static const struct {
 		{"Replacing", TD_HEALTH_PROGRESSING,
 		 .text = "TiCDC has no coordinator and no other capture, so $pod is replaced "
 			 "before it is fully drained"},
+	[TD_SITUATION_EVICTING_FOR_MAINTAINER] = {"Replacing", TD_HEALTH_PROGRESSING,
+						  .describe = describe_stuck_maintainer},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},

@@ -3,6 +3,8 @@
 
 #include "base/clock.h"
 
+#include <string.h>
+
 /* An advance is evidence for this long. That covers two of the controller's polls. */
 #define RECENT_MS 15000
 /* The rollout is stalled once a checkpoint has stood still for this long. */
@@ -28,6 +30,15 @@ static bool replicated_at(const struct td_checkpoint *checkpoint, int64_t wall_m
 {
 	return checkpoint->absent_wall_ms <= wall_ms &&
 	       td_checkpoint_replicated_since(checkpoint, wall_ms);
+}
+
+static bool must_advance(const struct td_checkpoint *checkpoint,
+			 const struct td_progress_input *input)
+{
+	if (input->stuck_changefeed && strcmp(checkpoint->name, input->stuck_changefeed) == 0)
+		return true;
+	return replicated_at(checkpoint, input->start_wall_ms) ||
+	       replicated_at(checkpoint, input->drain_wall_ms);
 }
 
 static void assess_changefeed(const struct td_checkpoints *checkpoints,
@@ -58,8 +69,7 @@ void td_progress_assess(const struct td_checkpoints *checkpoints,
 	for (size_t i = 0; i < checkpoints->count; i++) {
 		const struct td_checkpoint *checkpoint = &checkpoints->at[i];
 
-		if (replicated_at(checkpoint, input->start_wall_ms) ||
-		    replicated_at(checkpoint, input->drain_wall_ms))
+		if (must_advance(checkpoint, input))
 			assess_changefeed(checkpoints, checkpoint, input, ret);
 	}
 }

@@ -15,6 +15,9 @@ struct td_progress_input {
 	/* When the drain of the last replaced pod began. A changefeed that was created or resumed
 	 * during the rollout counts if it replicated at this time. */
 	int64_t drain_wall_ms;
+	/* The changefeed for whose stuck maintainer that pod was replaced, or NULL. It counts even
+	 * if it had stopped before the drain. */
+	const char *stuck_changefeed;
 	/* The last change in any pod's readiness, normally the end of that replacement. Checkpoints
 	 * may stand still until then. */
 	int64_t ready_ms;

@@ -124,32 +124,6 @@ bool td_restart_waits_for_slot(const struct td_pod_snapshot *pod,
 	return pod->needs_destination && (report ? report->waits_for_slot : has_own_hook);
 }
 
-static bool is_destination(const struct td_pod_snapshot *pod)
-{
-	bool is_silent =
-		pod->process == TD_PROCESS_UNREACHABLE || pod->process == TD_PROCESS_NOT_ASKED;
-
-	return !pod->terminating && (pod->process == TD_PROCESS_ALIVE || (is_silent && pod->ready));
-}
-
-/* True if a terminating pod waits for the kept pod, or has no other destination. */
-static bool hinders_terminating_pod(const struct td_snapshot *snapshot,
-				    const struct td_pod_snapshot *kept)
-{
-	bool needs_destination = false;
-	bool has_destination = false;
-
-	for (size_t i = 0; i < snapshot->count; i++) {
-		const struct td_pod_snapshot *pod = &snapshot->pods[i];
-
-		if (pod->waits_for_slot)
-			return true;
-		needs_destination |= pod->needs_destination;
-		has_destination |= pod != kept && is_destination(pod);
-	}
-	return needs_destination && !has_destination;
-}
-
 /* True if the rollout's next drain is that of another pod, and so would wait for the kept pod. If
  * the rollout needs the kept pod, too, it begins with that. */
 static bool hinders_rollout(const struct td_snapshot *snapshot, const struct td_pod_snapshot *kept)
@@ -169,7 +143,9 @@ enum td_restart td_restart_decide(struct td_restart_wish *wish, const struct td_
 {
 	if (!wish->is_taken_out)
 		return TD_RESTART_NOT_DUE;
-	wish->is_cut_short |= hinders_terminating_pod(snapshot, pod);
+	wish->is_cut_short |= td_hinders_terminating_pod(snapshot, pod);
+	if (pod->maintainers == TD_MAINTAINER_STUCK)
+		return TD_RESTART_DUE;
 	if (wish->closed.is_running || wish->is_cut_short || td_is_leaderless(snapshot))
 		return TD_RESTART_DUE;
 	if (!wish->is_time_up && !hinders_rollout(snapshot, pod))

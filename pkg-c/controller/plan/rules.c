@@ -89,7 +89,7 @@ bool td_pod_looks_empty(const struct td_pod_snapshot *pod)
 	return has_valid_proof(pod) && (pod->drain.load == TD_LOAD_EMPTY || sidecar_vouches(pod));
 }
 
-static bool survey_is_fresh(const struct td_snapshot *snapshot)
+bool td_survey_is_fresh(const struct td_snapshot *snapshot)
 {
 	return snapshot->ticdc.surveyed && snapshot->ticdc.age_ms <= TD_FRESH_LOAD_MS;
 }
@@ -97,7 +97,7 @@ static bool survey_is_fresh(const struct td_snapshot *snapshot)
 bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
 	/* Only a fresh survey shows that TiCDC has no new coordinator, which would void a proof. */
-	if (!td_pod_looks_empty(pod) || !survey_is_fresh(snapshot))
+	if (!td_pod_looks_empty(pod) || !td_survey_is_fresh(snapshot))
 		return false;
 	if (has_valid_proof(pod) && pod->drain.load == TD_LOAD_EMPTY)
 		return pod->drain.load_age_ms <= TD_FRESH_LOAD_MS;
@@ -138,9 +138,9 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 {
 	bool only_lacks_sidecar =
 		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
-	/* In an emergency, TiCDC can elect a coordinator only if this drained pod restarts. The pod
-	 * is then replaced even if the new pod gets no working sidecar. */
-	bool is_emergency = td_only_restart_helps(snapshot, pod);
+	/* In an emergency, replication goes on only if this pod restarts. The pod is then replaced
+	 * even if the new pod gets no working sidecar. */
+	bool is_emergency = td_only_restart_helps(snapshot, pod) || td_has_stuck_maintainer(pod);
 
 	if (type == TD_CONDITION_POD_ADMITTED)
 		return !(is_emergency && only_lacks_sidecar);
@@ -153,6 +153,8 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 		return !pod->ticdc_down && !td_replacement_started(pod);
 	if (type == TD_CONDITION_DRAINABLE)
 		return td_find_wrong_values(snapshot) && td_dry_run_guards(pod);
+	if (type == TD_CONDITION_EVICTION_ALLOWED)
+		return !td_must_bypass_budget(snapshot, pod);
 	return true;
 }
 
@@ -204,6 +206,63 @@ bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_p
 	bool is_half_drained = td_replacement_started(pod) && pod->process == TD_PROCESS_DRAINED;
 
 	return is_half_drained && td_is_leaderless(snapshot);
+}
+
+bool td_has_stuck_maintainer(const struct td_pod_snapshot *pod)
+{
+	return pod->maintainers == TD_MAINTAINER_STUCK && td_replacement_started(pod);
+}
+
+static bool is_destination(const struct td_pod_snapshot *pod)
+{
+	bool is_silent =
+		pod->process == TD_PROCESS_UNREACHABLE || pod->process == TD_PROCESS_NOT_ASKED;
+
+	return !pod->terminating && (pod->process == TD_PROCESS_ALIVE || (is_silent && pod->ready));
+}
+
+bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
+				const struct td_pod_snapshot *drained)
+{
+	bool needs_destination = false;
+	bool has_destination = false;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		if (pod->waits_for_slot)
+			return true;
+		needs_destination |= pod->needs_destination;
+		has_destination |= pod != drained && is_destination(pod);
+	}
+	return needs_destination && !has_destination;
+}
+
+/* True if all other pods exist and are Ready, and TiCDC lists another capture that takes work. */
+static bool others_can_take_over(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *stuck)
+{
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+
+		if (pod != stuck && (!pod->ready || pod->terminating))
+			return false;
+	}
+	return !td_pod_is_missing(snapshot) && snapshot->ticdc.has_destination;
+}
+
+bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	const struct td_condition *eviction =
+		snapshot->checks.conditions[TD_CONDITION_EVICTION_ALLOWED];
+
+	if (!eviction || eviction->cause != TD_CAUSE_BUDGET || !td_replacement_started(pod))
+		return false;
+	if (td_only_restart_helps(snapshot, pod))
+		return true;
+	if (td_has_stuck_maintainer(pod))
+		return others_can_take_over(snapshot, pod);
+	return td_hinders_terminating_pod(snapshot, pod);
 }
 
 bool td_drain_is_blocked(const struct td_snapshot *snapshot)

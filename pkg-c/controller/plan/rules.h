@@ -31,6 +31,9 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod);
  * an eviction. */
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 
+/* True if TiCDC's last responses are fresh enough for an eviction. */
+bool td_survey_is_fresh(const struct td_snapshot *snapshot);
+
 /* True if the pod holds no TiCDC work, according to results that are fresh enough for an
  * eviction. */
 bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
@@ -67,10 +70,20 @@ bool td_is_leaderless(const struct td_snapshot *snapshot);
 
 /* True if TiCDC needs this pod to restart before it can elect a coordinator. The controller has
  * begun to drain the pod, which bars its capture from elections, and no other capture can be
- * elected.
- *
- * Only in this case is a pod evicted while it may still have work. */
+ * elected. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+/* True if the controller is replacing the pod, and has itself seen a stuck maintainer in it. Only
+ * this and td_only_restart_helps() let a pod be evicted while it may still have work. */
+bool td_has_stuck_maintainer(const struct td_pod_snapshot *pod);
+
+/* True if a terminating pod waits for the drained pod, or has no other destination. */
+bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
+				const struct td_pod_snapshot *drained);
+
+/* True if a budget has refused the pod's eviction, and replication needs its restart. The budget
+ * counts the pod as healthy, although it takes no work. */
+bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if no work has left the pod that is being drained for a minute, and some of it belongs to a
  * changefeed that stopped replicating before the drain and has stood still for that long. This only

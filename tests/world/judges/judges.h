@@ -18,7 +18,8 @@ void judge_sent(const struct api_request *request);
 void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause);
 void judge_lost_sidecars_step(void); /* every SLOW_TICK_MS */
 void judge_lost_sidecars_changed(const char *plural, const json_t *after);
-void judge_eviction(const struct pod *pod, const struct api_request *request);
+void judge_eviction(const struct pod *pod, const struct api_request *request); /* or a deletion by the controller */
+void judge_budget_refusal(const struct pod *pod);			       /* of an eviction, also as a dry run */
 void judge_image_update(const struct pod *pod, const struct api_request *request);
 
 /* What keeps the rollout from being over; NULL: nothing. */

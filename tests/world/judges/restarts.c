@@ -182,7 +182,7 @@ static bool has_reason_to_end(const struct pod *kept)
 		if (stops_with_work || needs_new_pod || needs_repair || needs_slot || is_taken_out(pod))
 			return true;
 	}
-	return is_last_hope(kept);
+	return is_last_hope(kept) || may_stop_for_maintainer(kept);
 }
 
 void judge_restart(const struct pod *pod)

@@ -1,7 +1,8 @@
 /* The rules of the rollout, checked against the truth of the world.
  *
  *  1. It evicts only a pod that is empty now.                                  rollout_actions.c
- *  2. A drain that it has begun is finished first.                             rollout_actions.c
+ *  2. A drain that it has begun is finished first.                             rollout_actions.c,
+ *                                                                              needed_restarts.c
  *  3. The status is true now.                                                  rollout_status.c
  *  4. Protection is never lost in silence.                                     rollout_status.c
  *  5. It goes on by itself, and replaces no pod more than three times.         rollout.c
@@ -126,6 +127,7 @@ bool is_last_hope(const struct pod *pod);
 bool is_blocked(const struct pod *pod);
 /* True if a check may refuse: the replacement is forbidden or useless, or nothing says what it is. */
 bool may_be_blocked(const struct pod *pod);
+bool may_lose_sidecar(void); /* true if a new pod might get none */
 bool has_had_mishap(void);
 /* True if a dry run is refused for another reason, so that it does not show what it would have
  * got. */
@@ -141,6 +143,9 @@ void judge_progress(const char *what, const struct api_request *request);
 
 void judge_new_drain(const struct pod *target, const struct api_request *request);
 void judge_begun_drains(void);
+void judge_needed_restarts(void);
+void judge_deletion(const struct pod *pod, const struct api_request *request);
+bool was_deleted_past_budget(const char *uid);
 void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request);
 void judge_event(const json_t *event);
 void judge_rollout_status(void);

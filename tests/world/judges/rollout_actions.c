@@ -123,6 +123,8 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 
 	if (record->empty_ms >= oldest_fact_ms(request)) {
 		sim_count("judge: a pod got tables between the last check and its eviction");
+	} else if (may_stop_for_maintainer(pod)) {
+		sim_count("judge: a pod was evicted for its stuck maintainer");
 	} else if (is_fresh(record->last_hope_ms, request)) {
 		sim_count("judge: a pod was evicted because TiCDC had no coordinator");
 		if (is_undisturbed() && !strstr(text_at(world.release.template, "status.message"), "no coordinator"))
@@ -174,15 +176,20 @@ static void judge_proof(const struct pod *pod, const struct api_request *request
 void judge_eviction(const struct pod *pod, const struct api_request *request)
 {
 	const struct pod_record *record = record_of(pod);
+	bool is_deletion = request->verb == TD_KUBE_DELETE;
+	const json_t *options = is_deletion ? request->body : node_at(request->body, "deleteOptions");
 	int tables = work_of(pod);
 
 	note_truth();
 	sim_trace("judge", "%s is evicted with %d tables", pod->name, tables);
 	judge.evicted_ms = sim_now_ms();
 	progress_note_action(request, true);
-	judge_proof(pod, request);
+	if (is_deletion)
+		judge_deletion(pod, request);
+	if (!may_stop_for_maintainer(pod))
+		judge_proof(pod, request);
 	replica_of(pod)->is_last_pod_evicted = true;
-	if (!is_equal(text_at(request->body, "deleteOptions.preconditions.uid"), pod->uid))
+	if (!is_equal(text_at(options, "preconditions.uid"), pod->uid))
 		sim_fail("rule 1: the eviction of %s names no uid, so it could hit the next pod", pod->name);
 	if (tables > 0)
 		judge_eviction_with_work(pod, request);
@@ -206,11 +213,14 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 
 /* ---- rule 2 ---- */
 
+bool may_lose_sidecar(void)
+{
+	return has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_QUOTA_CUT);
+}
+
 bool may_be_blocked(const struct pod *pod)
 {
-	bool loses_sidecar = has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_REFUSED) || has_fault(FAULT_QUOTA_CUT);
-
-	return is_blocked(pod) || loses_sidecar || !world.release.template;
+	return is_blocked(pod) || may_lose_sidecar() || !world.release.template;
 }
 
 /* True if an open DrainRequest says Drained of the process that runs in the pod. */

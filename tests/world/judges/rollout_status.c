@@ -119,6 +119,8 @@ static bool has_cause(const char *reason, const char *uid)
 
 	if (is_equal(reason, "Refused") && (world.traits.refuses_image_updates || is_budget_used_up()))
 		return true;
+	if (is_equal(reason, "BudgetBypassed"))
+		return was_deleted_past_budget(uid);
 	/* A new pod keeps its lack of a sidecar, however long ago the mishap was. */
 	if (is_equal(reason, "InVain") && judge.drifted_new_pods && world.mishap_until_ms[MISHAP_INJECTION])
 		return true;

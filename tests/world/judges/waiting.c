@@ -1,6 +1,6 @@
 /* For what a terminating pod does not wait. gate.c says for what it must.
  *
- *  - A coordinator does not resign for peers that do not respond.
+ *  - A coordinator does not resign for peers that do not respond, or beside a blocked Kafka sink.
  *  - When all pods are terminating, they give up their drains once a successor is overdue.
  *  - A pod gives up its drain if TiCDC refuses it for TiKV's version, or stands still for its own versions.
  *  - A coordinator whose loop is stuck is let go.
@@ -9,9 +9,10 @@
 
 #include <string.h>
 
-#define UNHEARD_MS SECONDS(12) /* a list of captures is up to 5 s old, and requests take their time */
-#define LIST_AGE_MS SECONDS(3) /* a pod that is about to resign lists the captures every 2 s */
-#define OVERDUE_MS SECONDS(29) /* of the documented 30 s */
+#define UNHEARD_MS SECONDS(12)	 /* a list of captures is up to 5 s old, and requests take their time */
+#define LIST_AGE_MS SECONDS(3)	 /* a pod that is about to resign lists the captures every 2 s */
+#define OVERDUE_MS SECONDS(29)	 /* of the documented 30 s */
+#define KAFKA_LAG_MS SECONDS(14) /* the documented 10 s since the last advance, the usual lag, and the age of a list */
 #define GIVING_UP_MS SECONDS(55)
 #define REFUSED_MS SECONDS(90)
 #define RESTART_MS SECONDS(45) /* a proof, the wait for TiCDC's hook, and the last status */
@@ -175,6 +176,10 @@ void judge_own_resignation(const struct pod *pod)
 	/* Such an owner never finishes its resignation, and refuses all requests from then on. */
 	if (cluster_has_version_conflict() && !has_unread_version())
 		sim_fail("%s asks the owner to resign, although the versions conflict", pod->name);
+	if (world.ticdc.arch == CLASSIC && world.traits.has_kafka && is_sink_blocked() &&
+	    !is_recent(world.checkpoint_ms[BLOCKED_FEED], KAFKA_LAG_MS) && has_watched(pod, READ_MS) &&
+	    !is_recent(truth_of(pod)->headless_ms, READ_MS))
+		sim_fail("%s asks the owner to resign, although a Kafka sink is blocked", pod->name);
 	if (pod->capture == world.ticdc.coordinator && !has_heard_peer && !must_free_slot(pod))
 		sim_fail("%s resigns as the coordinator, although no peer responds", pod->name);
 }

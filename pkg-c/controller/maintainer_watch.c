@@ -1,0 +1,84 @@
+/* Feeds a td_stuck_probe with reads of one pod's metrics. */
+#include "controller/maintainer_watch.h"
+
+#include "api/pod_endpoint.h"
+#include "base/text.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define READ_PERIOD_MS 2000
+/* A finding counts for this long after the read that it rests on. */
+#define FINDING_VALID_MS 5000
+
+static_assert(2 * READ_PERIOD_MS < FINDING_VALID_MS, "a single read may fail");
+
+/* Fills in the endpoint of the watched pod's TiCDC. Returns false if the pod has no address. */
+static bool find_endpoint(const struct td_maintainer_watch *watch, struct td_pod_endpoint *storage,
+			  struct td_ticdc_endpoint *ret)
+{
+	const struct td_context *context = watch->queue->context;
+	const struct td_kube_object *pod = td_informer_get(context->pods, watch->pod);
+
+	if (!pod || !td_pod_of(pod)->ip[0])
+		return false;
+	*ret = td_remote_endpoint(context->config, pod, storage);
+	return true;
+}
+
+static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	struct td_maintainer_watch *watch = userdata;
+	const struct td_context *context = watch->queue->context;
+	struct td_pod_endpoint storage;
+	struct td_ticdc_endpoint endpoint;
+
+	watch->call = NULL;
+	td_queue_add(watch->queue);
+	if (err->code != TD_OK || !find_endpoint(watch, &storage, &endpoint))
+		return;
+	watch->read_ms = td_loop_now_ms(context->loop);
+	watch->is_over = !load->counts.maintainers;
+	td_stuck_probe_observe(&watch->probe, context->ticdc, &endpoint, load, watch->read_ms);
+}
+
+static void switch_to(struct td_maintainer_watch *watch, const char *pod, const char *capture)
+{
+	td_ticdc_cancel(watch->call);
+	td_stuck_probe_done(&watch->probe);
+	*watch = (struct td_maintainer_watch){.queue = watch->queue, .sent_ms = TD_NEVER_MS};
+	(void)td_strlcpy_utf8(watch->pod, sizeof(watch->pod), pod);
+	(void)td_strlcpy_utf8(watch->capture, sizeof(watch->capture), capture);
+}
+
+void td_maintainer_watch_run(struct td_maintainer_watch *watch, const struct td_pod_snapshot *pod,
+			     const char *capture, struct td_clock *clock)
+{
+	struct td_pod_endpoint storage;
+	struct td_ticdc_endpoint endpoint;
+
+	if (!pod)
+		switch_to(watch, "", "");
+	else if (strcmp(watch->capture, capture) != 0)
+		switch_to(watch, pod->name, capture);
+	if (watch->is_over || watch->call || !find_endpoint(watch, &storage, &endpoint))
+		return;
+	if (!td_clock_reached_or_wake(clock, watch->sent_ms + READ_PERIOD_MS))
+		return;
+	watch->sent_ms = clock->now_ms;
+	watch->call = td_ticdc_get_load(watch->queue->context->ticdc, &endpoint, watch->capture,
+					on_load, watch);
+}
+
+void td_maintainer_watch_report(const struct td_maintainer_watch *watch, const char *capture,
+				int64_t now_ms, struct td_pod_snapshot *pod)
+{
+	if (!capture[0] || strcmp(watch->capture, capture) != 0 ||
+	    now_ms - watch->read_ms > FINDING_VALID_MS)
+		return;
+	pod->stuck_changefeed = td_stuck_probe_result(&watch->probe);
+	if (pod->stuck_changefeed[0])
+		pod->maintainers = TD_MAINTAINER_STUCK;
+	else if (td_stuck_probe_has_suspect(&watch->probe))
+		pod->maintainers = TD_MAINTAINER_SUSPECT;
+}

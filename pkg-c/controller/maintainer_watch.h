@@ -1,0 +1,32 @@
+/* The controller's own look for a stuck maintainer (ticdc/stuck_probe.h) in the pod that it is to
+ * restart. It reads that pod's metrics for as long as TiCDC drains it and maintainers remain. */
+#ifndef TD_CONTROLLER_MAINTAINER_WATCH_H
+#define TD_CONTROLLER_MAINTAINER_WATCH_H
+
+#include "controller/plan/snapshot.h"
+#include "controller/queue/queue.h"
+#include "ticdc/stuck_probe.h"
+
+/* To initialize the struct, set `queue`, and zero the rest. */
+struct td_maintainer_watch {
+	struct td_queue *queue;
+	/* The name of the pod that is watched, and its capture. Both are "" if there is none. */
+	char pod[TD_NAME_MAX], capture[TD_ID_MAX];
+	struct td_stuck_probe probe;
+	struct td_ticdc_call *call;
+	/* When the last read was sent, and when the last successful read arrived. */
+	int64_t sent_ms, read_ms;
+	/* True once the capture has no maintainers. A draining capture gets no new ones. */
+	bool is_over;
+};
+
+/* Watches this capture of the pod, and reads its metrics if that is due. With a NULL pod, it
+ * watches nothing. */
+void td_maintainer_watch_run(struct td_maintainer_watch *watch, const struct td_pod_snapshot *pod,
+			     const char *capture, struct td_clock *clock);
+
+/* Sets pod->maintainers and pod->stuck_changefeed, if `capture` is the watched capture. */
+void td_maintainer_watch_report(const struct td_maintainer_watch *watch, const char *capture,
+				int64_t now_ms, struct td_pod_snapshot *pod);
+
+#endif

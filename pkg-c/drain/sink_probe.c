@@ -1,0 +1,167 @@
+/* Only the details of a changefeed name its sink, so a round needs a request for each changefeed
+ * that stalls. The probe keeps the checkpoints from round to round, to see them advance. */
+#include "drain/sink_probe.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "ticdc/checkpoints.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A round ends after this time. */
+#define ROUND_MS 3000
+/* A blocked sink stays so for this long while TiCDC does not respond. */
+#define BLOCKED_VALID_MS 15000
+/* So many sinks are read at a time. */
+#define LOOKUPS_MAX 16
+
+struct lookup {
+	struct td_sink_probe *probe;
+	struct td_ticdc_call *call;
+	const char *changefeed;
+};
+
+struct td_sink_probe {
+	const struct td_context *context;
+	td_sink_probe_fn done;
+	void *userdata;
+	struct td_timer *timeout;
+	struct td_checkpoints checkpoints;
+	/* The result of the last round that TiCDC has answered, and when that round began. */
+	char blocked[TD_NAME_MAX];
+	int64_t blocked_ms;
+
+	/* The round in progress. */
+	int64_t began_ms, began_wall_ms;
+	struct td_ticdc_call *list_call;
+	struct td_strv stalled;
+	/* The number of those whose sink has been requested, and has been read. */
+	size_t requested, answered;
+	struct lookup lookups[LOOKUPS_MAX];
+};
+
+static void end_round(struct td_sink_probe *probe)
+{
+	td_timer_disarm(probe->timeout);
+	probe->list_call = td_ticdc_cancel(probe->list_call);
+	for (size_t i = 0; i < LOOKUPS_MAX; i++)
+		probe->lookups[i].call = td_ticdc_cancel(probe->lookups[i].call);
+	td_strv_done(&probe->stalled);
+	probe->requested = 0;
+	probe->answered = 0;
+}
+
+/* Ends the round with the last result, unless that is too old. */
+static void finish(void *userdata)
+{
+	struct td_sink_probe *probe = userdata;
+
+	end_round(probe);
+	if (probe->began_ms - probe->blocked_ms > BLOCKED_VALID_MS)
+		probe->blocked[0] = '\0';
+	probe->done(probe->blocked, probe->userdata);
+}
+
+static void on_sink(bool is_kafka, const struct td_error *err, void *userdata);
+
+static void look_up_next(struct td_sink_probe *probe, struct lookup *lookup)
+{
+	const struct td_context *context = probe->context;
+
+	if (probe->requested == probe->stalled.count)
+		return;
+	lookup->probe = probe;
+	lookup->changefeed = probe->stalled.at[probe->requested++];
+	lookup->call = td_ticdc_check_kafka(context->ticdc, &context->process, lookup->changefeed,
+					    on_sink, lookup);
+}
+
+static void on_sink(bool is_kafka, const struct td_error *err, void *userdata)
+{
+	struct lookup *lookup = userdata;
+	struct td_sink_probe *probe = lookup->probe;
+
+	(void)err;
+	lookup->call = NULL;
+	probe->answered++;
+	if (is_kafka)
+		(void)td_strlcpy_utf8(probe->blocked, sizeof(probe->blocked), lookup->changefeed);
+	if (is_kafka || probe->answered == probe->stalled.count)
+		finish(probe);
+	else
+		look_up_next(probe, lookup);
+}
+
+static void find_stalled(struct td_sink_probe *probe, const struct td_changefeed *changefeeds,
+			 size_t count)
+{
+	td_checkpoints_add_list(&probe->checkpoints, changefeeds, count, probe->began_ms,
+				probe->began_wall_ms);
+	for (size_t i = 0; i < count; i++) {
+		const struct td_checkpoint *checkpoint =
+			td_checkpoints_find(&probe->checkpoints, changefeeds[i].name);
+
+		if (!td_checkpoint_replicated_since(checkpoint, probe->began_wall_ms))
+			td_strv_add(&probe->stalled, &changefeeds[i].name, 1);
+	}
+}
+
+static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
+			   const struct td_error *err, void *userdata)
+{
+	struct td_sink_probe *probe = userdata;
+	const struct td_strv *stalled = &probe->stalled;
+
+	probe->list_call = NULL;
+	if (err->code != TD_OK) {
+		finish(probe);
+		return;
+	}
+	find_stalled(probe, changefeeds, count);
+	probe->blocked_ms = probe->began_ms;
+	if (!td_strv_contains((const char *const *)stalled->at, stalled->count, probe->blocked))
+		probe->blocked[0] = '\0';
+	/* The sink of a running changefeed cannot change, so it is not read again. */
+	if (probe->blocked[0] || !stalled->count) {
+		finish(probe);
+		return;
+	}
+	for (size_t i = 0; i < LOOKUPS_MAX; i++)
+		look_up_next(probe, &probe->lookups[i]);
+}
+
+void td_sink_probe_start(struct td_sink_probe *probe)
+{
+	const struct td_context *context = probe->context;
+
+	end_round(probe);
+	probe->began_ms = td_loop_now_ms(context->loop);
+	probe->began_wall_ms = td_loop_wall_ms(context->loop);
+	probe->list_call = td_ticdc_list_running_changefeeds(context->ticdc, &context->process,
+							     on_changefeeds, probe);
+	td_timer_arm(probe->timeout, ROUND_MS);
+}
+
+struct td_sink_probe *td_sink_probe_new(const struct td_context *context, td_sink_probe_fn done,
+					void *userdata)
+{
+	struct td_sink_probe *probe = td_alloc(sizeof(*probe));
+
+	probe->context = context;
+	probe->done = done;
+	probe->userdata = userdata;
+	probe->timeout = td_timer_new(context->loop, finish, probe);
+	return probe;
+}
+
+struct td_sink_probe *td_sink_probe_free(struct td_sink_probe *probe)
+{
+	if (!probe)
+		return NULL;
+	end_round(probe);
+	td_timer_free(probe->timeout);
+	td_checkpoints_done(&probe->checkpoints);
+	free(probe);
+	return NULL;
+}

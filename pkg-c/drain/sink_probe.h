@@ -1,0 +1,25 @@
+/* Looks for a running changefeed whose Kafka sink seems blocked: it lags by more than
+ * TD_REPLICATING_MS, and its checkpoint has not been seen to advance within that time. A classic
+ * owner that resigns waits for such a sink, and stops all changefeeds meanwhile.
+ *
+ * A round lists the changefeeds, and reads the sinks of those that stall. It never fails: what
+ * TiCDC does not tell in time counts as not blocked, so the resignation goes ahead. */
+#ifndef TD_DRAIN_SINK_PROBE_H
+#define TD_DRAIN_SINK_PROBE_H
+
+#include "api/context.h"
+
+struct td_sink_probe;
+
+/* `changefeed` is the blocked changefeed, or "". */
+typedef void (*td_sink_probe_fn)(const char *changefeed, void *userdata);
+
+struct td_sink_probe *td_sink_probe_new(const struct td_context *context, td_sink_probe_fn done,
+					void *userdata);
+/* Accepts NULL, and returns NULL. */
+struct td_sink_probe *td_sink_probe_free(struct td_sink_probe *probe);
+
+/* Begins a round, and abandons any earlier round. `done` is called once, from the event loop. */
+void td_sink_probe_start(struct td_sink_probe *probe);
+
+#endif

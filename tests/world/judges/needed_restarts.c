@@ -1,0 +1,152 @@
+/* Replication can need the restart of a pod that ticdc-drain has taken out of service.
+ *
+ *  - Such a restart comes soon, whatever a budget says.
+ *  - In no other case does the controller delete a pod, and never before a budget has refused its eviction.
+ *  - A terminating pod with a stuck maintainer is let go. */
+#include "restarts.h"
+#include "rollout.h"
+
+#define STUCK_MS SECONDS(20)   /* a maintainer has been stuck for so long before its pod may stop with work */
+#define LET_GO_MS SECONDS(40)  /* of the 45 s by which such a changefeed may resume later than without a hook */
+#define RESTART_MS SECONDS(40) /* a survey, the checks, and an election that voids the proof */
+#define REPORT_MS SECONDS(5)   /* the controller learns from a report that a pod waits */
+
+static struct need {
+	/* The last time at which each of these was true. */
+	int64_t refused_ms, allowed_ms;
+	/* The last time at which the pod's sidecar could not see a stuck maintainer. */
+	int64_t unseen_ms;
+	struct span unmet;
+	bool was_deleted;
+} needs[PODS_MAX];
+
+static struct need *need_of(const struct pod *pod)
+{
+	return &needs[pod - world.pods];
+}
+
+static bool is_ours_to_restart(const struct pod *pod)
+{
+	return !pod_is_terminating(pod) && (is_taken_out(pod) || is_restart_wanted(pod));
+}
+
+static bool has_stuck_maintainer(const struct pod *pod)
+{
+	return maintainer_stuck_since_ms(pod) != NEVER;
+}
+
+static bool is_held(const struct pod *pod)
+{
+	return pod_is_terminating(pod) && is_serving(&pod->ticdc);
+}
+
+/* True if a terminating pod holds work, and no capture that stays could take it. */
+static bool is_stranded(const struct pod *pod)
+{
+	return is_held(pod) && holds_work(pod) && is_recent(truth_of(pod)->stranded_ms, TICK_MS);
+}
+
+/* True if a terminating pod is not being drained: it waits for TiCDC, or has no destination. */
+static bool waits(const struct pod *pod)
+{
+	bool is_target = world.ticdc.target == pod->capture;
+	bool is_moving = world.ticdc.arch == NATIVE ? is_target : is_recent(truth_of(pod)->work_left_ms, SECOND);
+
+	return is_held(pod) && (!is_moving || is_recent(truth_of(pod)->stranded_ms, TICK_MS));
+}
+
+static bool has_other_pod(const struct pod *pod, bool (*matches)(const struct pod *other))
+{
+	FOR_EACH_REPLICA (other)
+		if (other != pod && matches(other))
+			return true;
+	return false;
+}
+
+static bool is_unready(const struct pod *pod)
+{
+	return !pod->is_shown_ready || pod_is_terminating(pod);
+}
+
+static bool others_can_take_over(const struct pod *pod)
+{
+	return !has_other_pod(pod, is_unready) && !is_pod_missing() && has_destination(pod);
+}
+
+/* The three cases that the manual names. */
+static bool may_pass_budget(const struct pod *pod)
+{
+	if (is_last_hope(pod))
+		return true;
+	if (has_stuck_maintainer(pod))
+		return others_can_take_over(pod);
+	return !holds_work(pod) && has_other_pod(pod, waits);
+}
+
+/* Those of them in which the world leaves no doubt. */
+static bool must_restart(const struct pod *pod)
+{
+	bool is_stuck = !is_recent(maintainer_stuck_since_ms(pod), STUCK_MS) && cluster_has_coordinator();
+
+	if (!is_ours_to_restart(pod) || admission_refuses_successor(pod) || has_fault(FAULT_PAUSED))
+		return false;
+	if (!budget_allows_eviction(pod) && (world.traits.has_old_role || !may_pass_budget(pod)))
+		return false;
+	return is_last_hope(pod) || is_stuck || (is_drained(pod) && has_other_pod(pod, is_stranded) && !may_lose_sidecar());
+}
+
+static void judge_terminating_pod(const struct pod *pod)
+{
+	struct need *need = need_of(pod);
+	bool is_watched = pod->flaw == FLAW_NONE && has_been_sound(pod, 0) && !is_recent(truth_of(pod)->blind_ms, 0);
+	bool is_in_hook = pod->ticdc.state == CONTAINER_IN_HOOK && is_held(pod) && is_draining(pod);
+
+	if (!has_stuck_maintainer(pod) || !is_in_hook || !is_watched || is_recent(truth_of(pod)->headless_ms, SECOND))
+		need->unseen_ms = sim_now_ms();
+	if (!is_recent(need->unseen_ms, LET_GO_MS))
+		sim_fail("%s is still held, although a maintainer is stuck in it", pod->name);
+}
+
+void judge_needed_restarts(void)
+{
+	FOR_EACH_REPLICA (pod) {
+		struct need *need = need_of(pod);
+
+		if (may_pass_budget(pod))
+			need->allowed_ms = sim_now_ms();
+		judge_terminating_pod(pod);
+		if (outlasts(&need->unmet, must_restart(pod) && world.release.template && !is_in_listed_gap(pod),
+			     RESTART_MS))
+			sim_fail("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
+	}
+}
+
+bool may_stop_for_maintainer(const struct pod *pod)
+{
+	return !is_recent(maintainer_stuck_since_ms(pod), STUCK_MS - SECOND);
+}
+
+void judge_budget_refusal(const struct pod *pod)
+{
+	need_of(pod)->refused_ms = sim_now_ms();
+}
+
+bool was_deleted_past_budget(const char *uid)
+{
+	FOR_EACH_POD (pod)
+		if (is_equal(pod->uid, uid))
+			return need_of(pod)->was_deleted;
+	return false;
+}
+
+void judge_deletion(const struct pod *pod, const struct api_request *request)
+{
+	struct need *need = need_of(pod);
+
+	need->was_deleted = true;
+	sim_count("judge: a pod was deleted past a budget");
+	if (need->refused_ms < request->sent_ms - FRESH_MS)
+		sim_fail("budget: %s is deleted, although no budget has refused its eviction", pod->name);
+	if (!may_pass_budget(pod) && need->allowed_ms < request->sent_ms - FRESH_MS - REPORT_MS)
+		sim_fail("budget: %s is deleted, although replication does not need its restart", pod->name);
+}
