@@ -174,10 +174,11 @@ void td_marked_pod_warn(const struct td_context *context, const struct td_core *
 		return;
 	*warned_ms = now_ms;
 	if (core->ending == TD_ENDING_MAINTAINER_STUCK)
-		td_snprintf_utf8(message, sizeof(message),
-				 "%s has a stuck maintainer, so changefeed %s stalls until the pod "
-				 "restarts",
-				 pod.name, core->stuck_changefeed);
+		td_snprintf_utf8(
+			message, sizeof(message),
+			"%s has a stuck maintainer, so changefeed %s may stall until the pod "
+			"restarts",
+			pod.name, core->stuck_changefeed);
 	else
 		td_snprintf_utf8(message, sizeof(message),
 				 "%s runs on after a drain, and takes no work until it restarts, "
