@@ -238,14 +238,17 @@ bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
 	return needs_destination && !has_destination;
 }
 
-/* True if all other pods exist and are Ready, and TiCDC lists another capture that takes work. */
+/* True if all other pods exist and are Ready, and TiCDC lists another capture that takes work. A
+ * terminating pod counts as Ready only while it waits for the stuck drain, which never ends. */
 static bool others_can_take_over(const struct td_snapshot *snapshot,
 				 const struct td_pod_snapshot *stuck)
 {
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-		if (pod != stuck && (!pod->ready || pod->terminating))
+		bool is_leaving = pod->terminating && !pod->waits_for_slot;
+
+		if (pod != stuck && (!pod->ready || is_leaving))
 			return false;
 	}
 	return !td_pod_is_missing(snapshot) && snapshot->ticdc.has_destination;

@@ -65,12 +65,16 @@ static bool has_other_pod(const struct pod *pod, bool (*matches)(const struct po
 
 static bool is_unready(const struct pod *pod)
 {
-	return !pod->is_shown_ready || pod_is_terminating(pod);
+	return !pod->is_shown_ready || (pod_is_terminating(pod) && !waits(pod));
 }
 
 static bool others_can_take_over(const struct pod *pod)
 {
-	return !has_other_pod(pod, is_unready) && !is_pod_missing() && has_destination(pod);
+	int count = 0;
+
+	FOR_EACH_REPLICA (each)
+		count++;
+	return !has_other_pod(pod, is_unready) && count >= wanted_pod_count() && has_destination(pod);
 }
 
 /* The three cases that the manual names. */
