@@ -30,6 +30,7 @@ def _arguments():
     cluster.add_argument("--keyspaces", help="a,b,...: a next-generation kernel, its changefeeds spread over these (3.4); in family C, namespaces")
     cluster.add_argument("--split", type=int, default=0, help="the first so many changefeeds have enable_table_across_nodes")
     cluster.add_argument("--parts", type=_numbers, default=[12], help="a,b,...: the tables of such a changefeed have so many parts, in turn")
+    cluster.add_argument("--sink-uri", action="append", default=[], help="of the first changefeed; repeat it for the next ones")
     cluster.add_argument("--data-sharing", action="store_true", help="debug.event_store.enable_data_sharing")
     cluster.add_argument("--schema", default="", help="db.a,db.b,...: the tables that a new changefeed can name")
     cluster.add_argument("--follow-sigstop", action="store_true", help="a suspended capture takes no table, and in family C obeys no order; needs one pid namespace")
@@ -75,6 +76,8 @@ def _run_cluster(args):
         tables = args.tables // args.changefeeds + (index < args.tables % args.changefeeds)
         cluster.add_changefeed(f"changefeed-{index:03d}", tables, redo=index < args.redo, keyspace=keyspaces[index % len(keyspaces)],
                                splits=index < args.split)
+    for changefeed, uri in zip(cluster.changefeeds.values(), args.sink_uri):
+        changefeed.sink_uri = uri
     done = threading.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: done.set())

@@ -38,6 +38,9 @@ class Capture:
         self.heartbeat_ms = float("-inf")
         self.drain_target = None  # (capture id, epoch), as told by the coordinator
         self.maintainers = set()
+        self.closing = set()  # those of them that have been asked to leave: see closing.py
+        self.stuck = set()  # those of these that never will
+        self.closes_sinks = False  # family C: it has accepted a resignation beside a blocked sink, see sinks.py
         self.triggers = set()  # (changefeed, mode)
         self.dispatchers = set()  # (changefeed, table, mode, part)
         self.preparing = set()  # family C: keys of tables that are on their way here, and that it does not replicate yet
@@ -74,7 +77,11 @@ class Capture:
             self._register((changefeed.id, 0, mode))
 
     def drop_maintainer(self, changefeed, broker_end_ms):
-        self.maintainers.discard(changefeed.id)
+        for maintainers in (self.maintainers, self.closing, self.stuck):
+            maintainers.discard(changefeed.id)
+        self.drop_triggers(changefeed, broker_end_ms)
+
+    def drop_triggers(self, changefeed, broker_end_ms):
         for mode in changefeed.modes:
             if (changefeed.id, mode) in self.triggers:
                 self.triggers.discard((changefeed.id, mode))
@@ -115,6 +122,8 @@ class Capture:
     def clear(self):
         """The process stops: nothing runs here any more."""
         self.maintainers.clear()
+        self.closing.clear()
+        self.stuck.clear()
         self.triggers.clear()
         self.dispatchers.clear()
         self.preparing.clear()

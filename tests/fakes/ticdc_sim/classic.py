@@ -6,6 +6,7 @@ A new owner knows the changefeeds a moment after its election, and nothing of it
 
 from collections import defaultdict
 
+from . import sinks
 from .classic_scheduler import Scheduler
 
 _LOAD_MS = 100
@@ -44,6 +45,8 @@ class Owner:
         """
         if len({capture.version for capture in self._cluster.members()}) > _VERSIONS_MAX:
             return False
+        if sinks.holds_owner(self._cluster, self._coordinator.capture):
+            return False
         return not self._cluster.faults.find("owner_does_not_tick", self._coordinator.capture)
 
     def changefeeds(self):
@@ -73,6 +76,7 @@ class Owner:
         if now < self._tick_ms or not self.ticks():
             return
         if self.is_closed:
+            self._coordinator.capture.closes_sinks = False
             self._cluster.election.resign(self._coordinator.capture)
             return
         self._tick_ms = max(self._tick_ms + _TICK_MS, now)
@@ -92,7 +96,9 @@ class Owner:
 
 def is_halted(cluster):
     """True if there is an owner that does not run its changefeeds. Their checkpoints then stand still."""
-    coordinator = cluster.coordinator()
+    coordinator, leader = cluster.coordinator(), cluster.registered(cluster.election.leader_id())
+    if leader and sinks.holds_owner(cluster, leader):  # also after SIGTERM, when it has no owner object here
+        return True
     return cluster.family.classic and bool(coordinator) and not coordinator.classic.ticks()
 
 

@@ -2,7 +2,7 @@
 
 import json
 
-from . import classic, endpoints, errors, views
+from . import classic, endpoints, errors, sinks, views
 from .endpoints import Response, answer
 from .errors import ApiError
 
@@ -177,8 +177,9 @@ def rebalance(cluster, capture, request, changefeed_id):
 
 
 def resign(cluster, capture, request):
-    """An owner that does not tick stays in office, and refuses all other calls from now on."""
+    """An owner that does not tick, or waits for a sink, stays in office, and refuses all other calls from now on."""
     with cluster.lock:
+        capture.closes_sinks = bool(sinks.blocked(cluster))
         if classic.is_halted(cluster):
             cluster.judge.resign(capture)
             cluster.coordinator().classic.is_closed = True

@@ -7,7 +7,7 @@ import json
 import re
 from dataclasses import dataclass
 
-from . import errors, metrics, tidb, views
+from . import closing, errors, metrics, tidb, views
 from .errors import ApiError
 
 _NAME = re.compile(r"[a-zA-Z0-9]+(-[a-zA-Z0-9]+)*")
@@ -28,7 +28,7 @@ class Response:
 
 def answer(value, status=200, indent=None):
     separators = (",", ": ") if indent else (",", ":")
-    body = json.dumps(value, indent=indent, separators=separators).encode()
+    body = json.dumps(value, indent=indent, separators=separators).replace("&", "\\u0026").encode()  # as Go writes it
     return Response(status, body, "application/json; charset=utf-8")
 
 
@@ -182,7 +182,7 @@ def tables(cluster, capture, request, changefeed_id):
         changefeed = _local_maintainer(cluster, capture, request, changefeed_id)
         if _mode(request) not in changefeed.modes:
             return Response(500)  # a recovered panic
-        return listing(views.tables(cluster, changefeed, _mode(request)))
+        return listing(views.tables(cluster, changefeed, _mode(request), closing.is_closing(changefeed, capture)))
 
 
 def dispatcher_count(cluster, capture, request, changefeed_id):
@@ -212,7 +212,7 @@ def _begin_move_table(cluster, capture, request, changefeed_id, table_id, wait):
     changefeed, mode = _local_maintainer(cluster, capture, request, changefeed_id), _mode(request)
     if mode not in changefeed.modes:
         return None, False
-    if changefeed.closed_on:
+    if closing.is_closing(changefeed, capture):
         raise errors.operator_is_nil("add operator failed")
     span = changefeed.spans.get((table_id, mode, 0)) if changefeed.bootstrapped else None
     if not span and table_id != 0:

@@ -47,6 +47,10 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
     "sink_hangs": {"changefeeds"},  # it takes nothing, and says no error: their checkpoints stand still
+    "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py
+    "long_ddl": {"changefeeds"},  # this and the next two: see closing.py
+    "long_sync_point": {"changefeeds"},
+    "stuck_maintainer": {"changefeeds", "trigger_stops"},
     "slow_maintainer": {"closed_ms", "start_ms"},  # one that moves refuses moves for so long, and then lists only some tables for so long
     "unbootstrapped": {"changefeeds"},  # their maintainers know of nothing but their triggers
     "unrelated_moves": set(),  # capture: all its spans are on their way elsewhere, do not arrive, and turn back when this is off
@@ -93,6 +97,10 @@ class Faults:
     def find(self, name, capture=None):
         """The first fault of that name that applies to this capture."""
         return next((f for f in self._faults if f["name"] == name and self._applies(f, capture)), None)
+
+    def changefeeds(self, *names):
+        """The changefeeds that the faults of these names apply to."""
+        return {changefeed for name in names for changefeed in (self.find(name) or {}).get("changefeeds", ())}
 
     def take(self, name, capture=None):
         """find(), and count it as having acted."""

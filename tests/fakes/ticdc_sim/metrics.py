@@ -6,6 +6,8 @@ ticdc_event_service_dispatcher_count drifts negative, because triggers are decre
 
 from decimal import Decimal
 
+from . import closing
+
 _OLD_NAMES = {
     "ticdc_dispatchermanager_table_dispatcher_count": "ticdc_dispatchermanager_table_event_dispatcher_count",
     "ticdc_dispatchermanager_table_trigger_dispatcher_count": "ticdc_dispatchermanager_table_trigger_event_dispatcher_count",
@@ -84,6 +86,8 @@ def _dispatchers(cluster, capture):
            [("", labels(cf), int(cf in capture.maintainers)) for cf in sorted(capture.maintainer_labels)])
     yield ("ticdc_dispatchermanagermanager_event_dispatcher_manager_count", "gauge", "The number of event dispatcher managers",
            [("", labels(cf.id), 1) for cf in running])
+    yield ("ticdc_ddl_exec_running", "gauge", "Total count of running ddl.",
+           [("", labels(cf.id), int(closing.runs_ddl(cluster, cf, capture))) for cf in running])
     tables, triggers = _counts(capture.dispatchers, 2), _counts(capture.triggers, 1)
     kinds = [(cf.id, mode) for cf in running for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
     yield ("ticdc_dispatchermanager_table_dispatcher_count", "gauge", "The number of table event dispatchers",

@@ -2,7 +2,8 @@
 
 A move: the origin stops, the belief changes to the destination, the destination is created later. For a maintainer, bootstrap comes
 later still. Until then the closed maintainer lists its tables and refuses their moves (QuiesceExcept in maintainer_controller.go), and then
-its successor lists only some. A destination that leaves before the origin stopped ends the move where it was; after that the work is absent.
+its successor lists only some. A maintainer can also stay when it is asked to leave (closing.py).
+A destination that leaves before the origin stopped ends the move where it was; after that the work is absent.
 A process that is dead but still holds its key does not answer, so an operator waits for it.
 
 A table stands still for all of its move: the origin is told to stop first, and takes half of move_ms to close it. The move ends
@@ -13,6 +14,7 @@ See claim_a_native_move_stops_the_table_before_it_arrives.
 
 import zlib
 
+from . import closing
 from .redo import REDO_MODE
 
 _REPORT_MS = 10000  # a capture reports the checkpoints of single tables this often (dispatchermanager/task.go)
@@ -88,16 +90,19 @@ class MaintainerOperator:
         self.kind = "move" if changefeed.maintainer else "add"
         self.origin = changefeed.maintainer or ""
         self.destination = destination.id
-        now, move_ms = cluster.now(), cluster.durations.move_ms
-        self._stop_ms = now + move_ms * 0.4
-        slow = cluster.faults.find("slow_maintainer") or {}
-        self._create_ms = self._stop_ms + slow.get("closed_ms", move_ms * 0.2)
-        self._bootstrap_ms = self._create_ms + slow.get("start_ms", move_ms * 0.4)
+        self._plan_from(cluster.now())
         self.finished = False
         self.stopped = self.kind == "add"
         self._created = False
         if self.stopped:
             changefeed.maintainer = self.destination
+
+    def _plan_from(self, now):
+        move_ms = self.cluster.durations.move_ms
+        self._stop_ms = now + move_ms * 0.4
+        slow = self.cluster.faults.find("slow_maintainer") or {}
+        self._create_ms = self._stop_ms + slow.get("closed_ms", move_ms * 0.2)
+        self._bootstrap_ms = self._create_ms + slow.get("start_ms", move_ms * 0.4)
 
     def touches(self, capture_id):
         return capture_id in (self.origin, self.destination)
@@ -118,6 +123,9 @@ class MaintainerOperator:
         if not destination:
             return True
         if now < self._stop_ms or (origin and not origin.up):
+            return False
+        if origin and closing.stays(self.cluster, self.changefeed, origin):
+            self._plan_from(now)
             return False
         if origin:
             origin.drop_maintainer(self.changefeed, self.cluster.broker_end_ms(origin))

@@ -6,7 +6,7 @@ dead process that still holds its key blocks both.
 
 from collections import Counter
 
-from . import classic, incidents
+from . import classic, closing, incidents
 
 _LAG_MS = 400
 _CATCH_UP_MS = 2000  # in each look, 200 ms apart: what was missed is replicated ten times as fast as time passes
@@ -93,8 +93,7 @@ def look_at_homes(cluster):
             changefeed.redo.step(cluster, moving)
     homeless = {key for key in wanted if not homes[key]}
     absent = {key[0] for key in homeless - moving.keys()}
-    for fault in ("sink_hangs", "sink_fails"):
-        absent.update((cluster.faults.find(fault) or {}).get("changefeeds", ()))
+    absent.update(cluster.faults.changefeeds("sink_hangs", "sink_fails"), closing.stalled(cluster))
     if classic.is_halted(cluster):
         absent.update(cluster.changefeeds)
     _advance_checkpoints(cluster, {cf.id for cf in running} - absent, _CATCH_UP_MS, moving.values())

@@ -6,6 +6,7 @@ States are normal, warning, stopped and finished.
 """
 
 from .redo import RedoLog
+from .sinks import DEFAULT_URI
 
 
 class Span:
@@ -31,6 +32,7 @@ class Changefeed:
         """parts: {table id: its number of parts}."""
         self.id = name
         self.keyspace = "default"
+        self.sink_uri = DEFAULT_URI
         self.splits = False  # enable_table_across_nodes
         self.parts = parts
         self.redo = RedoLog(self, int(created * 1000)) if redo else None

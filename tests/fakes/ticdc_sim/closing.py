@@ -1,0 +1,46 @@
+"""Maintainers that are asked to leave, and stay: for the length of a DDL, or for good.
+
+A maintainer begins to close when the coordinator moves it. From then on it lists its tables without table 0, refuses
+their moves and schedules nothing, while its capture still counts it. That state is in the capture's process, so it
+outlasts a coordinator. Three faults prolong it, each for the changefeeds that it names:
+
+- long_ddl: table 0's dispatcher writes a DDL. The checkpoint stands still, and ticdc_ddl_exec_running is 1.
+- long_sync_point: the same, but no metric shows it. A DDL's blocked write to tidb_cdc.ddl_ts_v1 looks alike.
+- stuck_maintainer: it never leaves, even if the fault is removed. Only the end of its process or a pause helps.
+  With trigger_stops, table 0's dispatcher has stopped, and the maintainer has discarded that status (UpdateStatus in
+  maintainer/replica/replication_span.go). Without it, that dispatcher waits for an acknowledgement that a closing
+  maintainer no longer gives (onBlockStateRequest in maintainer/maintainer.go).
+
+All of this was seen on release-8.5 with a locked MySQL. It is no claim of tests/contract, which cannot lock a sink.
+Not simulated: a maintainer that finishes closing while no coordinator asks it to. It waits for the next move.
+"""
+
+BARRIERS = ("long_ddl", "long_sync_point")
+
+
+def stays(cluster, changefeed, capture):
+    """Asks the maintainer on this capture to leave. Returns True if it is still there."""
+    hang = cluster.faults.find("stuck_maintainer", capture)
+    if hang and changefeed.id in hang.get("changefeeds", ()) and changefeed.id not in capture.stuck:
+        cluster.faults.take("stuck_maintainer", capture)
+        cluster.judge.event("maintainer_stuck", changefeed=changefeed.id, capture_id=capture.id)
+        capture.stuck.add(changefeed.id)
+        if hang.get("trigger_stops"):
+            capture.drop_triggers(changefeed, cluster.broker_end_ms(capture))
+    capture.closing.add(changefeed.id)
+    return changefeed.id in capture.stuck or changefeed.id in cluster.faults.changefeeds(*BARRIERS)
+
+
+def is_closing(changefeed, capture):
+    """True if the maintainer that responds at this capture has been asked to leave."""
+    return changefeed.closed_on is capture or changefeed.id in capture.closing
+
+
+def runs_ddl(cluster, changefeed, capture):
+    """True if this capture is executing a DDL of the changefeed. A maintainer's successor executes it again."""
+    return (changefeed.id, 0) in capture.triggers and changefeed.id in cluster.faults.changefeeds("long_ddl")
+
+
+def stalled(cluster):
+    """Returns the changefeeds whose checkpoints stand still for a barrier or for a closing maintainer."""
+    return cluster.faults.changefeeds(*BARRIERS).union(*(capture.closing for capture in cluster.captures))

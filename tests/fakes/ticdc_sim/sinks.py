@@ -1,0 +1,41 @@
+"""The sinks of changefeeds: their URIs, and a send to Kafka that blocks.
+
+The fault kafka_blocks blocks the DDL sinks of the named changefeeds that run and have a Kafka sink. No response of
+TiCDC shows that, because checkpoints do not wait for it. They stand still only if rows are blocked, too (sink_hangs).
+
+A classic owner that resigns first closes its DDL sinks, and a send to Kafka cannot be cancelled (ddl_sink.go in
+cdc/owner). Until the send returns, the owner stays in office, runs no changefeed, and outlives SIGTERM. An owner that
+was not asked to resign obeys SIGTERM as usual.
+
+All of this was seen on v8.5.7 with a mocked send. It is no claim of tests/contract, which has no Kafka.
+Not simulated: that a pause or a removal blocks the owner alike, and that such an owner ignores a second SIGTERM.
+"""
+
+import re
+
+DEFAULT_URI = "mysql://root:secret@127.0.0.1:3306/"
+_KAFKA_SCHEMES = ("kafka", "kafka+ssl")
+
+
+def masked(uri):
+    """Returns the URI as a changefeed's details show it. Other secrets than these two stay in it (MaskSinkURI)."""
+    scheme, colon, rest = uri.partition(":")
+    rest = re.sub(r"^(//[^:/@]*):[^/@]*@", r"\1:xxxxx@", rest)
+    rest = re.sub(r"([?&]sasl-password)=[^&]*", r"\1=xxxxx", rest)
+    return scheme.lower() + colon + rest
+
+
+def _is_kafka(changefeed):
+    return changefeed.sink_uri.partition(":")[0].lower() in _KAFKA_SCHEMES
+
+
+def blocked(cluster):
+    """Returns the changefeeds whose send to Kafka blocks."""
+    named = cluster.faults.changefeeds("kafka_blocks")
+    return {changefeed.id for changefeed in cluster.changefeeds.values()
+            if changefeed.id in named and changefeed.running() and _is_kafka(changefeed)}
+
+
+def holds_owner(cluster, capture):
+    """True if this capture has accepted a resignation, and still waits for a sink."""
+    return capture.closes_sinks and bool(blocked(cluster))
