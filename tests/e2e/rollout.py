@@ -12,9 +12,9 @@ BUDGETS = f"/apis/policy/v1/namespaces/{NAMESPACE}/poddisruptionbudgets"
 QUOTAS = f"/api/v1/namespaces/{NAMESPACE}/resourcequotas"
 PINGCAP = f"/apis/core.pingcap.com/v1alpha1/namespaces/{NAMESPACE}"
 RELEASE = "release-token"
-# Of the release's own account: what the sidecars may do, and the ClusterRole ticdc-drain-rollout. "create" of pods and "patch" are limited by a policy.
+# Of the release's own account: what the sidecars may do, and the ClusterRole ticdc-drain-rollout. "create", "patch" and "delete" of pods are limited by a policy.
 RIGHTS = {
-    "pods": ["get", "list", "watch", "create", "patch"], "pods/eviction": ["create"], "events": ["create", "patch"],
+    "pods": ["get", "list", "watch", "create", "patch", "delete"], "pods/eviction": ["create"], "events": ["create", "patch"],
     "drainrequests": ["get", "list", "watch", "create", "patch", "delete"], "drainrequests/status": ["patch"], "leases": ["create", "get", "patch"],
     "sidecartemplates": ["get", "list", "watch"], "sidecartemplates/status": ["patch"]}
 OPTIONAL = {"statefulsets": ["list"], "deployments": ["list"], "ticdcgroups": ["list"], "clusters": ["get"], "services": ["get"],

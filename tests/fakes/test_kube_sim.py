@@ -852,6 +852,28 @@ class RolloutTest(PodCase):
         self.evict(201, pod["metadata"]["uid"])
         self.assertIn("deletionTimestamp", self.ready_pod()["metadata"])
 
+    def test_eviction_takes_the_grace_period_of_its_delete_options(self):
+        pod = self.pod([container("cdc", hook="exec sleep infinity")], grace=600)
+        options = {"preconditions": {"uid": pod["metadata"]["uid"]}, "gracePeriodSeconds": 15}
+        self.call(201, "POST", self.path(PODS, self.ns) + "/eviction", {"metadata": {"name": self.ns}, "deleteOptions": options})
+        self.assertEqual(self.ready_pod()["metadata"]["deletionGracePeriodSeconds"], 15)
+
+    def test_limited_account_deletes_only_ticdc_pods_and_no_budget_stops_it(self):
+        pod = self.pod([container("ticdc", hook="exec sleep infinity")], grace=600)
+        self.new_pod("other", dry_run=False)
+        self.call(201, "POST", self.path(BUDGETS), {"metadata": {"name": "b"}, "spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "ticdc"}}}})
+        self.kube.sim("POST", "rights", {"little": {"may": {"pods": ["delete"]}, "limited": True}})
+        self.addCleanup(self.kube.sim, "POST", "rights", {})
+
+        def delete(expected, name, **options):
+            return self.call(expected, "DELETE", self.path(PODS, name), options, Authorization="Bearer little")
+        self.evict(429)
+        delete(422, "other")
+        delete(409, self.ns, preconditions={"uid": "another"})
+        self.assertNotIn("deletionTimestamp", self.ready_pod()["metadata"])
+        deleted = delete(200, self.ns, preconditions={"uid": pod["metadata"]["uid"]}, gracePeriodSeconds=15)
+        self.assertEqual(deleted["metadata"]["deletionGracePeriodSeconds"], 15)
+
     def test_quota_counts_all_pods_and_refuses_in_a_real_servers_words(self):
         limited = {**container("cdc"), "resources": {"limits": {"cpu": "700m"}}}
         self.pod([limited])

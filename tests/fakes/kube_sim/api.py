@@ -18,7 +18,7 @@ from . import errors
 from .errors import ApiError
 from .evictions import evict
 from .resources import PODS, REVIEWS, Target, parse_path
-from .rights import check_change, check_creation
+from .rights import check_change, check_creation, check_deletion
 from .selectors import compile_selector
 from .watch import DEFAULT_TIMEOUT_SECONDS, Watch
 
@@ -238,6 +238,8 @@ def _delete(sim, call, body, _content_type):
     grace = options.get("gracePeriodSeconds")
     if grace is None:
         grace = _number(call, "gracePeriodSeconds")
+    if call.limited and target.resource is PODS:
+        check_deletion(sim.store.get(PODS, target.namespace, target.name))
     obj, gone = sim.store.delete(target.resource, target.namespace, target.name, grace, preconditions.get("uid"),
                                  preconditions.get("resourceVersion"))
     if gone and target.resource.plural != "pods":  # pods alone answer with the object itself

@@ -2,7 +2,7 @@
 
 Claims: RBAC's refusals, in a real API server's words; and of an account that is "limited" the ValidatingAdmissionPolicy ticdc-drain-rollout of
 charts/ticdc-drain/cluster/crd.yaml: it makes pods as dry runs alone, and changes nothing of a pod but the image and the marks of a sidecar that has some.
-Leaves out resourceNames, roles and bindings as objects.
+It deletes only TiCDC's pods. Leaves out which release a sidecar belongs to, resourceNames, roles and bindings as objects.
 """
 
 from .errors import ApiError
@@ -49,6 +49,13 @@ def check_change(old, new):
     """Of a pod, by a limited account."""
     if MARKS[0] not in (old["metadata"].get("annotations") or {}) or _rest(old) != _rest(new):
         _refuse(old["metadata"]["name"], "of a pod it changes the image and the marks of a sidecar that a SidecarTemplate has brought, and nothing else")
+
+
+def check_deletion(pod):
+    """Of a pod, by a limited account. An eviction is no deletion to the policy."""
+    has_sidecar = MARKS[0] in (pod["metadata"].get("annotations") or {})
+    if not has_sidecar and not any(container["name"] == "ticdc" for container in pod["spec"]["containers"]):
+        _refuse(pod["metadata"]["name"], "it deletes only pods with an injected sidecar, or with a container named ticdc")
 
 
 def check_creation(target, dry_run):
