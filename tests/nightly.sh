@@ -23,6 +23,7 @@ for simulation in simulate simulate-controller simulate-reports simulate-restart
 done
 step simulate-moves FIRST="$first" SEEDS=$((seeds / 10 + 1)) # its lives take ten times as long
 step costs
+step e2e-repeats
 step contract
 step unit-arm64
 step test-cluster CLUSTERS=2
