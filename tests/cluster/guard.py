@@ -128,6 +128,8 @@ def wrongs(cluster):
     """Yields what is wrong."""
     admin, account = install(cluster)
     unmarked = {**POD, "metadata": {"name": "unmarked"}}
+    tikv = {**POD, "metadata": {"name": "tikv"}, "spec": {"containers": [{"name": "tikv", "image": "tikv:1"}]}}
+    renamed = {**NATIVE, "metadata": {**POD["metadata"], "name": "renamed"}, "spec": {**NATIVE["spec"], "containers": [{"name": "cdc", "image": "ticdc:1"}]}}
     image, label, other_label = ([{"op": "add", "path": path, "value": "x"}] for path in ("/spec/containers/1/image", "/metadata/labels/x", "/metadata/labels/y"))
     binding = {"metadata": {"name": "x"}, "subjects": [{"kind": "ServiceAccount", "name": "admin", "namespace": NS}],
                "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "system:node"}}
@@ -148,7 +150,13 @@ def wrongs(cluster):
             (account, 200, "PATCH", f"{TEMPLATES}/ticdc-drain/status", {"status": {"reason": "Looking"}}, MERGE),
             (account, 403, "PATCH", f"{TEMPLATES}/ticdc-drain", {"spec": {"rollout": "AllPods"}}, MERGE),
             (account, 403, "GET", f"/api/v1/namespaces/{NS}/secrets", None),
-            (account, 403, "DELETE", f"{PODS}/native", None),
+            (admin, 201, "POST", PODS, tikv),
+            (admin, 201, "POST", PODS, renamed),
+            (account, 422, "DELETE", f"{PODS}/tikv", None),
+            (account, 403, "DELETE", PODS, None),
+            (account, 200, "DELETE", f"{PODS}/unmarked", None),
+            (account, 200, "DELETE", f"{PODS}/renamed", None),
+            (admin, 200, "DELETE", f"{PODS}/tikv", None),
             (account, 201, "POST", f"{PODS}/native/eviction", eviction),
             (admin, 403, "POST", f"/apis/rbac.authorization.k8s.io/v1/namespaces/{NS}/rolebindings", binding)):
         status, answer = cluster.ask(*question, token=who)

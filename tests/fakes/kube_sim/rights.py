@@ -2,7 +2,7 @@
 
 Claims: RBAC's refusals, in a real API server's words; and of an account that is "limited" the ValidatingAdmissionPolicy ticdc-drain-rollout of
 charts/ticdc-drain/cluster/crd.yaml: it makes pods as dry runs alone, and changes nothing of a pod but the image and the marks of a sidecar that has some.
-It deletes only TiCDC's pods. Leaves out which release a sidecar belongs to, resourceNames, roles and bindings as objects.
+It deletes only TiCDC's pods. Leaves out resourceNames, roles and bindings as objects.
 """
 
 from .errors import ApiError
