@@ -24,7 +24,7 @@ def stop_a_running_rollout(world):
 
 
 def switch_off_and_on(world):
-    run(world, "operations.md", "Switch it off")
+    run(world, "operations.md", "Switch it off", index=1)
     wait_for("a new pod gets no sidecar", lambda: world.would_be() == ["ticdc"], 60)
     run(world, "tasks.md", "Change a value")
     wait_for("a new pod gets the sidecar again", lambda: "ticdc-drain" in world.would_be(), 60)
