@@ -6,6 +6,8 @@ from check_plugin import Managed
 STARTED, BEFORE, AFTER = "2030-01-01T00:00:00Z", "2029-12-31T23:59:59Z", "2030-01-01T00:01:00Z"
 DELETION = r"kubectl -n \S+ --kubeconfig \S+ delete pod ticdc-1(; kubectl -n \S+ --kubeconfig \S+ delete drain \S+)?\n"
 CANNOT_CANCEL = "too late. TiCDC cannot cancel the drain, and gives the pod no work until it restarts"
+STUCK = {"phase": "Undrained", "reason": "Undrainable",
+         "conditions": [{"type": "MaintainerStuck", "status": "True", "message": "orders"}]}
 
 
 def hours_ago(hours):
@@ -27,7 +29,7 @@ class DrainedPod(Managed):
 
     def request(self, name="by-hand", time=AFTER, purpose="maintenance", spec=(), **status):
         status = {"phase": "Drained", "reason": "ProvenEmpty", "podUID": self.uid, **status}
-        status["conditions"] = [{"type": "Drained", "lastTransitionTime": time}]
+        status["conditions"] = [{"type": "Drained", "lastTransitionTime": time}, *status.get("conditions", [])]
         self.api.add("drainrequests", name, spec={"podName": "ticdc-1", "reason": purpose, **dict(spec)}, status=status)
 
     def run_commands(self):
@@ -97,6 +99,25 @@ class DrainedPod(Managed):
         self.assert_named("Once a new DrainRequest shows it as Drained")
         self.request()
         self.assert_named()
+
+    def test_a_stuck_maintainer_needs_the_deletion_also_without_a_sidecar(self):
+        self.pod["status"]["containerStatuses"][1].update(ready=False, state={"terminated": {"exitCode": 0}})
+        self.request(**STUCK)
+        results = self.run_commands()
+        self.assertEqual([done.returncode for done in results], [1, 0, 0], results)
+        for done in results:
+            self.assertRegex(done.stdout, f"ticdc-1 has a stuck maintainer, .* orders .* To restart it: {DELETION}")
+
+    def test_a_stuck_maintainer_ends_with_its_process(self):
+        self.request(time=BEFORE, **STUCK)
+        self.request("of-the-earlier-pod", podUID="earlier", **STUCK)
+        self.assert_not_named()
+
+    def test_the_command_that_ends_a_hanging_owner_is_kept(self):
+        self.request(phase="Pending", reason="MovingOwnership",
+                     message="To let another pod take over: kubectl delete pod ticdc-1 --grace-period=5. More")
+        self.assertRegex(self.run_plugin("explain", "ticdc-1").stdout,
+                         r"take over: kubectl .* delete pod ticdc-1 --grace-period=5\. More")
 
     def test_the_pod_was_replaced(self):
         self.warn(uid="earlier")
