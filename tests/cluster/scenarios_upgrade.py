@@ -92,12 +92,20 @@ def scenario_upgrade_and_go_back(name):
         return world.finish()
 
 
+def skip_releases(name, tag):
+    with Rollout(name, rollout=None, deploy=False, pods=2) as world:
+        upgrade_undo_and_upgrade(world, tag)
+        return world.finish()
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
+def scenario_upgrade_from_0_7_0(name):
+    return skip_releases(name, "0.7.0")
+
+
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
 def scenario_upgrade_from_0_4_0(name):
-    """An upgrade may skip a release."""
-    with Rollout(name, rollout=None, deploy=False, pods=2) as world:
-        upgrade_undo_and_upgrade(world, "0.4.0")
-        return world.finish()
+    return skip_releases(name, "0.4.0")
 
 
 def scenario_deleted_during_a_sidecars_restart(name):
