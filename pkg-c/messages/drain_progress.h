@@ -2,18 +2,11 @@
 #ifndef TD_MESSAGES_DRAIN_PROGRESS_H
 #define TD_MESSAGES_DRAIN_PROGRESS_H
 
-#include "coordinator/core.h"
+#include "coordinator/holdup.h"
 #include "messages/drain_types.h"
 
-void td_drain_describe_waiting(const struct td_core *core, const char *pod,
-			       struct td_drain_status *ret);
-
-void td_drain_describe_successor(const struct td_core *core, const char *pod,
-				 struct td_drain_status *ret);
-
-/* For a coordinator that cannot list the captures. */
-void td_drain_describe_failing_list(const struct td_core *core, const char *pod,
-				    struct td_drain_status *ret);
+void td_drain_describe_holdup(const struct td_core *core, enum td_holdup holdup, const char *pod,
+			      struct td_drain_status *ret);
 
 void td_drain_describe_moving_ownership(const struct td_core *core, const char *pod,
 					struct td_drain_status *ret);

@@ -1,0 +1,117 @@
+/* These predicates only read the core. They schedule no request, and end no drain. */
+#include "coordinator/holdup.h"
+
+bool td_core_holds_work(const struct td_core *core)
+{
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms && td_work_counts_nonzero(&core->counts);
+}
+
+bool td_core_is_refused(const struct td_core *core)
+{
+	bool has_coordinator =
+		core->peers.coordinator[0] && !core->polls[TD_REQUEST_CAPTURES].failing_ms;
+	/* How long requests may fail before another pod is asked to take over. No pod can drain
+	 * without a TiCDC coordinator, so allow time for an election. */
+	int64_t span_ms = TD_TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
+
+	/* A failing /status matters only while the capture ID is unknown. With the ID, the drain
+	 * can be requested through other captures. */
+	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) ||
+	       td_core_failing_for(core, TD_REQUEST_DRAIN, span_ms) ||
+	       (!core->status.id[0] &&
+		td_core_failing_for(core, TD_REQUEST_STATUS, TD_TRANSIENT_MS));
+}
+
+bool td_core_cannot_list_captures(const struct td_core *core)
+{
+	return core->status.is_coordinator &&
+	       td_core_failing_for(core, TD_REQUEST_CAPTURES, TD_TRANSIENT_MS);
+}
+
+/* True if another capture is marked in a pod that is not being deleted. A classic capture reports
+ * Draining even when it is empty, so slot_pod_stays misses it. */
+static bool has_mark_that_stays(const struct td_peers *peers)
+{
+	/* A silent capture may be the predecessor of the process that runs in its pod now. */
+	if (peers->has_unresponsive || !peers->slot_pod[0])
+		return false;
+	return peers->has_marked && !peers->has_drained;
+}
+
+bool td_core_waits_for_restart(const struct td_core *core)
+{
+	/* A terminating pod of the new architecture frees the slot itself. */
+	bool can_go_ahead = core->family != TD_FAMILY_CLASSIC && core->desired.pod_terminating &&
+			    !core->no_destination_ms;
+
+	if (can_go_ahead || core->family == TD_FAMILY_MANAGED || core->peers.has_draining)
+		return false;
+	return core->peers.slot_pod_stays || has_mark_that_stays(&core->peers);
+}
+
+bool td_core_is_blocked_by_mark(const struct td_core *core)
+{
+	bool moves_fail = core->skipped.cause != TD_SKIPPED_NONE ||
+			  td_core_failing_for(core, TD_REQUEST_MOVE, TD_TRANSIENT_MS);
+
+	return moves_fail && td_core_moves_by_table(core) && td_core_waits_for_restart(core);
+}
+
+static bool is_pending(const struct td_core *core)
+{
+	return core->state <= TD_STATE_ASKING;
+}
+
+static bool is_moving(const struct td_core *core)
+{
+	return core->state == TD_STATE_MOVING || core->state == TD_STATE_HANDING_OFF;
+}
+
+static bool is_under_way(const struct td_core *core)
+{
+	return is_pending(core) || is_moving(core) || core->state == TD_STATE_PROVING;
+}
+
+static bool is_held_up_by_versions(const struct td_core *core)
+{
+	bool would_move = is_under_way(core) || core->state == TD_STATE_DRY_RUN;
+
+	return would_move && core->state != TD_STATE_IDLE && td_core_holds_work(core) &&
+	       td_core_has_version_conflict(core);
+}
+
+/* True if the drain is prepared, and would begin if TiCDC and the other pods let it. */
+static bool waits_to_begin(const struct td_core *core)
+{
+	if (core->state == TD_STATE_MOVING_OWNERSHIP)
+		return td_core_request_waits(core);
+	return core->state == TD_STATE_ASKING;
+}
+
+static enum td_holdup holdup_of_beginning(const struct td_core *core)
+{
+	if (td_core_is_refused(core) ||
+	    td_core_failing_for(core, TD_REQUEST_DRAIN, TD_TRANSIENT_MS))
+		return TD_HOLDUP_FAILING_CALLS;
+	if (core->peers.slot_pod[0] || td_core_waits_for_slot(core))
+		return TD_HOLDUP_SLOT;
+	return TD_HOLDUP_NONE;
+}
+
+enum td_holdup td_core_holdup(const struct td_core *core)
+{
+	if (is_held_up_by_versions(core))
+		return TD_HOLDUP_VERSIONS;
+	if (is_pending(core) && td_core_stays_in_office(core, TD_TRANSIENT_MS))
+		return TD_HOLDUP_RESIGNATION;
+	if (is_pending(core) && td_core_cannot_list_captures(core))
+		return TD_HOLDUP_CAPTURE_LIST;
+	/* An empty pod needs no destination: it stops after its proof. */
+	if (is_under_way(core) && td_core_awaits_successor(core) && !td_core_looks_empty(core))
+		return TD_HOLDUP_NEW_POD;
+	if (waits_to_begin(core))
+		return holdup_of_beginning(core);
+	if (is_moving(core) && td_core_is_blocked_by_mark(core))
+		return TD_HOLDUP_SLOT;
+	return TD_HOLDUP_NONE;
+}
