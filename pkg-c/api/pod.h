@@ -101,6 +101,10 @@ void td_pod_from_json(const json_t *object, void *value);
 const struct td_pod *td_pod_of(const struct td_kube_object *object);
 bool td_pod_is_terminating(const struct td_kube_object *object);
 
+/* True if the pod is a TiCDC server that has not ended, on a node that is not lost. Waiting for any
+ * other pod could last until a person acts. */
+bool td_pod_may_serve(const struct td_pod *pod);
+
 /* When a terminating pod was deleted, by the API server's clock. */
 int64_t td_pod_deleted_wall_ms(const struct td_pod *pod);
 

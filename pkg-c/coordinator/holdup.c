@@ -83,6 +83,8 @@ static bool is_held_up_by_versions(const struct td_core *core)
 /* True if the drain is prepared, and would begin if TiCDC and the other pods let it. */
 static bool waits_to_begin(const struct td_core *core)
 {
+	if (core->state == TD_STATE_IDENTIFYING)
+		return td_core_awaited_pod(core);
 	if (core->state == TD_STATE_MOVING_OWNERSHIP)
 		return td_core_request_waits(core);
 	return core->state == TD_STATE_ASKING;
@@ -93,7 +95,7 @@ static enum td_holdup holdup_of_beginning(const struct td_core *core)
 	if (td_core_is_refused(core) ||
 	    td_core_failing_for(core, TD_REQUEST_DRAIN, TD_TRANSIENT_MS))
 		return TD_HOLDUP_FAILING_CALLS;
-	if (core->peers.slot_pod[0] || td_core_waits_for_slot(core))
+	if (td_core_awaited_pod(core) || core->peers.slot_pod[0] || td_core_waits_for_slot(core))
 		return TD_HOLDUP_SLOT;
 	return TD_HOLDUP_NONE;
 }

@@ -8,6 +8,7 @@
 #include "drain/driver.h"
 #include "drain/full_stop.h"
 #include "drain/outcome.h"
+#include "drain/restart_queue.h"
 #include "drain/status_writer.h"
 #include "drain/termination.h"
 #include "kube/reflector.h"
@@ -39,6 +40,7 @@ struct td_target {
 	struct td_standstill last_standstill;
 	struct td_status_writer *report, *request, *duplicate;
 	struct td_active_request active;
+	struct td_restart_queue queue;
 
 	struct td_termination termination;
 	struct td_full_stop full_stop;

@@ -182,7 +182,8 @@ static void a_terminating_pod_ends_the_hold_only_if_it_needs_that(void **state)
 	test->pods[1].waits_for_slot = true;
 	assert_int_equal(decide_at(test, 0), TD_RESTART_DUE);
 	test->pods[1].waits_for_slot = false;
-	assert_int_equal(decide_at(test, 1), TD_RESTART_DUE);
+	test->pods[2].process = TD_PROCESS_ALIVE;
+	assert_int_equal(decide_at(test, 1), TD_RESTART_NOT_DUE);
 }
 
 /* After an election two drains can be in effect, and the drain with a request may wait for the other. */

@@ -138,15 +138,15 @@ static bool hinders_rollout(const struct td_snapshot *snapshot, const struct td_
 	return replaces_pods && td_pod_need(snapshot->mode, next) == TD_NEED_NEW_POD;
 }
 
-enum td_restart td_restart_decide(struct td_restart_wish *wish, const struct td_snapshot *snapshot,
+enum td_restart td_restart_decide(const struct td_restart_wish *wish,
+				  const struct td_snapshot *snapshot,
 				  const struct td_pod_snapshot *pod)
 {
 	if (!wish->is_taken_out)
 		return TD_RESTART_NOT_DUE;
-	wish->is_cut_short |= td_hinders_terminating_pod(snapshot, pod);
-	if (pod->maintainers == TD_MAINTAINER_STUCK)
+	if (wish->closed.is_running || pod->maintainers == TD_MAINTAINER_STUCK)
 		return TD_RESTART_DUE;
-	if (wish->closed.is_running || wish->is_cut_short || td_is_leaderless(snapshot))
+	if (td_hinders_terminating_pod(snapshot, pod) || td_is_leaderless(snapshot))
 		return TD_RESTART_DUE;
 	if (!wish->is_time_up && !hinders_rollout(snapshot, pod))
 		return TD_RESTART_NOT_DUE;

@@ -24,9 +24,6 @@ struct td_restart_wish {
 	/* True if the process still runs, and takes no work until it restarts. */
 	bool is_taken_out;
 	bool is_time_up;
-	/* True once a terminating pod has needed the restart. That pod may go on by a detour, such
-	 * as an election, which must not begin the hold again. */
-	bool is_cut_short;
 };
 
 struct td_restart_input {
@@ -48,7 +45,8 @@ bool td_restart_waits_for_slot(const struct td_pod_snapshot *pod,
 			       const struct td_drainrequest *report);
 
 /* Returns the value for pod->restart. Call it when all pods have been observed. */
-enum td_restart td_restart_decide(struct td_restart_wish *wish, const struct td_snapshot *snapshot,
+enum td_restart td_restart_decide(const struct td_restart_wish *wish,
+				  const struct td_snapshot *snapshot,
 				  const struct td_pod_snapshot *pod);
 
 #endif

@@ -9,6 +9,7 @@
 #define REQUEST_MS SECONDS(60)
 #define AWAY_MS SECONDS(400) /* then the user comes back, and deletes the pods that the controller cannot know of */
 #define LONG_HOLD_S 3600     /* outlasts any life */
+#define ELECTIONS_MAX 2	     /* in a rolling restart */
 #define FOR(seconds) .duration_ms = SECONDS(seconds)
 #define AFTER(seconds) .delay_ms = SECONDS(seconds)
 #define STUCK_MOVES                                                                                                         \
@@ -58,6 +59,14 @@ static const struct script scripts[] = {
 	{"all pods, classic", 3, .is_for_all_pods = true, .mode = MODE_NEW_PODS, .traits.arch = CLASSIC},
 	{"all pods, in Look", 3, .is_for_all_pods = true, .mode = MODE_LOOK, .lacks_sidecars = true,
 	 .traits.join_delay_ms = SECONDS(40)},
+	{"all of five pods, with a budget", 5, .is_for_all_pods = true, .replicas = 5, .mode = MODE_ALL_PODS,
+	 .traits.has_budget = true},
+	{"all of five pods, classic, with a hold", 5, .hold_s = 20, .is_for_all_pods = true, .replicas = 5,
+	 .mode = MODE_ALL_PODS, .traits.arch = CLASSIC},
+	{"all pods, and a replacement that is created late", 3, .is_for_all_pods = true, .mode = MODE_ALL_PODS,
+	 .faults = {{FAULT_PODS_REFUSED, MOMENT_EVICTED, FOR(80), .delay_ms = 1}}},
+	{"both of two pods, with a budget and slow replacements", 2, .is_for_all_pods = true, .replicas = 2,
+	 .mode = MODE_ALL_PODS, .traits = {.has_budget = true, .join_delay_ms = SECONDS(40)}},
 	{"both of two pods, with a hold", 2, .hold_s = 90, .is_for_all_pods = true, .replicas = 2, .mode = MODE_ALL_PODS},
 	{"a terminating pod waits for the slot", 1, .hold_s = LONG_HOLD_S, .mode = MODE_ALL_PODS,
 	 .sequel = DELETES_IT_IF_NO_POD_WAITS,
@@ -105,14 +114,12 @@ static void finish(void *userdata)
 		(void)api_delete("drainrequests", pod->name);
 }
 
-/* A terminating coordinator resigns, which can free the slot before its pod has waited. The hold then rightly goes on. */
+/* An election can free the slot, and the pod is then rightly kept. gate.c judges the terminating pod's wait. */
 static void follow_terminating_pod(void *userdata)
 {
 	FOR_EACH_POD (pod) {
 		const struct record *report = report_of(pod);
 
-		if (report && is_equal(text_at(report->object, "status.reason"), "WaitingForSlot"))
-			return;
 		if (report && pod->is_gone) {
 			finish(userdata);
 			return;
@@ -173,6 +180,27 @@ static void come_back(void *userdata)
 	sim_after(SECONDS(60), come_back, userdata);
 }
 
+/* ---- a rolling restart ---- */
+
+static void judge_rolling_restart(void *userdata)
+{
+	static int64_t elected_ms;
+	static int elections;
+	int in_service = 0;
+
+	FOR_EACH_REPLICA (pod)
+		in_service += is_serving(&pod->ticdc) && truth_of(pod)->has_joined && !is_draining(pod);
+	elections += elected_ms && world.elected_ms != elected_ms;
+	elected_ms = world.elected_ms;
+	if (in_service < wanted_pod_count() - 1)
+		sim_fail("restart: only %d of %d captures are in service", in_service, wanted_pod_count());
+	if (elections > ELECTIONS_MAX)
+		sim_fail("restart: the requests have cost %d elections", elections);
+	if (world.costs[COST_STOPS_WITH_WORK])
+		sim_fail("restart: a pod of a rolling restart has stopped with work");
+	sim_after(TICK_MS, judge_rolling_restart, userdata);
+}
+
 /* ---- the lives ---- */
 
 static void draw_life(void)
@@ -204,6 +232,8 @@ static void follow_script(void)
 	release_install(script.mode, SETUP_MS);
 	for (const struct fault_plan *fault = script.faults; fault->duration_ms; fault++)
 		faults_add(*fault);
+	if (script.is_for_all_pods)
+		sim_after(REQUEST_MS, judge_rolling_restart, NULL);
 }
 
 static void live(void)

@@ -1,0 +1,41 @@
+/* Orders the DrainRequests with restartAfterSeconds, so that requests for several pods are a
+ * rolling restart. The daemons do not talk to each other: each computes the same order from its
+ * caches. The core adds what TiCDC shows, and does the waiting (coordinator/turn.c). */
+#ifndef TD_DRAIN_RESTART_QUEUE_H
+#define TD_DRAIN_RESTART_QUEUE_H
+
+#include "api/context.h"
+#include "api/drainrequest.h"
+#include "base/text.h"
+#include "coordinator/core.h"
+
+/* What a waiting request remembers. The struct starts zeroed. */
+struct td_restart_queue {
+	/* The pod that was last seen terminating. The name is "" if there was none. */
+	struct {
+		char name[TD_NAME_MAX], uid[TD_UID_MAX];
+		int64_t deleted_wall_ms, seen_ms;
+	} leaving;
+	/* The uid of the request that is first in line, and since when it could have begun. */
+	char first[TD_UID_MAX];
+	int64_t first_since_ms;
+	/* The sorted uids of the requests that have lost their turn. */
+	struct td_strv passed_over;
+	/* The pod that is waited for, and when that wait gets its next Warning. */
+	char awaited[TD_NAME_MAX];
+	int64_t warning_due_ms;
+};
+
+/* Computes the place of the context's pod in the line. Call it in each reconcile while that pod's
+ * request has yet to drain it. */
+void td_restart_queue_update(struct td_restart_queue *queue, const struct td_context *context,
+			     const struct td_core *core, struct td_restart_turn *ret);
+
+/* Records the Warning WaitingForSlot with this message, if the core has long waited for one pod. */
+void td_restart_queue_warn(struct td_restart_queue *queue, const struct td_context *context,
+			   const struct td_core *core, const char *message);
+
+/* Forgets everything. The queue can then be used again. */
+void td_restart_queue_done(struct td_restart_queue *queue);
+
+#endif

@@ -1,0 +1,122 @@
+/* The order of the requests with restartAfterSeconds, as ticdc-0 sees it. */
+#include "drain_cluster.h"
+#include "drain_objects.h"
+
+#include "drain/restart_queue.h"
+
+#define HEALTHY(n) POD(n, "", RUNS, RUNS, READY)
+#define UNREADY(n) POD(n, "", RUNS, DOWN, NOT_READY)
+#define BOTH HEALTHY(0) "," HEALTHY(1)
+#define REQUEST_AT(n, second, spec, status)                                                                                 \
+	"{'metadata':{'name':'r" #n "','uid':'r" #n "','creationTimestamp':'2026-01-01T10:00:0" #second "Z'},"              \
+	"'spec':{" spec "'podName':'ticdc-" #n "'},'status':{" status "}}"
+#define RESTART(n, second, status) REQUEST_AT(n, second, "'restartAfterSeconds':0,", status)
+#define OWN RESTART(0, 5, "") ","
+
+struct test {
+	struct cluster cluster;
+	struct td_restart_queue queue;
+	struct td_core core;
+};
+
+static void start(struct test *test, const char *pods, const char *drains)
+{
+	*test = (struct test){.core.state = TD_STATE_IDENTIFYING};
+	cluster_start(&test->cluster, pods, drains, NULL, NULL);
+}
+
+static const struct td_restart_turn *reconcile_for(struct test *test, int seconds)
+{
+	for (int i = 0; i < seconds; i++) {
+		struct td_restart_turn turn;
+
+		(void)cluster_run(&test->cluster, 1000);
+		td_restart_queue_update(&test->queue, &test->cluster.context, &test->core, &turn);
+		test->core.desired.turn = turn;
+		td_restart_queue_warn(&test->queue, &test->cluster.context, &test->core, "it waits");
+	}
+	return &test->core.desired.turn;
+}
+
+static void stop(struct test *test)
+{
+	td_restart_queue_done(&test->queue);
+	cluster_stop(&test->cluster);
+}
+
+static void each_daemon_finds_the_same_order(void **state)
+{
+	static const struct {
+		const char *name, *pods, *drains, *coordinator;
+		bool waits;
+	} rows[] = {
+		{"an older request", BOTH, OWN RESTART(1, 4, ""), "", true},
+		{"a tie goes by name", BOTH, OWN RESTART(1, 5, ""), "", false},
+		{"the coordinator's older request", BOTH, OWN RESTART(1, 4, ""), "ticdc-1", false},
+		{"the local pod is the coordinator", BOTH, OWN RESTART(1, 6, ""), "ticdc-0", true},
+		{"an unready coordinator", HEALTHY(0) "," UNREADY(1), OWN RESTART(1, 6, ""), "ticdc-1", true},
+		{"two unready pods", UNREADY(0) "," UNREADY(1), OWN RESTART(1, 4, ""), "", false},
+		{"a drain that has begun", UNREADY(0) "," HEALTHY(1), OWN RESTART(1, 6, DRAINING), "", true},
+		{"a kept pod", BOTH, OWN RESTART(1, 6, "'phase':'Drained'"), "", true},
+		{"a request that takes no turns", BOTH, OWN REQUEST_AT(1, 6, "", ""), "", true},
+		{"a dry run", BOTH, OWN REQUEST_AT(1, 4, "'dryRun':true,", ""), "", false},
+		{"a finished request", BOTH, OWN RESTART(1, 4, CLOSED), "", false},
+		{"another cluster's kept pod", BOTH, OWN RESTART(7, 4, "'phase':'Drained'"), "", false},
+		{"a terminating pod", HEALTHY(0) "," POD(1, TERMINATING, RUNS, RUNS, READY), RESTART(0, 5, ""), "", true},
+		{"the same on a lost node", HEALTHY(0) "," POD(1, TERMINATING, RUNS, RUNS, NODE_LOST), RESTART(0, 5, ""), "",
+		 false},
+	};
+	struct test test;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		const char *awaited;
+
+		start(&test, rows[i].pods, rows[i].drains);
+		(void)td_strlcpy_utf8(test.core.peers.coordinator_pod, TD_NAME_MAX, rows[i].coordinator);
+		(void)reconcile_for(&test, 1);
+		awaited = td_core_awaited_pod(&test.core);
+		if (strcmp(awaited ? awaited : "", rows[i].waits ? "ticdc-1" : "") != 0)
+			fail_msg("%s", rows[i].name);
+		stop(&test);
+	}
+}
+
+static void each_unserved_request_loses_its_turn_after_two_minutes(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, BOTH "," HEALTHY(2), OWN RESTART(1, 3, "") "," RESTART(2, 4, "'phase':'Pending'"));
+	assert_string_equal(reconcile_for(&test, 115)->pod_ahead, "ticdc-1");
+	assert_string_equal(reconcile_for(&test, 10)->pod_ahead, "ticdc-2");
+	assert_string_equal(reconcile_for(&test, 110)->pod_ahead, "ticdc-2");
+	assert_string_equal(reconcile_for(&test, 10)->pod_ahead, "");
+	stop(&test);
+}
+
+static void a_long_wait_for_a_pod_costs_no_turn_and_gets_a_warning(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, BOTH, OWN RESTART(1, 4, ""));
+	test.core.peers = (struct td_peers){.successor = "ticdc-2"};
+	(void)reconcile_for(&test, 295);
+	assert_int_equal(json_array_size(test.cluster.events), 0);
+	assert_string_equal(reconcile_for(&test, 100)->pod_ahead, "ticdc-1");
+	assert_int_equal(json_array_size(test.cluster.events), 1);
+	assert_true(td_json_string_equals(json_array_get(test.cluster.events, 0), "type", "Warning"));
+	stop(&test);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_daemon_finds_the_same_order),
+		cmocka_unit_test(each_unserved_request_loses_its_turn_after_two_minutes),
+		cmocka_unit_test(a_long_wait_for_a_pod_costs_no_turn_and_gets_a_warning),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
