@@ -14,7 +14,12 @@
  * plugin misses the pod until then. The API server refuses a copy while it has the Event. */
 #define REPEAT_MS 60000
 
-#define TO_SEE_WHY "If it stays, see why: kubectl get sidecartemplates"
+/* A sidecar cannot tell whether a controller is installed. */
+#define THE_CONTROLLER "The controller, if it is installed, "
+#define WITHOUT_CONTROLLER "Without a controller, delete the pod yourself"
+#define TO_SEE_WHY                                                                                 \
+	WITHOUT_CONTROLLER                                                                         \
+		". If the controller keeps the pod, see why: kubectl get sidecartemplates"
 
 #define append(message, format, ...)                                                               \
 	td_snprintf_utf8(message, TD_MESSAGE_MAX, "%s" format, message, __VA_ARGS__)
@@ -73,7 +78,7 @@ void td_marked_pod_append_advice(enum td_restart_advice advice, const char *pod,
 				 const char *request, char message[TD_MESSAGE_MAX])
 {
 	if (advice == TD_RESTART_IS_PLANNED)
-		append(message, ". %s", "Its DrainRequest says when the controller restarts it");
+		append(message, ". %s", "Its DrainRequest says when its restart is due");
 	else if (advice != TD_RESTART_NOT_ADVISED)
 		append_command(advice, "that pod", pod, request, message);
 }
@@ -125,10 +130,10 @@ void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod
 	       "TiCDC cannot cancel the drain, and gives the pod no work until it restarts");
 	if (is_planned && core->ending == TD_ENDING_MAINTAINER_STUCK)
 		append(message, ". %s",
-		       "The controller restarts the pod with its work. " TO_SEE_WHY);
+		       THE_CONTROLLER "restarts the pod with its work. " TO_SEE_WHY);
 	else if (is_planned)
 		append(message, ". %s",
-		       "The controller finishes the drain, and restarts the pod. " TO_SEE_WHY);
+		       THE_CONTROLLER "finishes the drain, and restarts the pod. " TO_SEE_WHY);
 	else
 		append_own_command(core, pod, request, message);
 }
@@ -141,13 +146,15 @@ void td_marked_pod_describe_hold(const char *pod, int64_t due_wall_ms, bool is_d
 	td_time_format(due_wall_ms, time);
 	if (is_due)
 		td_snprintf_utf8(message, TD_MESSAGE_MAX,
-				 "%s is empty, and its restart is due since %s. " TO_SEE_WHY, pod,
-				 time);
-	else
-		td_snprintf_utf8(message, TD_MESSAGE_MAX,
-				 "%s is empty, and is kept until %s. Then the controller restarts "
-				 "it. To restart it sooner, delete this request",
+				 "%s is empty, and its restart is due since %s. " THE_CONTROLLER
+				 "evicts it. " TO_SEE_WHY,
 				 pod, time);
+	else
+		td_snprintf_utf8(
+			message, TD_MESSAGE_MAX,
+			"%s is empty, and is kept until %s. " THE_CONTROLLER
+			"restarts it then, or when you delete this request. " WITHOUT_CONTROLLER,
+			pod, time);
 }
 
 /* True if the marked capture has kept responding for PATIENCE_MS since its drain, and still does.

@@ -462,6 +462,7 @@ static void a_drained_pod_is_deleted_with_its_request_or_kept_as_asked(void **st
 
 	test.previous = (struct td_drainrequest){.restarts_pod = true, .restart_s = 50};
 	assert_non_null(strstr(summary(&test)->message, "kept until 1970-01-01T00:19:00Z"));
+	assert_non_null(strstr(summary(&test)->message, "Without a controller, delete the pod"));
 	assert_true(summary(&test)->is_kept);
 	test.previous.kept_since_wall_ms = summary(&test)->kept_since_wall_ms;
 	test.input.wall_ms += 50000;
