@@ -27,9 +27,9 @@ RUN make -j"$(nproc)" all CC=gcc
 
 # A stage of its own: for a new version, only one file is compiled again.
 FROM objects AS build
-COPY LICENSE manifests/image-root.sh ./
+COPY LICENSE ./
 ARG VERSION=built-without-version
-RUN make all CC=gcc VERSION="$VERSION" && sh image-root.sh /image build/release/ticdc-drain-sidecar "$VERSION"
+RUN make all CC=gcc VERSION="$VERSION" && sh cmd/release/image-root.sh /image build/release/ticdc-drain-sidecar "$VERSION"
 
 FROM scratch
 COPY --from=build /image /

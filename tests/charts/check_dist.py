@@ -17,7 +17,7 @@ from rendering import ROOT, must, parse, read
 
 
 def dist(out, *docker):
-    return subprocess.run(["sh", os.path.join(ROOT, "manifests", "dist.sh"), out, os.path.join(os.path.abspath(rendering.BIN), "helm"),
+    return subprocess.run(["sh", os.path.join(ROOT, "cmd", "release", "dist.sh"), out, os.path.join(os.path.abspath(rendering.BIN), "helm"),
                            "https://releases.example", *docker], check=False, capture_output=True, text=True)
 
 

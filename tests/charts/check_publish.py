@@ -34,7 +34,7 @@ class Publish(unittest.TestCase):
         real_path = f"{os.path.abspath(rendering.BIN)}:{os.environ['PATH']}"
         environment = {**os.environ, "PATH": f"{self.folder}:{real_path}", "REAL_PATH": real_path,
                        "PUSHED": str(pushed), "REFUSE": refuse, "REFUSAL": refusal}
-        command = ["sh", f"{ROOT}/manifests/publish.sh", self.out, "helm", registry, docker, platforms, dist, names]
+        command = ["sh", f"{ROOT}/cmd/release/publish.sh", self.out, "helm", registry, docker, platforms, dist, names]
         done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
         return done, pushed.read_text().split()
 
@@ -137,7 +137,7 @@ class Workflows(unittest.TestCase):
                 self.assertEqual(job["if"], "github.ref_type != 'tag'")
 
     def test_a_release_only_calls_make_targets(self):
-        targets = re.findall(r"(?m)^([a-z-]+):", read("manifests", "release.mk"))
+        targets = re.findall(r"(?m)^([a-z-]+):", read("cmd", "release", "release.mk"))
         commands = [step["run"] for step in self.jobs("release.yaml")["publish"]["steps"] if "run" in step]
         self.assertTrue(commands)
         for command in commands:

@@ -9,9 +9,9 @@
 # Everything is built before anything is pushed. The image is pushed first and the release chart last, so that a
 # failure never leaves a chart without something that it needs.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 task=publish
-. manifests/common.sh
+. cmd/release/common.sh
 out=$1 helm=$2 registry=${3%/} docker=$4 platforms=$5 dist=${6:-} names=${7:-}
 host=${registry%%/*}
 archive=${dist:-$out}/ticdc-drain-$version-image.tar
@@ -145,7 +145,7 @@ copy_charts "$out"
 for name in $charts; do
   package_chart "$name"
 done
-[ -n "$dist" ] || sh manifests/image.sh "$out" "$docker" "$platforms"
+[ -n "$dist" ] || sh cmd/release/image.sh "$out" "$docker" "$platforms"
 
 push_image
 for name in $charts; do

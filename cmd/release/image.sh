@@ -8,9 +8,9 @@
 #
 # BUILD_FLAGS replaces the flags that make a release start from the newest base image and packages.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 task=image
-. manifests/common.sh
+. cmd/release/common.sh
 out=$1 docker=$2 platforms=${3:-linux/amd64,linux/arm64}
 flags=${BUILD_FLAGS:---pull --no-cache}
 archive=$out/ticdc-drain-$version-image.tar

@@ -15,9 +15,9 @@
 #
 # Where the image cannot be made, all else is, and the exit status is 1.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 task=dist
-. manifests/common.sh
+. cmd/release/common.sh
 out=$1 helm=$2 url=${3%/} docker=${4:-} platforms=${5:-}
 rm -rf "$out"
 require_helm "$helm"
@@ -62,7 +62,7 @@ spec:
 END
 
 make_image() {
-  sh manifests/image.sh "$out" "$docker" "$platforms" || return
+  sh cmd/release/image.sh "$out" "$docker" "$platforms" || return
   [ -e "$out/ticdc-drain-$version-sbom-amd64.cdx.json" ] || return 0 # PLATFORMS has left amd64 out
   skopeo --override-os linux --override-arch amd64 copy --quiet "oci-archive:$image.tar" "docker-archive:$image-amd64.tar:ticdc-drain:$version" &&
     gzip "$image-amd64.tar"
