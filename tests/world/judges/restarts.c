@@ -5,14 +5,16 @@
 
 #define WISHES_MAX 8
 #define LATE_MARK_MS SECONDS(15) /* a drain that TiCDC begins later than this after the request's end is not the request's */
-#define OVERDUE_MS SECONDS(45)	 /* the next survey, an election, and a pod that has just become Ready */
+#define NOTICE_MS (READ_MS + FRESH_MS) /* a status is written, and the controller acts on it */
+#define OVERDUE_MS SECONDS(45)	       /* the next survey, an election, and a pod that has just become Ready */
 
 struct wish {
 	const json_t *request; /* as it was last stored */
 	const struct pod *pod;
 	int capture;
 	bool has_begun, is_deleted, is_fulfilled, is_in_gap;
-	bool may_end_early; /* another pod has needed the restart, or the rollout has needed new pods */
+	/* The last time at which the kept pod was in the way of replication, and of a rollout. 0 if it never was. */
+	int64_t harmful_ms, hindering_ms;
 	/* Each is NEVER before it has happened. */
 	int64_t marked_ms, empty_ms, reported_ms, closed_ms;
 	struct span overdue;
@@ -166,34 +168,53 @@ void restarts_note_request(const json_t *before, const json_t *after, const stru
 
 /* ---- the eviction ---- */
 
-static bool is_restart_due(const struct pod *pod)
+/* True if the pod is terminating, has yet to be drained, and cannot be while the kept pod stays. */
+static bool is_held_up_by(const struct pod *pod, const struct pod *kept)
 {
-	return is_restart_wanted(pod) && !is_kept_as_asked(pod);
+	bool has_slot = world.ticdc.arch == NATIVE ? world.ticdc.target == pod->capture : !is_draining(kept);
+
+	if (!pod_is_terminating(pod) || !is_serving(&pod->ticdc) || truth_of(pod)->gate_said_empty)
+		return false;
+	return !has_slot || is_recent(truth_of(pod)->stranded_ms, TICK_MS);
 }
 
-static bool has_reason_to_end(const struct pod *kept)
+/* The manual promises that a pod is kept as asked, unless replication or another pod's drain pays for that. */
+static void note_cost_of_keeping(struct wish *wish)
 {
-	FOR_EACH_REPLICA (pod) {
-		bool stops_with_work = pod != kept && pod_is_terminating(pod) && !is_restart_wanted(pod);
-		bool needs_new_pod = mode_replaces(world.release.mode) && has_drifted(pod);
-		bool needs_repair = pod_is_broken(pod) && has_drifted(pod);
-		bool needs_slot = pod != kept && is_restart_due(pod) && !pod_is_terminating(pod) && !is_drained(pod);
+	const struct pod *kept = wish->pod;
 
-		if (stops_with_work || needs_new_pod || needs_repair || needs_slot || is_taken_out(pod))
-			return true;
+	if (is_last_hope(kept) || may_stop_for_maintainer(kept))
+		wish->harmful_ms = sim_now_ms();
+	FOR_EACH_REPLICA (pod) {
+		bool needs_new_pod = mode_replaces(world.release.mode) && has_drifted(pod);
+		bool is_half_drained = is_draining(pod) && !is_drained(pod) && !pod_is_terminating(pod);
+
+		if (pod != kept && is_held_up_by(pod, kept))
+			wish->harmful_ms = sim_now_ms();
+		if (needs_new_pod || is_taken_out(pod) || (pod != kept && is_half_drained))
+			wish->hindering_ms = sim_now_ms();
 	}
-	return is_last_hope(kept) || may_stop_for_maintainer(kept);
+}
+
+/* True if the controller may still believe what was last true at true_ms. */
+static bool may_be_believed(int64_t true_ms)
+{
+	return true_ms && is_recent(later(true_ms, judge.undisturbed_from_ms), NOTICE_MS);
 }
 
 void judge_restart(const struct pod *pod)
 {
 	struct wish *wish = wish_of(pod);
-	bool is_ordinary = wish->closed_ms == NEVER && !wish->may_end_early && !has_reason_to_end(pod);
+	bool is_urgent;
+	bool is_ordinary;
 
+	note_cost_of_keeping(wish);
+	is_urgent = wish->closed_ms != NEVER || may_be_believed(wish->harmful_ms) || is_taken_out(pod);
+	is_ordinary = !is_urgent && !may_be_believed(wish->hindering_ms);
 	if (is_ordinary && !is_time_up(wish, wish->empty_ms))
 		sim_fail("restart: %s is evicted sooner than its request asks", pod->name);
-	if (is_ordinary && unsettled_restart_ms != NEVER)
-		sim_fail("restart: %s is evicted before the last successor is Ready", pod->name);
+	if (!is_urgent && unsettled_restart_ms != NEVER && !pod_is_broken(pod))
+		sim_fail("restart: %s is evicted before the last replacement pod is Ready", pod->name);
 	if (is_ordinary)
 		sim_count("restart: a pod was evicted on time");
 	else
@@ -250,11 +271,11 @@ static void judge_hold(struct wish *wish)
 	bool is_calm = wish_count == 1 && !has_had_mishap() && !judge.evicted_ms &&
 		       !is_recent(world.release.changed_ms, SECONDS(40));
 
-	wish->may_end_early |= has_reason_to_end(pod);
+	note_cost_of_keeping(wish);
 	if (outlasts(&wish->overdue, is_due && is_free_to_go && !wish->is_in_gap,
 		     OVERDUE_MS + SECONDS(world.traits.min_ready_s)))
 		sim_fail("restart: %s stays drained, although its restart is due", pod->name);
-	if (is_kept_as_asked(pod) && is_calm && !wish->may_end_early && !judge.claim.is_ready)
+	if (is_kept_as_asked(pod) && is_calm && !wish->harmful_ms && !wish->hindering_ms && !judge.claim.is_ready)
 		sim_fail("restart: %s is kept as asked, and the SidecarTemplate is %s", pod->name, judge.claim.reason);
 }
 

@@ -1,7 +1,8 @@
 /* What a user's DrainRequest with restartAfterSeconds allows, and what it demands.
  *
  *  - The controller evicts the pod only for the process that the request has drained, and only once.
- *  - It does so no sooner than asked, and only when the last successor has been Ready, unless the hold has a reason to end.
+ *  - It does so no sooner than asked, unless the pod is in the way of replication, a terminating pod or a rollout just then.
+ *  - It waits until the last replacement pod has been Ready, unless replication or a terminating pod cannot wait.
  *  - It does not leave the pod drained, outside the gaps that the manual lists.
  *  - It never deletes the request, which says in the end that its pod is gone.
  *  - While the pod is kept, the SidecarTemplate is Ready, and no Warning names the pod. */
