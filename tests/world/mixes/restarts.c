@@ -59,6 +59,8 @@ static const struct script scripts[] = {
 	{"all pods, classic", 3, .is_for_all_pods = true, .mode = MODE_NEW_PODS, .traits.arch = CLASSIC},
 	{"all pods, in Look", 3, .is_for_all_pods = true, .mode = MODE_LOOK, .lacks_sidecars = true,
 	 .traits.join_delay_ms = SECONDS(40)},
+	{"all pods, and replacements that are Ready before they join", 3, .is_for_all_pods = true, .mode = MODE_ALL_PODS,
+	 .traits.join_delay_ms = SECONDS(80)},
 	{"all of five pods, with a budget", 5, .is_for_all_pods = true, .replicas = 5, .mode = MODE_ALL_PODS,
 	 .traits.has_budget = true},
 	{"all of five pods, classic, with a hold", 5, .hold_s = 20, .is_for_all_pods = true, .replicas = 5,
