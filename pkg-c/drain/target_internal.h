@@ -29,8 +29,6 @@ struct td_active_request {
 	int64_t kept_since_wall_ms;
 };
 
-enum td_presence { TD_POD_NEVER_SEEN, TD_POD_PRESENT, TD_POD_REMOVED };
-
 struct td_target {
 	const struct td_context *context;
 	/* Runs the drain's state machine. NULL after td_target_stop() or td_target_close(). */
@@ -46,7 +44,6 @@ struct td_target {
 	struct td_full_stop full_stop;
 	/* The pod as it was last seen. All fields are zero until the pod is first seen. */
 	struct td_pod pod;
-	enum td_presence presence;
 	/* The restart count of TiCDC's container, or -1 if it is not known. */
 	int64_t restarts;
 

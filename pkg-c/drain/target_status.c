@@ -21,6 +21,13 @@ static bool is_unchanged(const struct td_target *target, const struct td_status_
 	return strcmp(td_status_writer_version(writer), target->takeover_version) == 0;
 }
 
+/* True if the pods have been listed, and the target's pod is not among them. */
+static bool is_pod_removed(const struct td_context *context)
+{
+	return td_informer_staleness_ms(context->pods) >= 0 &&
+	       !td_pod_find(context->pods, context->pod_name, context->pod_uid);
+}
+
 static enum td_access shown_access(const struct td_target *target)
 {
 	const struct td_outcome *shown = &target->shown;
@@ -50,7 +57,7 @@ static enum td_write sync_object(struct td_target *target, struct td_status_writ
 	input.helper = context->is_remote ? context->config->pod_name : NULL;
 	input.finality = update.finality;
 	input.has_written = td_status_writer_has_written(writer);
-	input.is_pod_gone = target->presence == TD_POD_REMOVED;
+	input.is_pod_gone = is_pod_removed(context);
 	decision = td_write_decide(&input);
 
 	status.wants_help = decision == TD_WRITE_HELP_WANTED;

@@ -96,7 +96,7 @@ static void start(struct test *test, const char *drains)
 {
 	int64_t now_ms;
 
-	cluster_start(&test->cluster, "", drains, reconcile, test);
+	cluster_start(&test->cluster, POD(0, "", RUNS, RUNS, READY), drains, reconcile, test);
 	test->cluster.peer.handler = on_request;
 	(void)open_port(test, test->coordinator_address);
 	test->ticdc_port = open_port(test, test->ticdc_address);
