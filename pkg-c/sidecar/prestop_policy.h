@@ -54,7 +54,7 @@ struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *pr
 
 /* True if the drain's status will not change any more. Either the drain is over, or it has timed
  * out and --on-timeout=Hold keeps TiCDC's preStop hook waiting until the kubelet kills the
- * container. */
+ * container. A sidecar that only restarts leaves the status open. */
 bool td_prestop_is_final(const struct td_prestop *prestop, const struct td_prestop_input *input);
 
 #endif

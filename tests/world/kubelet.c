@@ -343,7 +343,6 @@ static void run_pod(struct pod *pod)
 		show_ready(pod, pod->is_ready);
 		(void)api_patch("pods", pod->name, pod_status_patch(pod));
 	}
-	pod->was_stop_delayed |= sim_now_ms() >= pod->noticed_ms && pod->sidecar.is_restarting;
 	if (sim_now_ms() >= pod->noticed_ms && !pod->ticdc.is_restarting && !pod->sidecar.is_restarting)
 		stop_pod(pod);
 	if (pod->is_unschedulable && !has_fault(FAULT_NO_ROOM))
