@@ -15,7 +15,7 @@
 struct example {
 	const char *claim;
 	int64_t pods_listed_ms;
-	bool pod_is_gone, a_pod_terminates, is_left_out, control_is_admitted;
+	bool pod_is_gone, a_pod_terminates, is_left_out, control_is_admitted, watch_lags;
 	bool blames_sidecar;
 };
 
@@ -45,6 +45,7 @@ static bool blames_sidecar(const struct example *example)
 					  .pod = pod,
 					  .answered_pod = pod,
 					  .sidecar_is_left_out = example->is_left_out,
+					  .watch_lag.is_running = example->watch_lags,
 					  .control = TD_CONTROL_OPTED_OUT};
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
 		prechecks.checks[id] = (struct check){.prechecks = &prechecks, .type = &td_check_types[id]};
@@ -80,6 +81,8 @@ static void an_uncertain_prediction_never_turns_injection_off(void **state)
 		 .blames_sidecar = true},
 		{"a terminating pod may have made that room", TRIAL_MS, .pod_is_gone = true, .a_pod_terminates = true,
 		 .control_is_admitted = true, .blames_sidecar = false},
+		{"a pod that the watch has missed may have left and come back", TRIAL_MS, .pod_is_gone = true,
+		 .control_is_admitted = true, .watch_lags = true, .blames_sidecar = false},
 		{"injection stays off for the successor of a deleted pod", TRIAL_MS, .a_pod_terminates = true,
 		 .is_left_out = true, .blames_sidecar = true},
 	};
