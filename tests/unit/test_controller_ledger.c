@@ -76,6 +76,28 @@ static void replacements_that_do_not_match_are_counted_until_one_does(void **sta
 	assert_string_equal(test.snapshot.replaced_pod, "");
 }
 
+static void the_restart_of_a_pod_outside_the_rollout_keeps_the_count(void **state)
+{
+	(void)state;
+	for (int opts_out = 0; opts_out < 2; opts_out++) {
+		struct test test;
+
+		start(&test, 2);
+		evict_second(&test, 2);
+		test.pods[1] = pod("b", "b2", 3, TD_DRIFT_SPEC);
+		see(&test, 1000, 2, 2);
+
+		td_ledger_commit(&test.ledger, &test.snapshot, &test.pods[0], TD_ACTION_EVICT);
+		test.pods[0] = pod("a", "a2", 4, opts_out ? TD_DRIFT_NONE : TD_DRIFT_SPEC);
+		test.pods[0].opted_out = opts_out;
+		test.pods[0].excluded = !opts_out;
+		see(&test, 1000, 2, 2);
+		see(&test, 1000, 2, 2);
+		assert_int_equal(test.snapshot.futile_replacements, 1);
+		assert_true(test.pods[1].is_target);
+	}
+}
+
 static void in_look_a_new_pod_is_meant_to_have_no_sidecar(void **state)
 {
 	struct test test;
@@ -235,6 +257,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(replacements_that_do_not_match_are_counted_until_one_does),
+		cmocka_unit_test(the_restart_of_a_pod_outside_the_rollout_keeps_the_count),
 		cmocka_unit_test(in_look_a_new_pod_is_meant_to_have_no_sidecar),
 		cmocka_unit_test(a_pod_that_left_while_there_was_no_template_is_not_counted),
 		cmocka_unit_test(a_new_controller_counts_what_the_last_one_has_evicted),

@@ -63,13 +63,19 @@ void td_ledger_adopt(struct td_ledger *ledger, int64_t replaced, int64_t start_w
 		ledger->drain_wall_ms = start_wall_ms;
 }
 
+/* `first` may be NULL. */
+static const struct td_pod_snapshot *newer_of(const struct td_pod_snapshot *first,
+					      const struct td_pod_snapshot *second)
+{
+	return first && first->created_wall_ms > second->created_wall_ms ? first : second;
+}
+
 static const struct td_pod_snapshot *find_newest(const struct td_snapshot *snapshot)
 {
 	const struct td_pod_snapshot *newest = NULL;
 
 	for (size_t i = 0; i < snapshot->count; i++)
-		if (!newest || snapshot->pods[i].created_wall_ms >= newest->created_wall_ms)
-			newest = &snapshot->pods[i];
+		newest = newer_of(newest, &snapshot->pods[i]);
 	return newest;
 }
 
@@ -115,6 +121,13 @@ static const struct td_pod_snapshot *find_replacement(const struct td_ledger *le
 	return newest->created_wall_ms > ledger->target.after_wall_ms ? newest : NULL;
 }
 
+/* True if the rollout leaves this pod alone. A user's request can still restart it, which does not
+ * show whether replacing the other pods helps. */
+static bool is_outside_rollout(const struct td_pod_snapshot *pod)
+{
+	return pod->excluded || (pod->opted_out && pod->drift == TD_DRIFT_NONE);
+}
+
 static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 		   const struct td_pod_snapshot *replacement, int64_t now_ms)
 {
@@ -124,19 +137,25 @@ static void settle(struct td_ledger *ledger, const struct td_snapshot *snapshot,
 			 replacement->drift != TD_DRIFT_NONE;
 
 	count_replacement(ledger);
-	ledger->futile = is_futile ? ledger->target.futile_before + 1 : 0;
-	ledger->futile_ms = now_ms;
+	if (!replacement || !is_outside_rollout(replacement)) {
+		ledger->futile = is_futile ? ledger->target.futile_before + 1 : 0;
+		ledger->futile_ms = now_ms;
+	}
 	set_target(ledger, "", "");
 	if (is_futile)
 		td_ledger_commit(ledger, snapshot, replacement, TD_ACTION_NONE);
 }
 
 /* A restarted controller can read from the status that a recreated pod still did not match the
- * SidecarTemplate, but not which pod. Assume the newest, and make it ledger->target. */
+ * SidecarTemplate, but not which pod. Assume the rollout's newest pod, and make it ledger->target.
+ */
 static void recover_target(struct td_ledger *ledger, const struct td_snapshot *snapshot)
 {
-	const struct td_pod_snapshot *newest = find_newest(snapshot);
+	const struct td_pod_snapshot *newest = NULL;
 
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (!is_outside_rollout(&snapshot->pods[i]))
+			newest = newer_of(newest, &snapshot->pods[i]);
 	if (newest)
 		td_ledger_commit(ledger, snapshot, newest, TD_ACTION_NONE);
 }
@@ -157,7 +176,7 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 	 * check for stuck changefeeds needs one, so use the current time. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
-	if (pod && pod->drift == TD_DRIFT_NONE)
+	if (pod && pod->drift == TD_DRIFT_NONE && !is_outside_rollout(pod))
 		ledger->futile = 0;
 	if (pod)
 		return;
