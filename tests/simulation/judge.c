@@ -137,10 +137,10 @@ static void look(struct world *w, struct pod *pod)
 	/* Tables that come and go between two looks at the broker's gauge leave entries that nobody can know of. */
 	note(w, &pod->working_ms, holds || (is_used && !w->ticdc.churn_permille));
 	note(w, &pod->clean_ms, runs && !holds && !is_used && (w->ticdc.arch != NATIVE || w->ticdc.target == pod->capture));
+	look_for_gain(w, pod, holding.tables + holding.preparing);
 	if (w->now_ms % (10 * TICK_MS))
 		return; /* the rest need not be so exact */
 	others = world_others(w, pod);
-	look_for_gain(w, pod, holding.tables + holding.preparing);
 	note(w, &pod->listed_ms, others.registered);
 	note(w, &pod->headed_ms, w->ticdc.coordinator != NOBODY);
 	note(w, &pod->placed_ms, others.available && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
