@@ -1,6 +1,6 @@
 /* Replication can need the restart of a pod that ticdc-drain has taken out of service.
  *
- *  - Such a restart comes soon, whatever a budget says.
+ *  - Such a restart comes soon, whatever a budget says. A terminating pod without a destination waits for it (gate.c).
  *  - In no other case does the controller delete a pod, and never before a budget has refused its eviction.
  *  - A terminating pod with a stuck maintainer is let go. */
 #include "restarts.h"
@@ -13,7 +13,7 @@
 
 static struct need {
 	/* The last time at which each of these was true. */
-	int64_t refused_ms, allowed_ms;
+	int64_t refused_ms, allowed_ms, stranded_by_us_ms;
 	/* The last time at which the pod's sidecar could not see a stuck maintainer. */
 	int64_t unseen_ms;
 	struct span unmet;
@@ -111,6 +111,24 @@ static void judge_terminating_pod(const struct pod *pod)
 		sim_fail("%s is still held, although a maintainer is stuck in it", pod->name);
 }
 
+/* Notes the pods that lack a destination because of this pod. Its restart must have been possible since their
+ * deletion, or for as long as the controller needs to act. */
+static void note_stranded_pods(const struct pod *drained)
+{
+	int64_t possible_ms = need_of(drained)->unmet.ms;
+
+	if (!possible_ms)
+		return;
+	FOR_EACH_REPLICA (pod)
+		if (is_stranded(pod) && (possible_ms > STALL_MS || is_recent(pod->deleted_ms, possible_ms + SECOND)))
+			need_of(pod)->stranded_by_us_ms = sim_now_ms();
+}
+
+int64_t stranded_by_us_ms(const struct pod *pod)
+{
+	return need_of(pod)->stranded_by_us_ms;
+}
+
 void judge_needed_restarts(void)
 {
 	FOR_EACH_REPLICA (pod) {
@@ -122,6 +140,7 @@ void judge_needed_restarts(void)
 		if (outlasts(&need->unmet, must_restart(pod) && world.release.template && !is_in_listed_gap(pod),
 			     RESTART_MS))
 			sim_fail("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
+		note_stranded_pods(pod);
 	}
 }
 

@@ -18,6 +18,7 @@ struct wish {
 	/* Each is NEVER before it has happened. */
 	int64_t marked_ms, empty_ms, reported_ms, closed_ms;
 	struct span overdue;
+	const struct daemon *reader; /* the last controller that could read the open request */
 };
 
 static struct wish wishes[WISHES_MAX];
@@ -92,11 +93,21 @@ static void begin_anew(struct wish *wish)
 	wish->marked_ms = wish->empty_ms = NEVER;
 }
 
+/* The newest controller's daemon, if it has a SidecarTemplate and its caches are current. */
+static const struct daemon *find_reader(void)
+{
+	const struct pod *controller = controller_newest();
+
+	return controller && world.release.template && has_been_sound(controller, SECOND) ? controller->daemon : NULL;
+}
+
 static void follow_process(struct wish *wish)
 {
 	const struct pod *pod = wish->pod;
 	bool is_open = wish->closed_ms == NEVER;
 
+	if (is_open && find_reader())
+		wish->reader = find_reader();
 	/* Until a request has drained its pod, it passes to the pod's next TiCDC process. */
 	if (is_open && wish->reported_ms == NEVER && wish->capture != pod->capture)
 		begin_anew(wish);
@@ -253,14 +264,16 @@ static bool are_all_pods_available(void)
 	return !is_pod_missing();
 }
 
-/* Only the controller's memory has the wish of a request that is deleted, or that has ended before it saw the drain begin. */
+/* The gaps of docs/blind-spots.md. Only the controller's memory has the wish of a request that is deleted, or that has
+ * ended before it saw the drain begin. */
 static void note_gap(struct wish *wish)
 {
 	bool has_seen_begin = wish->marked_ms != NEVER && wish->marked_ms + READ_MS < wish->closed_ms;
 	bool is_in_memory = wish->closed_ms != NEVER && (wish->is_deleted || !has_seen_begin);
+	bool is_forgotten = is_in_memory && (!wish->reader || wish->reader != controller_newest()->daemon);
+	bool is_unseen = wish->closed_ms < wish->reported_ms && is_cut_from_ticdc();
 
-	if (is_in_memory && (!is_undisturbed() || !world.release.template))
-		wish->is_in_gap = true;
+	wish->is_in_gap = is_forgotten || is_unseen;
 }
 
 static void judge_hold(struct wish *wish)
