@@ -10,10 +10,10 @@ from world import unix, wait_for
 
 
 class Installed(Rollout):
-    """Three pods with sidecars, and a release that replaces no pod by itself."""
+    """Pods with sidecars, and a release that replaces no pod by itself."""
 
-    def __init__(self, name):
-        super().__init__(name, rollout="NewPods", deploy=False)
+    def __init__(self, name, **options):
+        super().__init__(name, rollout="NewPods", deploy=False, **options)
         wait_for("pods get a sidecar", lambda: "ticdc-drain" in self.would_be(), 60)
         self.apply(self.bare_statefulset(self.count))
         self.wait_settled()
@@ -65,7 +65,7 @@ def scenario_restart_when_the_request_is_deleted(name):
             apply(world, "loop", podName="ticdc-1", restartAfterSeconds=0, ttlSecondsAfterFinished=60)
             raise AssertionError("a request with both fields was accepted")
         except RuntimeError as error:
-            assert "is invalid" in str(error), error
+            assert "restartAfterSeconds" in str(error) and "ttlSecondsAfterFinished" in str(error), error
         before, pod = world.uids(), world.pod("ticdc-1")
         apply(world, "long", podName="ticdc-1", restartAfterSeconds=3600)
         wait_phase(world, "long", "Drained")
