@@ -1,4 +1,5 @@
 # The CRD and the sidecar's account, without Helm: see docs/sidecar-alone.md.
+# All namespaces share the CRD. `kubectl delete -k` and pruning delete it, too.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -2,13 +2,21 @@
 
 import copy
 import json
+import re
+import shutil
+import time
 
 import guide
-from machine import FOLDER
+from machine import CACHE, FOLDER
+from scenarios_requests import apply
+from scenarios_rollout import ticdc
+from scenarios_stops import expect_drained
+from scenarios_upgrade import delete_a_pod
 from schedule import OWN_CLUSTER, runs
-from world import ROOT, SIM_IMAGE, World, kubectl
+from world import ROOT, SIM_IMAGE, SYSTEM, SYSTEM_NAMESPACE, World, kubectl
 
 EXAMPLE = ROOT / "manifests" / "statefulset.yaml"
+STEPS = guide.blocks("sidecar-alone.md")
 
 
 def example(world):
@@ -18,8 +26,9 @@ def example(world):
     for item in service, statefulset:
         del item["metadata"]["annotations"]  # kubectl's record of this dry run
     capture = f"capture --control {world.control} --listen 0.0.0.0:8300 --advertise `hostname -i`:8300"
-    ticdc, = statefulset["spec"]["template"]["spec"]["containers"]
-    ticdc.update(image=SIM_IMAGE, imagePullPolicy="Never", command=["sh", "-c", f"exec python3 -m ticdc_sim {capture}"])
+    container, = statefulset["spec"]["template"]["spec"]["containers"]
+    container.update(image=SIM_IMAGE, imagePullPolicy="Never",
+                     command=["sh", "-c", f"exec python3 -m ticdc_sim {capture}"])
     return [service, statefulset]
 
 
@@ -34,42 +43,120 @@ def without_sidecar(items):
     return [service, statefulset]
 
 
+class Alone(World):
+    """The page's reader, with a namespace and a file of its StatefulSet."""
+
+    def __init__(self, name):
+        super().__init__(name, install_with=None, start=False, grace=600)
+        self.file = FOLDER / f"{name}.json"
+        # The example leaves TiCDC's own security context to its reader.
+        kubectl("label", "namespace", name, "pod-security.kubernetes.io/enforce=baseline")
+
+    def write(self, items):
+        self.file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+
+    def run(self, commands):
+        return guide.run(commands, self.namespace, FILE=str(self.file))
+
+    def follow(self, heading):
+        return "".join(map(self.run, STEPS[heading]))
+
+
 @runs(when=OWN_CLUSTER, seconds=180)
 def scenario_sidecar_alone(name):
     """The restart that adds the sidecar is not drained. Each later stop is, also in the removal."""
-    steps, file = guide.blocks("sidecar-alone.md"), FOLDER / f"{name}.json"
-
-    def write(items):
-        file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
-
-    def follow(heading):
-        return "".join(guide.run(commands, name, FILE=str(file)) for commands in steps[heading])
-
-    with World(name, install_with=None, start=False) as world:
-        # The example leaves TiCDC's own security context to its reader.
-        kubectl("label", "namespace", name, "pod-security.kubernetes.io/enforce=baseline")
+    with Alone(name) as world:
         items = example(world)
-        write(without_sidecar(items))
-        world.kubectl("apply", "-f", str(file))
+        world.write(without_sidecar(items))
+        world.kubectl("apply", "-f", str(world.file))
         world.wait_settled()
 
-        follow("Apply")
-        write(items)
-        follow("Add the lines")
+        world.follow("Apply")
+        world.write(items)
+        world.follow("Add the lines")
         world.wait_settled()
         undrained = world.early_releases()
         assert undrained, "the page says that this restart is not drained"
 
         pod = world.pod("ticdc-1")
-        rows = follow("See a drained stop").splitlines()
+        rows = world.follow("See a drained stop").splitlines()
         assert any(row.startswith("ticdc-1-") and " Drained " in row for row in rows), rows
         assert world.stop_of(pod)
         world.wait_settled()
 
-        write(without_sidecar(items))
-        follow("Remove")
+        world.write(without_sidecar(items))
+        world.follow("Remove")
         world.wait_settled()
         assert world.early_releases() == undrained, world.early_releases()
         left = world.kubectl("get", "pods,serviceaccounts,roles,rolebindings,leases,crds", "-o", "json")
         assert "ticdc-drain" not in left, left
         return world.rows
+
+
+def apply_as_the_last_release(world):
+    """Without the page's options, and with a CRD that differs from today's."""
+    world.kubectl("apply", "-k", str(CACHE / "last" / "manifests"))
+
+
+def change_the_crd():
+    """Upgrades the system chart to a copy whose CRD has one more field, as a later release would."""
+    chart = shutil.copytree(ROOT / "charts" / SYSTEM, FOLDER / "later", dirs_exist_ok=True)
+    crd = chart / "files" / "crds" / "drainrequests.yaml"
+    crd.write_text(re.sub(r"(?m)^( +)keptSince:", r"\1laterField: {type: string}\n\g<0>", crd.read_text()))
+    kubectl("upgrade", SYSTEM, str(chart), "-n", SYSTEM_NAMESPACE, "--set=image.tag=latest,image.pullPolicy=Never",
+            program="helm")
+    assert "laterField" in kubectl("get", "crd", "drainrequests.drain.ticdc.dev", "-o", "json")
+
+
+def move_to_the_charts(world):
+    items = example(world)
+    world.write(items)
+    world.follow("Add the lines")
+    world.wait_settled()
+    install, restart = STEPS["Move to the charts"]
+    before = world.pods()
+    world.run(install)
+    assert ticdc(world.pods()) == ticdc(before)
+
+    world.write(without_sidecar(items))
+    began = time.time()
+    world.run(restart)
+    for pod in before:
+        expect_drained(world, "the move to the charts", pod, began)
+    world.wait_settled()
+    assert all("drain.ticdc.dev/made-with" in pod["metadata"]["annotations"] for pod in world.pods())
+    delete_a_pod(world, "after the move")
+    change_the_crd()
+    return world.finish()
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=150)
+def scenario_sidecar_alone_to_the_charts(name):
+    with Alone(name) as world:
+        world.follow("Apply")
+        return move_to_the_charts(world)
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=150)
+def scenario_sidecar_alone_of_the_last_release_to_the_charts(name):
+    with Alone(name) as world:
+        apply_as_the_last_release(world)
+        return move_to_the_charts(world)
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER)
+def scenario_sidecar_alone_conflict_is_repaired(name):
+    """After the repair, the CRD can change again without it."""
+    with Alone(name) as world:
+        apply_as_the_last_release(world)
+        kubectl("install", SYSTEM, str(CACHE / "last" / "charts" / SYSTEM), "-n", SYSTEM_NAMESPACE,
+                "--create-namespace", program="helm")
+        apply(world, "before", podName="ticdc-1")
+        try:
+            world.run(guide.blocks("tasks.md")["Upgrade"][0])
+            raise AssertionError("the upgrade needed no repair")
+        except RuntimeError as error:
+            assert 'with "kubectl-client-side-apply"' in str(error), error
+        world.follow("Repair a conflict on the CRD")
+        change_the_crd()
+        assert world.get("drainrequests", "before")
