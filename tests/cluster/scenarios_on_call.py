@@ -2,10 +2,10 @@
 
 import guide
 from scenarios_requests import apply, wait_phase
-from scenarios_rollout import Rollout
-from scenarios_stops import delete
+from scenarios_rollout import PREFLIGHT, Rollout, ticdc
+from scenarios_stops import delete, expect_drained
 from schedule import runs
-from world import World, wait_for
+from world import SIDECAR, World, kubectl, wait_for
 
 
 def run(world, page, heading, index=0, **variables):
@@ -95,3 +95,43 @@ def scenario_on_call_ends_the_hook(name):
         guide.run(f"{end_the_hook.strip()} || true", name, POD="ticdc-1")
         world.wait_stopped(pod, 60)
         return world.finish()
+
+
+def change_settings(world, commands):
+    """Waits until the sidecars and the controller have started a daemon with the new settings. No pod restarts."""
+    def has_new_daemon(pod, former):
+        return world.process(pod, SIDECAR) > former
+
+    before = world.pods()
+    daemons = [(pod, world.process(pod, SIDECAR)) for pod in before + world.items("pods", labelSelector=PREFLIGHT)]
+    guide.run(commands, world.namespace)
+    wait_for("the settings have arrived", lambda: all(has_new_daemon(*daemon) for daemon in daemons), 180)
+    world.wait_settled()
+    assert ticdc(world.pods()) == ticdc(before)
+
+
+def exports_an_undrained_stop(world):
+    """True if a sidecar has the series for which TicdcStoppedUndrained fires."""
+    metrics = kubectl("get", "--raw", f"/api/v1/namespaces/{world.namespace}/pods/ticdc-0:8320/proxy/metrics")
+    return 'ticdc_drain_last_stop_timestamp_seconds{phase="Undrained",reason="TimedOut"}' in metrics
+
+
+@runs(seconds=240)
+def scenario_on_call_switches_the_drains_off(name):
+    with Rollout(name, rollout=None, pods=2, grace=600) as world:
+        run(world, "install.md", "The rollout")
+        switch_off = guide.blocks("operations.md")["Switch it off"][0]
+        change_settings(world, switch_off)
+        pod = world.pod("ticdc-1")  # the rollout has drained ticdc-0 onto it
+        began = delete(world, pod)
+        stop = world.wait_stopped(pod, 15)
+        report = world.row("maxDrainSeconds=0", pod, began)
+        assert "maxDrainSeconds is 0" in report["message"], report
+        wait_for("the alert has its series", lambda: exports_an_undrained_stop(world), 30)
+        world.wait_settled()
+
+        change_settings(world, switch_off.replace("maxDrainSeconds=0", "maxDrainSeconds=null"))
+        pod = world.pod("ticdc-0")
+        expect_drained(world, "maxDrainSeconds=null", pod, delete(world, pod))
+        assert world.early_releases() == [stop], world.early_releases()
+        return world.rows
