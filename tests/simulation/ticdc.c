@@ -263,6 +263,10 @@ static void move_off(struct ticdc *t, int capture)
 		/* Tables follow when their maintainer has gone. */
 		if (!is_maintainer(i) && (!is_led(t, i) || maintainer->at == capture || !feed_of(t, i)->tracked))
 			continue;
+		/* TiCDC's drain scheduler takes maintainers only from a capture that it has seen draining
+		 * (GetDrainingOrStoppingNodes), so none hangs in an unmarked capture. */
+		if (is_maintainer(i) && t->ddls_to_come && !t->captures[capture].liveness)
+			continue;
 		send(t, piece, destination(t, i));
 		if (is_maintainer(i) && piece->to != NOBODY && t->ddls_to_come)
 			meet_ddl(t, piece, feed_of(t, i));
