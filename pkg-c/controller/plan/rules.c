@@ -221,8 +221,9 @@ static bool is_destination(const struct td_pod_snapshot *pod)
 	return !pod->terminating && (pod->process == TD_PROCESS_ALIVE || (is_silent && pod->ready));
 }
 
-bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
-				const struct td_pod_snapshot *drained)
+/* True if a terminating pod has work that only the replacement of the drained pod could take. */
+static bool strands_terminating_pod(const struct td_snapshot *snapshot,
+				    const struct td_pod_snapshot *drained)
 {
 	bool needs_destination = false;
 	bool has_destination = false;
@@ -230,23 +231,30 @@ bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
-		if (pod->waits_for_slot)
-			return true;
 		needs_destination |= pod->needs_destination;
 		has_destination |= pod != drained && is_destination(pod);
 	}
 	return needs_destination && !has_destination;
 }
 
+bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
+				const struct td_pod_snapshot *drained)
+{
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (snapshot->pods[i].waits_for_slot)
+			return true;
+	return strands_terminating_pod(snapshot, drained);
+}
+
 /* True if all other pods exist and are Ready, and TiCDC lists another capture that takes work. A
- * terminating pod counts as Ready only while it waits for the stuck drain, which never ends. */
+ * terminating pod counts as Ready until its drain has ended, because that drain may wait for the
+ * stuck maintainer: for the slot, or for moves of its tables. */
 static bool others_can_take_over(const struct td_snapshot *snapshot,
 				 const struct td_pod_snapshot *stuck)
 {
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
-
-		bool is_leaving = pod->terminating && !pod->waits_for_slot;
+		bool is_leaving = pod->terminating && !pod->needs_destination;
 
 		if (pod != stuck && (!pod->ready || is_leaving))
 			return false;
@@ -264,7 +272,8 @@ bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_p
 	if (td_only_restart_helps(snapshot, pod))
 		return true;
 	if (td_has_stuck_maintainer(pod))
-		return others_can_take_over(snapshot, pod);
+		return others_can_take_over(snapshot, pod) ||
+		       strands_terminating_pod(snapshot, pod);
 	return td_hinders_terminating_pod(snapshot, pod);
 }
 

@@ -65,7 +65,9 @@ static bool has_other_pod(const struct pod *pod, bool (*matches)(const struct po
 
 static bool is_unready(const struct pod *pod)
 {
-	return !pod->is_shown_ready || (pod_is_terminating(pod) && !waits(pod));
+	bool awaits_drain = waits(pod) || (is_held(pod) && holds_work(pod));
+
+	return !pod->is_shown_ready || (pod_is_terminating(pod) && !awaits_drain);
 }
 
 static bool others_can_take_over(const struct pod *pod)
@@ -83,7 +85,7 @@ static bool may_pass_budget(const struct pod *pod)
 	if (is_last_hope(pod))
 		return true;
 	if (has_stuck_maintainer(pod))
-		return others_can_take_over(pod);
+		return others_can_take_over(pod) || has_other_pod(pod, is_stranded);
 	return !holds_work(pod) && has_other_pod(pod, waits);
 }
 
