@@ -23,8 +23,9 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 	for (size_t i = 0; i < count; i++) {
 		int64_t checkpoint_ms = changefeeds[i].checkpoint_wall_ms;
 		bool lagged_before = checkpoint_ms < lag->predecessor_wall_ms - lag->lag_ms;
+		bool was_stuck = td_hash_string(changefeeds[i].name) == lag->stuck_changefeed;
 
-		if (lagged_before && td_hash_string(changefeeds[i].name) != lag->stuck_changefeed)
+		if (was_stuck ? lag->stuck_pod_stays : lagged_before)
 			continue;
 		found.count +=
 			checkpoint_ms < started_wall_ms || checkpoint_ms < wall_ms - lag->lag_ms;

@@ -19,9 +19,12 @@ struct td_replication_lag {
 	/* When the previous pod of this name was deleted. Defaults to this pod's start. The pod
 	 * does not wait for changefeeds that were already behind at that time. */
 	int64_t predecessor_wall_ms;
-	/* The hash of the changefeed for whose stuck maintainer a pod has stopped, or 0. The next
+	/* The hash of the changefeed for whose stuck maintainer a drain has ended, or 0. The next
 	 * drain could meet the same DDL, so the pod waits for this changefeed whatever its lag. */
 	uint64_t stuck_changefeed;
+	/* True if the stuck maintainer's pod has yet to be restarted. A budget may put that off
+	 * until this pod is Ready, so this pod must not wait for the changefeed meanwhile. */
+	bool stuck_pod_stays;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
 	/* When this pod started. */

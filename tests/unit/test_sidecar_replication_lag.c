@@ -135,6 +135,17 @@ static void the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behi
 	assert_true(is_over(&test, 9, 8, -90));
 }
 
+static void that_changefeed_is_not_awaited_while_the_stuck_pod_stays(void **state)
+{
+	struct test test = begin();
+
+	(void)state;
+	test.catch_up.stuck_changefeed = td_hash_string("default/orders");
+	test.catch_up.stuck_pod_stays = true;
+	assert_false(is_over(&test, 5, -1, -1));
+	assert_true(is_over(&test, 9, -1, 8));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -147,6 +158,7 @@ int main(void)
 		cmocka_unit_test(when_the_time_is_over_it_is_said_who_is_behind),
 		cmocka_unit_test(an_error_is_no_news_unless_it_is_for_ever),
 		cmocka_unit_test(the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind),
+		cmocka_unit_test(that_changefeed_is_not_awaited_while_the_stuck_pod_stays),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
