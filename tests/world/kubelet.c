@@ -238,8 +238,12 @@ static void assign_address(struct pod *pod)
 
 static void schedule(struct pod *pod)
 {
+	int64_t delay_ms = pod->owner && pod->created_ms > 0 ? world.traits.pod_start_delay_ms : 0;
+
+	if (delay_ms)
+		note_mishap(MISHAP_POD, delay_ms);
 	pod->is_unschedulable = has_fault(FAULT_NO_ROOM);
-	pod->ticdc.due_ms = pod->sidecar.due_ms = sim_now_ms() + sim_range(500, 3000);
+	pod->ticdc.due_ms = pod->sidecar.due_ms = sim_now_ms() + delay_ms + sim_range(500, 3000);
 	post_status(pod);
 }
 

@@ -80,7 +80,7 @@ static void create(struct owner *owner, int ordinal)
 	struct pod model = describe_pod(owner, ordinal);
 	json_t *object = pod_object_new(&model);
 
-	if (world.traits.has_merged_sidecars)
+	if (world.traits.has_merged_sidecars && world.traits.first_version.text != NO_SIDECAR)
 		object = with_sidecar(&model, object, world.traits.first_version);
 	object = admission_admit(object, false);
 	if (!is_equal(text_at(object, "kind"), "Status")) {

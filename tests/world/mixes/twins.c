@@ -1,0 +1,124 @@
+/* simulate-twins [--first S] [--seeds N] [--all-failures] | --seed S
+ *
+ * Plays each seed's story with and without ticdc-drain, and compares the stalls: see twins/twins.h. A life that seems
+ * worse than its twin is run three times, with other latencies, and the medians decide. All judges check each run. */
+#include "../twins/twins.h"
+
+#include <string.h>
+
+#define TOLERANCE_MS SECONDS(15)
+#define RUNS 3
+#define USUAL_LIVES 100
+
+/* A run happens in a fork, and leaves its results here. */
+struct twin_run {
+	bool has_ticdc_drain;
+	struct stalls stalls;
+	bool had_stuck_maintainer;
+};
+
+static struct twin_run *run; /* that play() plays */
+
+static void play(void)
+{
+	sim_name_life(run->has_ticdc_drain ? "with ticdc-drain" : "without ticdc-drain");
+	story_set_up(run->has_ticdc_drain);
+	stalls_measure(&run->stalls);
+	world_live();
+	run->had_stuck_maintainer = world.ticdc.hangs_to_come < world.traits.stuck_maintainers;
+}
+
+static void play_both(struct twin_run *with, struct twin_run *without)
+{
+	with->has_ticdc_drain = true;
+	run = with;
+	sim_branch(play);
+	run = without;
+	sim_branch(play);
+	if (sim_has_failed())
+		return;
+	sim_trace("twins", "* stalls of %.1f s with ticdc-drain, and %.1f s without", (double)with->stalls.total_ms / SECOND,
+		  (double)without->stalls.total_ms / SECOND);
+}
+
+static struct stalls median_of(const struct twin_run *runs, size_t count)
+{
+	struct stalls median;
+	int64_t times_ms[RUNS];
+
+	for (size_t i = 0; i < count; i++)
+		times_ms[i] = runs[i].stalls.total_ms;
+	median.total_ms = sort_for_median(times_ms, count);
+	for (enum exception exception = 0; exception < EXCEPTION_COUNT; exception++) {
+		for (size_t i = 0; i < count; i++)
+			times_ms[i] = runs[i].stalls.by_exception_ms[exception];
+		median.by_exception_ms[exception] = sort_for_median(times_ms, count);
+	}
+	return median;
+}
+
+static bool is_worse(int64_t with_ms, int64_t without_ms)
+{
+	return with_ms > without_ms + TOLERANCE_MS;
+}
+
+static enum exception costliest_exception(const struct stalls *stalls)
+{
+	enum exception costliest = EXCEPTION_NONE + 1;
+
+	for (enum exception exception = costliest; exception < EXCEPTION_COUNT; exception++)
+		if (stalls->by_exception_ms[exception] > stalls->by_exception_ms[costliest])
+			costliest = exception;
+	return costliest;
+}
+
+static void compare(const struct twin_run *with, const struct twin_run *without, size_t count)
+{
+	struct stalls stalls = median_of(with, count);
+	struct comparison result = {.with_ms = stalls.total_ms, .without_ms = median_of(without, count).total_ms};
+	int64_t unexplained_ms = stalls.by_exception_ms[EXCEPTION_NONE];
+
+	memcpy(result.has, story.has, sizeof(result.has));
+	/* A maintainer hangs only if a drain asks it to leave. */
+	result.has[FEATURE_STUCK_MAINTAINER] = with->had_stuck_maintainer;
+	result.is_worse = is_worse(result.with_ms, result.without_ms);
+	if (is_worse(unexplained_ms, result.without_ms))
+		sim_fail("twins: a table stalls for %.0f s with ticdc-drain and %.0f s without, and exceptions explain %.0f "
+			 "s",
+			 (double)result.with_ms / SECOND, (double)result.without_ms / SECOND,
+			 (double)(result.with_ms - unexplained_ms) / SECOND);
+	else
+		result.cause = costliest_exception(&stalls);
+	summary_add(&result);
+}
+
+static void live(void)
+{
+	struct twin_run *with = sim_shared_memory(RUNS * sizeof(*with));
+	struct twin_run *without = sim_shared_memory(RUNS * sizeof(*without));
+	size_t count;
+
+	story_draw();
+	play_both(with, without);
+	count = is_worse(with->stalls.total_ms, without->stalls.total_ms) ? RUNS : 1;
+	for (size_t i = 1; i < count; i++)
+		play_both(&with[i], &without[i]);
+	if (!sim_has_failed())
+		compare(with, without, count);
+}
+
+int main(int argc, char **argv)
+{
+	static const char *const required_counts[] = {REPEATED_EVICTION, NULL};
+	const struct simulation simulation = {.make_target = "simulate-twins",
+					      .live = live,
+					      .usual_lives = USUAL_LIVES,
+					      .required_counts = required_counts};
+	int status;
+
+	summary_init();
+	status = sim_main(argc, argv, &simulation);
+	if (!sim_is_tracing() && !summary_print(USUAL_LIVES))
+		return 1;
+	return status;
+}

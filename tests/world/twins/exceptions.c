@@ -1,0 +1,135 @@
+/* The causes for which a life may stall longer than its twin. A row explains only the stalls during its cause, and for
+ * each pod at most its bound. Suspect the product before you add or widen a row.
+ *
+ * Each row has an entry in docs/reference/exceptions.md, with the anchor "stall-NAME" and the words "up to BOUND s".
+ * tests/charts/check_docs.py holds the two equal. */
+#include "twins.h"
+
+#include "../../simulation/model.h"
+
+static bool has_stuck_maintainer(const struct pod *pod, int feed)
+{
+	return world.ticdc.feeds[feed].is_stuck && maintainer_stuck_since_ms(pod) != NEVER;
+}
+
+static bool is_sidecar_down(const struct pod *pod)
+{
+	return pod_has_sidecar(pod) && (!pod->daemon || is_frozen(pod->daemon));
+}
+
+/* True if another pod is missing or broken. A pod that is merely not Ready does not count, because its sidecar
+ * decides that. */
+static bool is_other_pod_away(const struct pod *pod)
+{
+	int present = 0;
+
+	FOR_EACH_REPLICA (other) {
+		bool has_joined = is_up(&world.ticdc, other->capture);
+		bool is_sound = !is_sidecar_down(other) && !is_cut_from_api_server(other);
+
+		present += other != pod && has_joined && is_sound;
+	}
+	return present < wanted_pod_count() - 1;
+}
+
+static bool is_stuck_and_kept(const struct pod *pod, int feed)
+{
+	if (!has_stuck_maintainer(pod, feed))
+		return false;
+	if (pod_is_terminating(pod))
+		return is_sidecar_down(pod);
+	return !budget_allows_eviction(pod) && is_other_pod_away(pod);
+}
+
+static bool is_held_while_hung(const struct pod *pod, int feed)
+{
+	bool is_hung = has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_LOOP_STUCK);
+
+	(void)feed;
+	return is_hung && pod->ticdc.state == CONTAINER_IN_HOOK;
+}
+
+static bool resigns_beside_kafka(const struct pod *pod, int feed)
+{
+	(void)feed;
+	return has_trouble(pod, TROUBLE_RESIGNING) && is_serving(&pod->ticdc);
+}
+
+static bool is_last_and_draining(const struct pod *pod, int feed)
+{
+	(void)feed;
+	return is_draining(pod) && !has_destination(pod);
+}
+
+/* True if `other` was drained, and still looked available when the pod was deleted. */
+static bool has_looked_available(const struct pod *other, const struct pod *pod)
+{
+	bool was_drained = other->capture != NOBODY && world.ticdc.captures[other->capture].liveness;
+
+	return was_drained && other->created_ms < pod->deleted_ms && pod->deleted_ms < other->deleted_ms;
+}
+
+/* True if no capture runs, because this pod could not wait for the replacement of a drained pod: it had no sidecar, or an
+ * ordered StatefulSet did not create that replacement. */
+static bool has_left_no_capture(const struct pod *pod, int feed)
+{
+	(void)feed;
+	if (is_serving(&pod->ticdc) || has_destination(pod))
+		return false;
+	FOR_EACH_POD (other) {
+		bool holds_back_replacement = pod->owner->is_ordered && other->ordinal > pod->ordinal;
+		bool cannot_wait = !pod_has_sidecar(pod) || holds_back_replacement;
+
+		if (cannot_wait && has_looked_available(other, pod) && !is_serving(&other->ticdc))
+			return true;
+	}
+	return false;
+}
+
+/* True if work is on its way to a terminating pod, which it must leave again. */
+static bool gets_work_while_held(const struct pod *pod, int feed)
+{
+	if (pod->ticdc.state != CONTAINER_IN_HOOK)
+		return false;
+	for (int number = 0; number <= TABLES; number++)
+		if (world.ticdc.pieces[feed * (1 + TABLES) + number].to == pod->capture)
+			return true;
+	return false;
+}
+
+static const struct {
+	const char *name;
+	int bound_s;
+	bool (*is_cause)(const struct pod *pod, int feed);
+} exceptions[EXCEPTION_COUNT] = {
+	[EXCEPTION_NONE] = {.name = "no exception"},
+	[EXCEPTION_STUCK_AND_KEPT] = {"stuck-and-kept", 300, is_stuck_and_kept},
+	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 45, has_stuck_maintainer},
+	[EXCEPTION_HUNG_TICDC] = {"hung-ticdc", 70, is_held_while_hung},
+	[EXCEPTION_KAFKA] = {"blocked-kafka", 120, resigns_beside_kafka},
+	[EXCEPTION_LAST_CAPTURE] = {"last-capture", 25, is_last_and_draining},
+	[EXCEPTION_NO_CAPTURE] = {"no-capture", 180, has_left_no_capture},
+	[EXCEPTION_REPEATED_MOVES] = {"repeated-moves", 30, gets_work_while_held},
+};
+
+const char *exception_name(enum exception exception)
+{
+	return exceptions[exception].name;
+}
+
+enum exception exception_charge(int feed, int64_t step_ms)
+{
+	static int64_t charged_ms[EXCEPTION_COUNT][PODS_MAX][FEEDS];
+
+	for (enum exception row = EXCEPTION_NONE + 1; row < EXCEPTION_COUNT; row++)
+		FOR_EACH_POD (pod) {
+			int64_t *spent_ms = &charged_ms[row][pod - world.pods][feed];
+
+			if (!pod->owner || !exceptions[row].is_cause(pod, feed) ||
+			    *spent_ms >= SECONDS(exceptions[row].bound_s))
+				continue;
+			*spent_ms += step_ms;
+			return row;
+		}
+	return EXCEPTION_NONE;
+}

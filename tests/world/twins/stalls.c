@@ -1,0 +1,93 @@
+/* Measures stalls from the world's truth, by the same rules in a life and in its twin.
+ *
+ * A table stalls while no working process runs it, and for the whole time of each move. All tables of a changefeed stall
+ * without a working coordinator or maintainer, and with a redo log while any of them does. A hung process replicates
+ * nothing. A changefeed is not measured while its own sink is blocked, because that stall would hide all shorter ones. */
+#include "twins.h"
+
+#include "../../simulation/model.h"
+
+#define STEP_MS 250
+
+static struct stalls of_tables[FEEDS][TABLES];
+
+static bool works(int capture)
+{
+	return is_up(&world.ticdc, capture) && !has_trouble(world.capture_pods[capture], TROUBLE_TICDC_HUNG);
+}
+
+static bool has_working_coordinator(void)
+{
+	if (!is_coordinated(&world.ticdc) || is_coordinator_hung())
+		return false;
+	return !has_trouble(world.capture_pods[world.ticdc.coordinator], TROUBLE_RESIGNING);
+}
+
+/* Number 0 is the changefeed's maintainer, and the others are its tables. */
+static bool is_piece_stalled(int feed, int number)
+{
+	const struct piece *piece = &world.ticdc.pieces[feed * (1 + TABLES) + number];
+
+	return !works(piece->at) || piece->to != NOBODY;
+}
+
+static bool has_stalled_table(int feed)
+{
+	for (int number = 1; number <= TABLES; number++)
+		if (is_piece_stalled(feed, number))
+			return true;
+	return false;
+}
+
+static bool is_feed_stalled(int feed)
+{
+	if (!has_working_coordinator())
+		return true;
+	if (world.ticdc.arch != CLASSIC && is_piece_stalled(feed, 0))
+		return true;
+	return world.ticdc.feeds[feed].has_redo && has_stalled_table(feed);
+}
+
+static void add_step(int64_t *sum_ms, int64_t *largest_ms)
+{
+	*sum_ms += STEP_MS;
+	*largest_ms = later(*largest_ms, *sum_ms);
+}
+
+static void measure_feed(int feed, struct stalls *worst)
+{
+	bool is_blocked = feed == BLOCKED_FEED && is_sink_blocked();
+	bool do_all_stall = is_feed_stalled(feed);
+	enum exception exception;
+
+	if (is_blocked || (!do_all_stall && !has_stalled_table(feed)))
+		return;
+	exception = exception_charge(feed, STEP_MS);
+	for (int i = 0; i < TABLES; i++) {
+		struct stalls *table = &of_tables[feed][i];
+
+		if (!do_all_stall && !is_piece_stalled(feed, 1 + i))
+			continue;
+		add_step(&table->total_ms, &worst->total_ms);
+		add_step(&table->by_exception_ms[exception], &worst->by_exception_ms[exception]);
+	}
+}
+
+static void measure(void *userdata)
+{
+	struct stalls *worst = userdata;
+	int64_t before_ms = worst->total_ms;
+
+	for (int feed = 0; feed < FEEDS; feed++)
+		measure_feed(feed, worst);
+	if (worst->total_ms != before_ms && worst->total_ms % SECONDS(10) == 0)
+		sim_trace("twins", "* a table has stalled for %lld s, of which %lld s have no exception",
+			  (long long)(worst->total_ms / SECOND),
+			  (long long)(worst->by_exception_ms[EXCEPTION_NONE] / SECOND));
+	sim_after(STEP_MS, measure, worst);
+}
+
+void stalls_measure(struct stalls *stalls)
+{
+	sim_after(CALM_MS, measure, stalls);
+}

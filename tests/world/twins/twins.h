@@ -1,0 +1,116 @@
+/* The test of the second promise: no cluster is worse off with ticdc-drain than without it.
+ *
+ * A seed draws a story: a cluster, and what happens to it. A life plays that story with ticdc-drain, and its twin plays
+ * it with no hook. mixes/twins.c compares them.
+ *
+ *	story.c		draws a story, and builds its world
+ *	users.c		requests, rollouts and node drains, and what takes their place in the twin
+ *	stalls.c	measures how long the tables stall
+ *	exceptions.c	the causes for which they may stall longer with ticdc-drain
+ *	summary.c	the figures of a whole run, and the pairs of features that met */
+#ifndef TD_WORLD_TWINS_TWINS_H
+#define TD_WORLD_TWINS_TWINS_H
+
+#include "../world.h"
+
+/* ---- story.c and users.c ---- */
+
+#define CALM_MS SECONDS(75) /* all first pods have joined by then, and the story has not begun */
+
+enum feature {
+	FEATURE_TWO_PODS,
+	FEATURE_THREE_PODS,
+	FEATURE_FOUR_PODS,
+	FEATURE_FIVE_PODS,
+	FEATURE_ORDERED,
+	FEATURE_PARALLEL,
+	FEATURE_NATIVE,
+	FEATURE_CLASSIC,
+	FEATURE_BUDGET,
+	FEATURE_REQUESTS,
+	FEATURE_ROLLOUT,
+	FEATURE_NODE_DRAINS,
+	FEATURE_DELETION,
+	FEATURE_SLOW_PODS,
+	FEATURE_REDO,
+	FEATURE_BLOCKED_SINK,
+	FEATURE_STUCK_MAINTAINER,
+	FEATURE_FAULT,
+	FEATURE_COUNT
+};
+
+/* What a user does to `count` pods, beginning with that of the ordinal. */
+struct story_action {
+	int64_t at_ms;
+	int ordinal, count;
+};
+
+struct story {
+	bool has[FEATURE_COUNT];
+	struct traits traits;
+	int replicas;
+	int coordinator; /* the ordinal of its pod when the story begins */
+
+	/* Each of these is drawn for every story, and happens only if the story has its feature. */
+	struct story_action requests, node_drains;
+	int restart_after_s;
+	int64_t rollout_ms;
+	bool is_first_rollout; /* the first pods have no sidecar */
+	struct incident deletion, blocked_sink, fault;
+};
+
+extern struct story story;
+
+void story_draw(void);
+bool story_can_combine(enum feature a, enum feature b);
+void story_set_up(bool has_ticdc_drain);
+void users_set_up(bool has_ticdc_drain);
+
+#define REPEATED_EVICTION "twins: a node drain repeated a refused eviction"
+
+/* ---- exceptions.c ---- */
+
+enum exception {
+	EXCEPTION_NONE,
+	EXCEPTION_STUCK_AND_KEPT,
+	EXCEPTION_STUCK_MAINTAINER,
+	EXCEPTION_HUNG_TICDC,
+	EXCEPTION_KAFKA,
+	EXCEPTION_LAST_CAPTURE,
+	EXCEPTION_NO_CAPTURE,
+	EXCEPTION_REPEATED_MOVES,
+	EXCEPTION_COUNT
+};
+
+const char *exception_name(enum exception exception);
+/* Returns the exception that explains a stall of the changefeed during the next step_ms, and charges that time to its bound. */
+enum exception exception_charge(int feed, int64_t step_ms);
+
+/* ---- stalls.c ---- */
+
+/* The stalls of a table are summed over the life. Each figure is that of the table with the largest sum. */
+struct stalls {
+	int64_t total_ms;
+	int64_t by_exception_ms[EXCEPTION_COUNT]; /* EXCEPTION_NONE has what no exception explains */
+};
+
+/* Keeps *stalls up to date from CALM_MS on. */
+void stalls_measure(struct stalls *stalls);
+
+/* ---- summary.c ---- */
+
+struct comparison {
+	bool has[FEATURE_COUNT];
+	int64_t with_ms, without_ms;
+	bool is_worse;
+	enum exception cause; /* of a life that is worse */
+};
+
+int64_t sort_for_median(int64_t *times_ms, size_t count);
+
+void summary_init(void); /* before the first fork */
+void summary_add(const struct comparison *comparison);
+/* False if a possible pair of features never met, although the run had at least usual_lives. */
+bool summary_print(size_t usual_lives);
+
+#endif

@@ -1,0 +1,136 @@
+/* What the users of a story do. None of them looks at a report or helps a drain.
+ *
+ * In the twin, a request with restartAfterSeconds is a deletion. A rollout is a rolling update, and so are requests for
+ * all pods. That update waits until each new capture has joined, because a careless twin would be easy to beat. */
+#include "twins.h"
+
+#define EVICTION_RETRY_MS SECONDS(5) /* as in kubectl drain */
+#define USERS_DONE_MS SECONDS(3600)
+
+/* Runs a user's next step later, and keeps the life going until then. */
+static void continue_after(int64_t delay_ms, td_timer_fn step, void *userdata)
+{
+	if (sim_now_ms() > USERS_DONE_MS)
+		sim_fail("twins: a user still waits after an hour");
+	world.busy_until_ms = later(world.busy_until_ms, sim_now_ms() + delay_ms + SECOND);
+	sim_after(delay_ms, step, userdata);
+}
+
+static struct pod *pod_at(int ordinal)
+{
+	FOR_EACH_REPLICA (pod)
+		if (pod->ordinal == ordinal % story.replicas)
+			return pod;
+	return NULL;
+}
+
+/* ---- node drains, one node after the other ---- */
+
+static void drain_next_node(void *userdata);
+
+static void drain_node(void *userdata)
+{
+	struct pod *pod = userdata;
+
+	if (!pod || pod->is_removed) {
+		continue_after(SECOND, drain_next_node, NULL);
+		return;
+	}
+	if (budget_allows_eviction(pod)) {
+		note_mishap(MISHAP_POD, 0);
+		pod_delete(pod);
+	} else {
+		sim_count(REPEATED_EVICTION);
+	}
+	continue_after(EVICTION_RETRY_MS, drain_node, pod);
+}
+
+static void drain_next_node(void *userdata)
+{
+	static int drained;
+	int ordinal = (story.node_drains.ordinal + drained) % story.replicas;
+
+	(void)userdata;
+	if (drained++ == story.node_drains.count)
+		return;
+	sim_trace("person", "drains the node of ticdc-%d", ordinal);
+	drain_node(pod_at(ordinal));
+}
+
+/* ---- with ticdc-drain ---- */
+
+static void apply_requests(void *userdata)
+{
+	(void)userdata;
+	for (int i = 0; i < story.requests.count; i++) {
+		const struct pod *pod = pod_at(story.requests.ordinal + i);
+
+		if (!pod)
+			continue;
+		sim_trace("person", "asks for the restart of %s after %d s", pod->name, story.restart_after_s);
+		(void)api_create("drainrequests",
+				 json_pack("{s:{s:s}, s:{s:s, s:i}}", "metadata", "name", pod->name, "spec", "podName",
+					   pod->name, "restartAfterSeconds", story.restart_after_s));
+	}
+}
+
+static void begin_rollout(void *userdata)
+{
+	struct version version = world.release.version;
+
+	(void)userdata;
+	if (!story.is_first_rollout)
+		version.text++;
+	release_apply(MODE_ALL_PODS, version);
+}
+
+/* ---- in the twin ---- */
+
+static bool is_in_service(const struct pod *pod)
+{
+	if (!pod || !pod->is_shown_ready || pod_is_terminating(pod))
+		return false;
+	return world.ticdc.captures[pod->capture].listed;
+}
+
+/* Replaces the pods that were created before the time to which userdata points, from the highest ordinal down. */
+static void roll_pods(void *userdata)
+{
+	const int64_t *began_ms = userdata;
+	struct pod *next = NULL;
+	bool are_all_in_service = true;
+
+	for (int ordinal = 0; ordinal < story.replicas; ordinal++) {
+		struct pod *pod = pod_at(ordinal);
+
+		are_all_in_service &= is_in_service(pod);
+		if (pod && pod->created_ms < *began_ms)
+			next = pod;
+	}
+	if (!next)
+		return;
+	if (are_all_in_service)
+		pod_delete(next);
+	continue_after(SECOND, roll_pods, userdata);
+}
+
+static void delete_requested_pods(void *userdata)
+{
+	struct pod *pod = pod_at(story.requests.ordinal);
+
+	(void)userdata;
+	if (story.requests.count > 1)
+		roll_pods(&story.requests.at_ms);
+	else if (pod)
+		pod_delete(pod);
+}
+
+void users_set_up(bool has_ticdc_drain)
+{
+	if (story.has[FEATURE_NODE_DRAINS])
+		continue_after(story.node_drains.at_ms, drain_next_node, NULL);
+	if (story.has[FEATURE_REQUESTS])
+		continue_after(story.requests.at_ms, has_ticdc_drain ? apply_requests : delete_requested_pods, NULL);
+	if (story.has[FEATURE_ROLLOUT])
+		continue_after(story.rollout_ms, has_ticdc_drain ? begin_rollout : roll_pods, &story.rollout_ms);
+}
