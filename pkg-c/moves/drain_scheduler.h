@@ -16,6 +16,7 @@
 #include "moves/limiter.h"
 #include "moves/move_set.h"
 #include "moves/node_manager.h"
+#include "moves/shares.h"
 #include "ticdc/client.h"
 
 #define TD_LISTS_MAX (TD_BATCH_MAX / TD_BATCH_PART)
@@ -27,6 +28,7 @@ struct td_list {
 	char maintainer[TD_ADDRESS_MAX];
 	struct td_table *tables;
 	size_t count, next;
+	struct td_shares shares;
 	/* The tables are being fetched from TiCDC. */
 	bool is_pending;
 };

@@ -29,8 +29,8 @@ void td_schedulable_init(struct td_schedulable *schedulable, const struct td_nod
 		add_alive_nodes(schedulable, nodes, count, source, true);
 }
 
-/* True if capture `a` has less work of this kind than capture `b`. The ID breaks a tie. */
-static bool is_less_loaded(const struct td_node *a, const struct td_node *b, enum td_work_kind work)
+bool td_node_is_less_loaded(const struct td_node *a, const struct td_node *b,
+			    enum td_work_kind work)
 {
 	return a->load[work] != b->load[work] ? a->load[work] < b->load[work]
 					      : strcmp(a->id, b->id) < 0;
@@ -42,7 +42,7 @@ struct td_node *td_schedulable_least_loaded(struct td_schedulable *schedulable,
 	struct td_node *least = schedulable->at;
 
 	for (size_t i = 1; i < schedulable->count; i++)
-		if (is_less_loaded(&schedulable->at[i], least, work))
+		if (td_node_is_less_loaded(&schedulable->at[i], least, work))
 			least = &schedulable->at[i];
 	return least;
 }

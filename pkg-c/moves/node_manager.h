@@ -6,6 +6,9 @@
 #include "coordinator/types.h"
 
 #define TD_SCHEDULABLE_MAX 100
+/* The load that is assumed for a capture that has not responded. The value is so high that the
+ * capture gets work only if no other capture can take it. */
+#define TD_UNKNOWN_LOAD (UINT32_MAX / 2)
 
 struct td_node {
 	char id[TD_ID_MAX], address[TD_ADDRESS_MAX], version[TD_VERSION_MAX];
@@ -26,6 +29,10 @@ struct td_nodes {
 
 /* Returns the capture with this ID, or NULL. */
 const struct td_node *td_node_find(const struct td_node *nodes, size_t count, const char *id);
+
+/* True if node `a` has less work of this kind than node `b`. The ID breaks a tie. */
+bool td_node_is_less_loaded(const struct td_node *a, const struct td_node *b,
+			    enum td_work_kind work);
 
 /* Copies of the nodes that may get work. A scheduler adds each of its moves to their loads, so that
  * a batch spreads. */

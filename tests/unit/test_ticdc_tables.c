@@ -129,6 +129,39 @@ static void a_changefeed_may_have_330000_tables(void **state)
 	td_buf_done(&body);
 }
 
+/* TiCDC stores any level (IsConsistentEnabled in pkg/redo/config.go). */
+static void only_the_level_eventual_is_a_redo_log(void **state)
+{
+	static const struct rule rules[] = {DETAIL(",'config':{'consistent':{'level':'Eventual'}},'maintainer_addr':'h:1'"),
+					    LIST("0", NODE(ID, "0,24")),
+					    {LIST_PATH "1", 500, NULL, NULL},
+					    {0}};
+
+	assert_string_equal(ask(*state, TABLES, rules), "tables 24");
+}
+
+static void check_shares_by_mode(const struct td_table_list *list, const struct td_error *err, void *userdata)
+{
+	assert_int_equal(list->share_count, 2);
+	for (int mode = 0; mode < 2; mode++) {
+		assert_int_equal(list->shares[mode].mode, mode);
+		assert_int_equal(list->shares[mode].count, 1 + mode);
+	}
+	on_tables(list, err, userdata);
+}
+
+static void another_capture_has_a_share_for_each_mode(void **state)
+{
+	static const struct rule rules[] = {REDO, LIST("0", NODE(OTHER, "0,24")), LIST("1", NODE(OTHER, "0,24,25")), {0}};
+	struct peer *peer = *state;
+
+	peer->rules = rules;
+	assert_non_null(td_ticdc_get_tables(peer->client, TD_FAMILY_NATIVE,
+					    &(struct td_ticdc_endpoint){.name = peer->address}, "default/orders", ID,
+					    check_shares_by_mode, peer));
+	peer_run(peer);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -137,6 +170,8 @@ int main(void)
 		peer_test(lists_are_read_however_they_are_written),
 		peer_test(lists_may_take_longer_than_small_calls),
 		peer_test(a_changefeed_may_have_330000_tables),
+		peer_test(only_the_level_eventual_is_a_redo_log),
+		peer_test(another_capture_has_a_share_for_each_mode),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
