@@ -124,7 +124,7 @@ spec:
                 changefeeds: {type: string, description: "How many changefeeds have left the pod, as moved/total. In a dry run, the total."}
                 tables: {type: string, description: "How many tables have left the pod, as moved/total. In a dry run, the total."}
                 changefeedsLeft: {type: integer, format: int64, minimum: 0, description: The changefeeds (maintainers) in the pod at the last count. Absent if that is not known.}
-                tablesLeft: {type: integer, format: int64, minimum: 0, description: The tables (dispatchers) in the pod at the last count. Absent if that is not known.}
+                tablesLeft: {type: integer, format: int64, minimum: 0, description: The tables in the pod at the last count. Absent if that is not known.}
                 keptSince: {type: string, format: date-time, description: The time from which spec.restartAfterSeconds counts.}
                 startTime: {type: string, format: date-time}
                 deadline: {type: string, format: date-time}

@@ -27,6 +27,8 @@ struct content {
 	struct td_drain_status status;
 	enum td_finality finality;
 	char capture[TD_ID_MAX];
+	enum td_family family;
+	bool has_counts;
 	struct td_work_counts counts, initial;
 	int64_t deadline_ms;
 };
@@ -202,6 +204,8 @@ static struct content content_of(const struct td_status_update *update)
 
 	if (update->core) {
 		memcpy(content.capture, update->core->status.id, sizeof(content.capture));
+		content.family = update->core->family;
+		content.has_counts = update->core->initial_known;
 		content.counts = update->core->counts;
 		content.initial = update->core->initial;
 		content.deadline_ms = update->core->desired.deadline_ms;
@@ -218,7 +222,8 @@ static bool is_same_phase(const struct content *a, const struct content *b)
 
 static bool is_same_work(const struct td_work_counts *a, const struct td_work_counts *b)
 {
-	return a->maintainers == b->maintainers && a->dispatchers == b->dispatchers;
+	return a->maintainers == b->maintainers &&
+	       td_work_counts_tables(a) == td_work_counts_tables(b);
 }
 
 /* True if no write is needed: this writer has already stored the same status, and no other pod has
@@ -235,6 +240,8 @@ static bool is_written(const struct selection *selected, const struct content *c
 		return false;
 	if (strcmp(sent->status.message, content->status.message) != 0 ||
 	    strcmp(sent->capture, content->capture) != 0)
+		return false;
+	if (sent->family != content->family || sent->has_counts != content->has_counts)
 		return false;
 	if (!is_same_work(&sent->counts, &content->counts) ||
 	    !is_same_work(&sent->initial, &content->initial))

@@ -94,6 +94,19 @@ static void sum_dispatchers(struct load_call *op)
 	op->load.dispatchers = op->dispatchers;
 }
 
+static uint32_t count_pairs(const struct td_capture_load *load)
+{
+	uint32_t pairs = 0;
+
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++) {
+		uint32_t redo = load->dispatchers[i].redo;
+		uint32_t ordinary = load->dispatchers[i].all - redo;
+
+		pairs += redo < ordinary ? redo : ordinary;
+	}
+	return pairs;
+}
+
 static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 {
 	bool has_new_id = strcmp(op->id, op->load.status.id) != 0;
@@ -122,6 +135,7 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 					  &op->load.ddl_count);
 	op->load.ddl_changefeeds = op->ddl_names;
 	sum_dispatchers(op);
+	op->load.counts.paired = count_pairs(&op->load);
 }
 
 static void handle_liveness(struct td_ticdc_call *call, const struct td_http_response *response,

@@ -271,6 +271,52 @@ static void counts_that_an_older_crd_prunes_are_not_written_again(void **state)
 	stop(&test);
 }
 
+/* After new settings, a daemon first repeats the stored status, and then learns these in any order. */
+static void the_family_and_counts_of_an_empty_pod_are_written_once_they_are_known(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, OBJECT("r", ""), "r");
+	show(&test, TD_PHASE_DRAINED, "kept", TD_IN_PROGRESS);
+	assert_written(&test, 5000, "Drained kept; ");
+	test.core.family = TD_FAMILY_NATIVE;
+	reconcile(&test);
+	assert_written(&test, 5000, "Drained kept; ");
+	assert_string_equal(cluster_field(&test.cluster, NAME, "status.family"), "native");
+	test.core.initial_known = true;
+	reconcile(&test);
+	assert_written(&test, 5000, "Drained kept; ");
+	assert_string_equal(cluster_field(&test.cluster, NAME, "status.tables"), "0/0");
+	stop(&test);
+}
+
+static void a_table_with_a_redo_log_is_reported_once(void **state)
+{
+	static const struct {
+		struct td_work_counts counts;
+		const char *progress;
+	} steps[] = {
+		{{.dispatchers = 100, .paired = 50}, "0/50"},
+		{{.dispatchers = 100, .paired = 40}, "0/60"},
+		{{.dispatchers = 30, .paired = 10}, "40/60"},
+		{{.dispatchers = 1}, "59/60"},
+	};
+	struct test test;
+
+	(void)state;
+	start(&test, "", NULL);
+	test.core.initial_known = true;
+	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+		test.core.counts = steps[i].counts;
+		td_work_counts_raise(&test.core.initial, &steps[i].counts);
+		show(&test, TD_PHASE_DRAINING, "moves", TD_IN_PROGRESS);
+		(void)cluster_run(&test.cluster, 5000);
+		assert_string_equal(cluster_field(&test.cluster, NAME, "status.tables"), steps[i].progress);
+	}
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -287,6 +333,8 @@ int main(void)
 		cmocka_unit_test(a_request_that_was_deleted_or_replaced_is_not_written),
 		cmocka_unit_test(only_a_namespace_that_is_deleted_counts_as_terminating),
 		cmocka_unit_test(counts_that_an_older_crd_prunes_are_not_written_again),
+		cmocka_unit_test(the_family_and_counts_of_an_empty_pod_are_written_once_they_are_known),
+		cmocka_unit_test(a_table_with_a_redo_log_is_reported_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -117,12 +117,37 @@ static void a_process_may_hold_10000_changefeeds(void **state)
 	td_buf_done(&text);
 }
 
+#define DISPATCHERS(changefeed, kind, count)                                                                                \
+	"ticdc_dispatchermanager_table_dispatcher_count{changefeed='" changefeed "',event_type='" kind                      \
+	"Dispatcher',namespace='default'} " #count "\n"
+
+static void check_tables(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	assert_int_equal(err->code, TD_OK);
+	assert_int_equal(td_work_counts_tables(&load->counts), 4 + 30 + 500);
+	on_load(load, err, userdata);
+}
+
+static void a_table_counts_once_until_both_of_its_dispatchers_have_left(void **state)
+{
+	static const char metrics[] =
+		NEW DISPATCHERS("a", "event", 30) DISPATCHERS("a", "redo", 10) DISPATCHERS("b", "redo", 500);
+	const struct rule rules[] = {METRICS_OF(metrics), AFTER(ID, ",'liveness':0"), {0}};
+	struct peer *peer = *state;
+
+	peer->rules = rules;
+	assert_non_null(
+		td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID, check_tables, peer));
+	peer_run(peer);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(a_process_is_read_whole_or_not_at_all),
 		peer_test(dispatchers_are_counted_for_each_changefeed),
 		peer_test(a_process_may_hold_10000_changefeeds),
+		peer_test(a_table_counts_once_until_both_of_its_dispatchers_have_left),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

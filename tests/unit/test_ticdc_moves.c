@@ -50,7 +50,7 @@ static const char *pass(struct peer *peer, const struct rule *rules)
 	td_executor_set_destinations(moves, &place, 1);
 	td_executor_observe(moves, &(struct td_capture_load){.changefeeds = {NULL, changefeeds},
 							     .changefeed_counts = {0, 2},
-							     .counts = {0, 200}});
+							     .counts.dispatchers = 200});
 	td_executor_begin_pass(moves, TD_MOVES_HAND_OFF, 0);
 	peer_run(peer);
 	td_executor_free(moves);
