@@ -142,6 +142,7 @@ struct td_prechecks {
 	bool pod_is_terminating;
 	bool pod_is_drained;
 	bool pod_is_missing;
+	bool pod_is_away;
 	size_t ready_pods;
 	/* From when on a PodDisruptionBudget counts all of those pods. */
 	int64_t budget_current_ms;
@@ -166,6 +167,8 @@ struct td_prechecks {
 	struct td_workloads workloads;
 	uint64_t owners_key;
 	struct td_streak sidecar_refusals;
+	/* Since when budgets have refused each eviction while no pod was away. */
+	struct td_streak budget_refusals;
 	enum td_control control;
 	bool admission_is_unconfirmed;
 	struct td_condition conditions[TD_CONDITION_COUNT];

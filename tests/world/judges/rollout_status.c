@@ -108,6 +108,7 @@ static bool has_cause(const char *reason, const char *uid)
 		{"NoProgress", OF(POD) | OF(CHANGEFEED)},
 		{"Refused", OF(POD) | OF(REFUSAL) | OF(INJECTION) | OF(CONTROLLER)},
 		{"Paused", OF(REFUSAL)},
+		{"EvictionsRefused", OF(REFUSAL)},
 		{"InVain", OF(INJECTION)},
 		{"DrainSlotTaken", OF(POD)},
 		{"NotReady", OF(CONTROLLER)},

@@ -1,0 +1,21 @@
+/* Records the Event EvictionsRefused while disruption budgets let no TiCDC pod go, although all are
+ * Ready. That blocks node drains, which the state of a complete rollout does not show. */
+#ifndef TD_CONTROLLER_BUDGET_WARNING_H
+#define TD_CONTROLLER_BUDGET_WARNING_H
+
+#include "controller/checks/prechecks.h"
+#include "controller/status/events.h"
+
+/* To initialize the struct, set the pointers and zero the other member. */
+struct td_budget_warning {
+	struct td_event_recorder *events;
+	const struct td_prechecks *prechecks;
+	/* The earliest time for the next Event. */
+	int64_t warn_ms;
+};
+
+void td_budget_warning_reconcile(struct td_budget_warning *warning,
+				 const struct td_kube_object *template,
+				 const struct td_check_snapshot *checks, struct td_clock *clock);
+
+#endif
