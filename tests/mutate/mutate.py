@@ -29,6 +29,7 @@ class Mutation:
     def __init__(self, name):
         self.name, self.breaks, self.file, self.scenario, self.old, self.new = name, "", "", "", [], []
         self.judges = ""
+        self.units = ""
 
     def broken(self):
         """The text of the whole file when it is broken, or None: the original is not found exactly once."""
@@ -48,7 +49,7 @@ def read_list(path):
                 if value in mutations:
                     sys.exit("mutate: the list is not true: two are named %s" % value)
                 mutation = mutations[value] = Mutation(value)
-            elif key in ("breaks:", "file:", "scenario:", "judges:"):
+            elif key in ("breaks:", "file:", "scenario:", "judges:", "units:"):
                 setattr(mutation, key[:-1], value)
             elif key in ("-", "+"):
                 (mutation.old if key == "-" else mutation.new).append(value)
@@ -94,8 +95,8 @@ def controller_tests():
         (binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
 
 
-def drain_tests():
-    binaries = ["%s/unit/%s" % (BUILD, os.path.basename(unit)[:-2]) for unit in sorted(glob.glob("tests/unit/test_drain_*.c"))]
+def unit_tests(prefix):
+    binaries = ["%s/unit/%s" % (BUILD, os.path.basename(unit)[:-2]) for unit in sorted(glob.glob("tests/unit/test_%s*.c" % prefix))]
     return [(binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
 
 
@@ -105,10 +106,12 @@ def world_tests():
 
 
 def tests_of(mutation):
+    if mutation.units:
+        return unit_tests(mutation.units)
     if mutation.judges == "world":
         return world_tests()
     if mutation.file.startswith("pkg-c/drain/") and not mutation.scenario:
-        return drain_tests()
+        return unit_tests("drain_")
     if mutation.scenario:
         return [scenario_of(mutation)]
     is_of_rollout = mutation.file.startswith(("pkg-c/controller/", "pkg-c/api/", "pkg-c/messages/"))
