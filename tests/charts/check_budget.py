@@ -1,9 +1,13 @@
-"""The PodDisruptionBudget that a release can bring for its TiCDC pods."""
+"""The PodDisruptionBudget that a release can bring for its TiCDC pods, and what `check` says about a budget."""
 import unittest
+from unittest.mock import ANY
 
+from check_plugin import Managed
 from rendering import render, template, values
 
 ON = "podDisruptionBudget.enabled=true"
+REFUSAL = "a PodDisruptionBudget forbids the eviction of a TiCDC pod. "
+LOOSEN = REFUSAL + "Lower its minAvailable or raise its maxUnavailable"
 
 
 def budget(*options):
@@ -22,7 +26,12 @@ class Budget(unittest.TestCase):
     def test_one_pod_may_be_away_and_an_unready_pod_may_go(self):
         self.assertEqual(budget("--set=podSelector=app=cdc\\,shard=1"), {
             "maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow",
-            "selector": {"matchLabels": {"app": "cdc", "shard": "1"}}})
+            "selector": {"matchLabels": {"app": "cdc", "shard": "1"}, "matchExpressions": ANY}})
+
+    def test_it_leaves_out_the_pods_of_jobs(self):
+        for version, label in ("1.27.0", "batch.kubernetes.io/job-name"), ("1.26.9", "job-name"):
+            self.assertEqual(budget(f"--kube-version={version}")["selector"]["matchExpressions"],
+                             [{"key": label, "operator": "DoesNotExist"}])
 
     def test_a_limit_replaces_the_default(self):
         for key in "minAvailable", "maxUnavailable":
@@ -50,3 +59,47 @@ class Budget(unittest.TestCase):
 
     def test_another_charts_name_is_refused_with_ours(self):
         self.assertIn("Use podDisruptionBudget", template("--set=pdb.create=true").stderr)
+
+
+class BudgetCheck(Managed):
+    def setUp(self):
+        super().setUp()
+        self.install()
+        self.template = self.bring_template(rollout="NewPods")
+        self.api.controller = lambda: None
+        for pod in self.ticdc_pods():
+            self.api.replace(pod)
+        self.pod = self.ticdc_pods()[1]
+
+    def check(self, message=LOOSEN):
+        refusal = {"type": "EvictionAllowed", "status": "False", "reason": "Refused", "message": message}
+        self.template["status"] = {"observedGeneration": 1, "pods": 2, "updated": 2, "reason": "Complete",
+                                   "conditions": [refusal]}
+        return self.run_plugin("check").stdout
+
+    def assert_not_blamed(self, said, verdict):
+        self.assertRegex(said, f"(?s)NOTE   a PodDisruptionBudget .*\n{verdict}")
+        self.assertNotIn("minAvailable", said)
+
+    def test_all_pods_are_ready(self):
+        self.assertIn(f"WRONG  {LOOSEN}", self.check())
+
+    def test_a_pod_terminates(self):
+        self.pod["metadata"]["deletionTimestamp"] = "2030-01-01T00:00:00Z"
+        self.assert_not_blamed(self.check(), "PASSED")
+
+    def test_a_pod_is_missing(self):
+        self.api.objects["pods"].remove(self.pod)
+        self.assert_not_blamed(self.check(), "PASSED")
+
+    def test_an_unready_pod_is_the_only_problem(self):
+        self.pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+        self.assert_not_blamed(self.check(), "WRONG  ticdc-1 is not Ready")
+
+    def test_the_pod_is_back_before_the_controller_has_checked_again(self):
+        self.assert_not_blamed(self.check(REFUSAL + "That is expected while a TiCDC pod is missing"), "PASSED")
+
+    def test_two_budgets_are_always_wrong(self):
+        self.api.objects["pods"].remove(self.pod)
+        message = "a TiCDC pod cannot be evicted, because more than one PodDisruptionBudget selects it"
+        self.assertIn(f"WRONG  {message}", self.check(message))

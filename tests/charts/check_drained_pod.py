@@ -78,6 +78,15 @@ class DrainedPod(Managed):
         self.request(spec={"restartAfterSeconds": 604800}, keptSince=hours_ago(1))
         self.assert_not_named()
 
+    def test_status_tells_a_kept_pod_from_a_working_one(self):
+        self.request(spec={"restartAfterSeconds": 604800})
+        self.request("earlier", spec={"podName": "ticdc-0", "restartAfterSeconds": 604800}, podUID="earlier")
+        said = self.run_plugin("status").stdout
+        self.assertRegex(said, r"(?m)^ticdc-0 .* Drained, ProvenEmpty, \S+ \(an earlier pod of this name\)$")
+        self.assertRegex(said, r"(?m)^ticdc-1 .* Drained, ProvenEmpty, \S+ \(kept empty until it restarts\)$")
+        self.pod["status"]["containerStatuses"][0]["state"] = {"running": {"startedAt": "2030-01-01T00:02:00Z"}}
+        self.assertNotIn("kept empty", self.run_plugin("status").stdout)
+
     def test_it_is_kept_by_an_older_sidecar(self):
         self.request(spec={"restartAfterSeconds": 604800}, time=AFTER)
         self.assert_not_named()

@@ -25,4 +25,8 @@ spec:
   selector:
     matchLabels:
       {{- include "ticdc-drain.podLabels" . | nindent 6 }}
+    {{- /* Kubernetes cannot count the pods of a Job. If the budget selected one, even a finished one, it would refuse every eviction. */}}
+    matchExpressions:
+      - key: {{ semverCompare ">=1.27.0-0" .Capabilities.KubeVersion.Version | ternary "batch.kubernetes.io/job-name" "job-name" }}
+        operator: DoesNotExist
 {{- end }}
