@@ -1,17 +1,18 @@
-/* The requests are found through the cache of the pods, so those of another TiCDC cluster in the
+/* The line is made of the pods in the cache, so the requests of another TiCDC cluster in the
  * namespace do not count. */
 #include "drain/restart_queue.h"
 
+#include "api/drainrequest.h"
 #include "api/pod.h"
+#include "base/hash.h"
 #include "coordinator/holdup.h"
 
 #include <string.h>
 
-/* A request loses its turn if it has not begun this long after it could have. No daemon may be
- * serving it. */
+/* A request loses its turn if it stays unchanged for this long although it could begin. */
 #define TURN_MS 120000
-/* A pod that has not been replaced this long after its end counts as scaled in. */
-#define REPLACEMENT_MS 120000
+/* A restarted pod that has not been replaced this long after its end counts as scaled in. */
+#define REPLACEMENT_MS 420000
 /* A wait for the same pod gets a Warning after the first of these times. The Warning is repeated
  * before its Event expires. */
 #define LONG_WAIT_MS 300000
@@ -28,7 +29,7 @@ enum rank {
 	RANK_COORDINATOR,
 };
 
-struct entry {
+struct queued_request {
 	const struct td_kube_object *pod, *request;
 	enum rank rank;
 };
@@ -52,34 +53,49 @@ static const struct td_kube_object *find_request(const struct td_context *contex
 
 /* ---- a pod that is away ---- */
 
-static void note_leaving(struct td_restart_queue *queue, const struct td_kube_object *pod,
-			 int64_t now_ms)
+/* True if the request restarts a pod of this cluster, or has just done so. The controller
+ * finishes a deleted request's restart with a request of its own. */
+static bool is_recent_restart(const struct td_context *context, const struct td_kube_object *object)
 {
-	queue->leaving.seen_ms = now_ms;
-	/* A second deletion, such as the kubelet's at the end, can change the pod's times. */
-	if (strcmp(queue->leaving.uid, pod->uid) == 0)
-		return;
-	(void)td_strlcpy_utf8(queue->leaving.name, TD_NAME_MAX, pod->name);
-	(void)td_strlcpy_utf8(queue->leaving.uid, TD_UID_MAX, pod->uid);
-	queue->leaving.deleted_wall_ms = td_pod_deleted_wall_ms(td_pod_of(pod));
+	const struct td_drainrequest *request = td_drainrequest_of(object);
+	int64_t age_ms = td_loop_wall_ms(context->loop) - request->finished_wall_ms;
+
+	if (request->is_finished && age_ms >= REPLACEMENT_MS)
+		return false;
+	if (!request->kept_since_wall_ms && !td_drainrequest_is_of_rollout(object))
+		return false;
+	return request->selector == td_hash_string(context->config->pod_selector);
 }
 
-/* True if a pod has gone a short while ago, and no pod has been created since its deletion. */
-static bool lacks_replacement(const struct td_restart_queue *queue,
-			      const struct td_context *context)
+/* True if a pod has the name of the request's pod, or has been created since its drain. */
+static bool has_pod_or_replacement(const struct td_context *context,
+				   const struct td_drainrequest *request)
 {
-	int64_t gone_for_ms = td_loop_now_ms(context->loop) - queue->leaving.seen_ms;
+	int64_t drained_wall_ms = td_max_ms(request->created_wall_ms, request->kept_since_wall_ms);
+	const struct td_kube_object *pod;
+
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
+		bool is_newer = td_pod_of(pod)->created_wall_ms >= drained_wall_ms;
+
+		if (td_pod_may_serve(td_pod_of(pod)) &&
+		    (is_newer || strcmp(pod->name, request->pod) == 0))
+			return true;
+	}
+	return false;
+}
+
+/* Returns a restarted pod whose replacement has yet to be created, or "". */
+static const char *find_missing_pod(const struct td_context *context)
+{
 	const struct td_kube_object *object;
 
-	if (!queue->leaving.name[0] || gone_for_ms >= REPLACEMENT_MS)
-		return false;
-	for (size_t i = 0; (object = td_informer_at(context->pods, i)); i++) {
-		const struct td_pod *pod = td_pod_of(object);
+	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
+		const struct td_drainrequest *request = td_drainrequest_of(object);
 
-		if (td_pod_may_serve(pod) && pod->created_wall_ms >= queue->leaving.deleted_wall_ms)
-			return false;
+		if (is_recent_restart(context, object) && !has_pod_or_replacement(context, request))
+			return request->pod;
 	}
-	return true;
+	return "";
 }
 
 /* True if an open request keeps the pod empty. A classic TiCDC does not always mark such a pod. */
@@ -90,24 +106,22 @@ static bool is_kept(const struct td_context *context, const struct td_kube_objec
 	return request && td_drainrequest_of(request)->is_drained;
 }
 
-static const char *find_pod_away(struct td_restart_queue *queue, const struct td_context *context)
+static const char *find_pod_away(const struct td_context *context)
 {
 	const struct td_kube_object *pod;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
 		if (is_local(context, pod) || !td_pod_may_serve(td_pod_of(pod)))
 			continue;
-		if (td_pod_is_terminating(pod))
-			note_leaving(queue, pod, td_loop_now_ms(context->loop));
 		if (td_pod_is_terminating(pod) || is_kept(context, pod))
 			return pod->name;
 	}
-	return lacks_replacement(queue, context) ? queue->leaving.name : "";
+	return find_missing_pod(context);
 }
 
 /* ---- the order ---- */
 
-static enum rank rank_of(const struct entry *entry, const struct td_core *core)
+static enum rank rank_of(const struct queued_request *entry, const struct td_core *core)
 {
 	const struct td_drainrequest *request = td_drainrequest_of(entry->request);
 
@@ -120,7 +134,7 @@ static enum rank rank_of(const struct entry *entry, const struct td_core *core)
 	return RANK_ORDINARY;
 }
 
-static bool comes_before(const struct entry *a, const struct entry *b)
+static bool comes_before(const struct queued_request *a, const struct queued_request *b)
 {
 	int64_t a_wall_ms = td_drainrequest_of(a->request)->created_wall_ms;
 	int64_t b_wall_ms = td_drainrequest_of(b->request)->created_wall_ms;
@@ -133,25 +147,27 @@ static bool comes_before(const struct entry *a, const struct entry *b)
 	return strverscmp(a->pod->name, b->pod->name) < 0;
 }
 
-static bool has_lost_turn(const struct td_restart_queue *queue, const char *uid)
+static bool has_lost_turn(const struct td_restart_queue *queue, const char *version)
 {
-	const struct td_strv *uids = &queue->passed_over;
+	const struct td_strv *versions = &queue->passed_over;
 
-	return td_strv_contains((const char *const *)uids->at, uids->count, uid);
+	return td_strv_contains((const char *const *)versions->at, versions->count, version);
 }
 
 /* Returns the first entry of the line. Its pod is NULL if the line is empty. */
-static struct entry find_first(const struct td_restart_queue *queue,
-			       const struct td_context *context, const struct td_core *core)
+static struct queued_request find_first(const struct td_restart_queue *queue,
+					const struct td_context *context,
+					const struct td_core *core)
 {
 	const struct td_kube_object *pod;
-	struct entry first = {0};
+	struct queued_request first = {0};
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
 		const char *capture = is_local(context, pod) ? core->status.id : "";
-		struct entry entry = {.pod = pod, .request = find_request(context, pod, capture)};
+		struct queued_request entry = {.pod = pod,
+					       .request = find_request(context, pod, capture)};
 
-		if (!entry.request || has_lost_turn(queue, entry.request->uid))
+		if (!entry.request || has_lost_turn(queue, entry.request->version))
 			continue;
 		entry.rank = rank_of(&entry, core);
 		if (!first.pod || comes_before(&entry, &first))
@@ -160,32 +176,32 @@ static struct entry find_first(const struct td_restart_queue *queue,
 	return first;
 }
 
-/* Passes over the request with this uid, once it has left its turn unused for too long. */
-static void time_turn(struct td_restart_queue *queue, const char *uid, bool can_begin,
+/* Passes over the request with this version, once it has left its turn unused for too long. */
+static void time_turn(struct td_restart_queue *queue, const char *version, bool can_begin,
 		      int64_t now_ms)
 {
-	if (!can_begin || strcmp(queue->first, uid) != 0)
+	if (!can_begin || strcmp(queue->first, version) != 0)
 		queue->first_since_ms = now_ms;
-	(void)td_strlcpy_utf8(queue->first, sizeof(queue->first), uid);
+	(void)td_strlcpy_utf8(queue->first, sizeof(queue->first), version);
 	if (now_ms - queue->first_since_ms < TURN_MS)
 		return;
-	td_strv_add(&queue->passed_over, &uid, 1);
+	td_strv_add(&queue->passed_over, &version, 1);
 	td_strv_sort(queue->passed_over.at, queue->passed_over.count);
 }
 
 void td_restart_queue_update(struct td_restart_queue *queue, const struct td_context *context,
 			     const struct td_core *core, struct td_restart_turn *ret)
 {
-	const struct entry first = find_first(queue, context, core);
+	const struct queued_request first = find_first(queue, context, core);
 
 	*ret = (struct td_restart_turn){.is_needed = true};
-	(void)td_strlcpy_utf8(ret->pod_away, TD_NAME_MAX, find_pod_away(queue, context));
+	(void)td_strlcpy_utf8(ret->pod_away, TD_NAME_MAX, find_pod_away(context));
 	if (!first.pod || is_local(context, first.pod)) {
 		queue->first[0] = '\0';
 		return;
 	}
 	(void)td_strlcpy_utf8(ret->pod_ahead, TD_NAME_MAX, first.pod->name);
-	time_turn(queue, first.request->uid, !td_core_pod_away(core),
+	time_turn(queue, first.request->version, !td_core_pod_away(core),
 		  td_loop_now_ms(context->loop));
 }
 

@@ -5,21 +5,18 @@
 #define TD_DRAIN_RESTART_QUEUE_H
 
 #include "api/context.h"
-#include "api/drainrequest.h"
 #include "base/text.h"
 #include "coordinator/core.h"
+#include "kube/reflector.h"
 
 /* What a waiting request remembers. The struct starts zeroed. */
 struct td_restart_queue {
-	/* The pod that was last seen terminating. The name is "" if there was none. */
-	struct {
-		char name[TD_NAME_MAX], uid[TD_UID_MAX];
-		int64_t deleted_wall_ms, seen_ms;
-	} leaving;
-	/* The uid of the request that is first in line, and since when it could have begun. */
-	char first[TD_UID_MAX];
+	/* The resourceVersion of the request that is first in line, and since when that request
+	 * could have begun. */
+	char first[TD_REFLECTOR_VERSION_MAX];
 	int64_t first_since_ms;
-	/* The sorted uids of the requests that have lost their turn. */
+	/* The sorted resourceVersions of the requests that have lost their turn. So a request
+	 * regains its place when a daemon writes its status. */
 	struct td_strv passed_over;
 	/* The pod that is waited for, and when that wait gets its next Warning. */
 	char awaited[TD_NAME_MAX];

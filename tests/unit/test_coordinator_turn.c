@@ -93,6 +93,20 @@ static void a_drain_that_has_not_begun_steps_back_and_a_begun_drain_goes_on(void
 	script_until(&s, TD_STATE_MOVING, 2000);
 }
 
+static void a_pod_that_is_evicted_in_its_wait_gives_the_kept_pod_time_to_restart(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.others = (struct td_peers){.registered = true, .coordinator = "mine", .starting = 1, .slot_pod = "ticdc-1"};
+	request_restart(&s, (struct td_restart_turn){0});
+	script_pass(&s, 200000);
+	s.goal = (struct td_desired){0};
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 60000, 65000);
+}
+
 static void the_only_pod_gives_up_within_seconds(void **state)
 {
 	struct script s;
@@ -111,6 +125,7 @@ int main(void)
 		cmocka_unit_test(a_request_that_arrives_a_second_later_can_still_go_first),
 		cmocka_unit_test(a_wait_ends_at_the_timeout_and_seldom_reads_the_metrics),
 		cmocka_unit_test(a_drain_that_has_not_begun_steps_back_and_a_begun_drain_goes_on),
+		cmocka_unit_test(a_pod_that_is_evicted_in_its_wait_gives_the_kept_pod_time_to_restart),
 		cmocka_unit_test(the_only_pod_gives_up_within_seconds),
 	};
 

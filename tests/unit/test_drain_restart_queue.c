@@ -11,6 +11,7 @@
 	"{'metadata':{'name':'r" #n "','uid':'r" #n "','creationTimestamp':'2026-01-01T10:00:0" #second "Z'},"              \
 	"'spec':{" spec "'podName':'ticdc-" #n "'},'status':{" status "}}"
 #define RESTART(n, second, status) REQUEST_AT(n, second, "'restartAfterSeconds':0,", status)
+#define KEPT_IN(selector) "'phase':'Drained','keptSince':'2026-01-01T10:01:00Z','selector':'" selector "'"
 #define OWN RESTART(0, 5, "") ","
 
 struct test {
@@ -61,7 +62,10 @@ static void each_daemon_finds_the_same_order(void **state)
 		{"a request that takes no turns", BOTH, OWN REQUEST_AT(1, 6, "", ""), "", true},
 		{"a dry run", BOTH, OWN REQUEST_AT(1, 4, "'dryRun':true,", ""), "", false},
 		{"a finished request", BOTH, OWN RESTART(1, 4, CLOSED), "", false},
-		{"another cluster's kept pod", BOTH, OWN RESTART(7, 4, "'phase':'Drained'"), "", false},
+		{"another cluster's kept pod", BOTH, OWN RESTART(7, 4, KEPT_IN("app=other")), "", false},
+		{"a missing pod", HEALTHY(0), OWN RESTART(1, 4, KEPT_IN("app=ticdc")), "", true},
+		{"the same, long ago", HEALTHY(0),
+		 OWN RESTART(1, 4, KEPT_IN("app=ticdc") ",'completionTime':'2001-01-01T00:00:00Z'"), "", false},
 		{"a terminating pod", HEALTHY(0) "," POD(1, TERMINATING, RUNS, RUNS, READY), RESTART(0, 5, ""), "", true},
 		{"the same on a lost node", HEALTHY(0) "," POD(1, TERMINATING, RUNS, RUNS, NODE_LOST), RESTART(0, 5, ""), "",
 		 false},
