@@ -6,7 +6,7 @@ usage: mutate.py LIST[,LIST] [NAME ...]      (from the top of the tree, with eve
 
 LIST says what is broken and how; the head of tests/mutate/mutations explains the form. Each mutation gets a copy of the tree with all
 that is built in it. The tests of the core or the controller are linked and run there one by one, until one fails: that one has caught it.
-Where a mutation names its scenario, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
+Where a mutation names its scenario or its script, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
 import concurrent.futures
 import glob
 import os
@@ -22,6 +22,7 @@ BUILD = "build/mutate"
 SECONDS = 5
 CONTROLLER_LIVES = 500
 REPORTS_LIVES = 500
+SCRIPT_LIVES = 50  # a script leaves the timing to its seed, and a race does not show in each life
 SCENARIOS = 4  # at once: they mostly wait
 
 
@@ -30,6 +31,7 @@ class Mutation:
         self.name, self.breaks, self.file, self.scenario, self.old, self.new = name, "", "", "", [], []
         self.judges = ""
         self.units = ""
+        self.script = ""
 
     def broken(self):
         """The text of the whole file when it is broken, or None: the original is not found exactly once."""
@@ -49,7 +51,7 @@ def read_list(path):
                 if value in mutations:
                     sys.exit("mutate: the list is not true: two are named %s" % value)
                 mutation = mutations[value] = Mutation(value)
-            elif key in ("breaks:", "file:", "scenario:", "judges:", "units:"):
+            elif key in ("breaks:", "file:", "scenario:", "judges:", "units:", "script:"):
                 setattr(mutation, key[:-1], value)
             elif key in ("-", "+"):
                 (mutation.old if key == "-" else mutation.new).append(value)
@@ -105,7 +107,14 @@ def world_tests():
     return [(named, [named]), (simulate, [simulate, "--seeds", str(REPORTS_LIVES)])]
 
 
+def script_test(words):
+    named = BUILD + "/simulate-named"
+    return named, ["env", "SCRIPT=" + words, named, "--seeds", str(SCRIPT_LIVES)]
+
+
 def tests_of(mutation):
+    if mutation.script:
+        return [script_test(mutation.script)]
     if mutation.units:
         return unit_tests(mutation.units)
     if mutation.judges == "world":
