@@ -64,6 +64,8 @@ static void judge_named_pod(const struct pod *pod, const struct pod *sender, con
 		sim_fail("a Warning about %s, which does not stay drained", pod->name);
 	if (is_kept_as_asked(pod) && has_been_sound(sender, CAUSE_MS))
 		sim_fail("a Warning about %s, which is kept as its user has asked", pod->name);
+	if (is_taken_out(pod) && may_stop_for_maintainer(pod))
+		sim_fail("a Warning tells the user to delete %s, which the controller restarts", pod->name);
 	marked->is_named = true;
 	sim_count("event: a drained pod that stays was named");
 }
