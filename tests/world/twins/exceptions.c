@@ -49,6 +49,16 @@ static bool is_held_while_hung(const struct pod *pod, int feed)
 	return is_hung && pod->ticdc.state == CONTAINER_IN_HOOK;
 }
 
+/* True if no capture takes work, and the hook has held this hung pod, so that its replacement is late. */
+static bool has_delayed_only_capture(const struct pod *pod, int feed)
+{
+	int64_t hung_until_ms = later(pod->trouble_until_ms[TROUBLE_TICDC_HUNG], pod->trouble_until_ms[TROUBLE_LOOP_STUCK]);
+	bool was_held = pod_has_sidecar(pod) && pod->ended_ms < hung_until_ms;
+
+	(void)feed;
+	return was_held && !has_destination(pod);
+}
+
 static bool resigns_beside_kafka(const struct pod *pod, int feed)
 {
 	(void)feed;
@@ -106,6 +116,7 @@ static const struct {
 	[EXCEPTION_STUCK_AND_KEPT] = {"stuck-and-kept", 300, is_stuck_and_kept},
 	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 45, has_stuck_maintainer},
 	[EXCEPTION_HUNG_TICDC] = {"hung-ticdc", 70, is_held_while_hung},
+	[EXCEPTION_LATE_REPLACEMENT] = {"late-replacement", 70, has_delayed_only_capture},
 	[EXCEPTION_KAFKA] = {"blocked-kafka", 120, resigns_beside_kafka},
 	[EXCEPTION_LAST_CAPTURE] = {"last-capture", 25, is_last_and_draining},
 	[EXCEPTION_NO_CAPTURE] = {"no-capture", 180, has_left_no_capture},

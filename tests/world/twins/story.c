@@ -83,6 +83,9 @@ static void draw_fault(struct incident *fault)
 	};
 
 	fault->kind = kinds[sim_range(0, sizeof(kinds) / sizeof(kinds[0]) - 1)];
+	/* Only a classic coordinator stops replication when its loop is stuck. */
+	if (fault->kind == INCIDENT_COORDINATOR_STUCK && story.has[FEATURE_NATIVE])
+		fault->kind = INCIDENT_TICDC_HUNG;
 	fault->ordinal = draw_ordinal();
 	fault->at_ms = BEGIN_MS - sim_range(SECOND, SECONDS(10));
 	fault->span_ms = sim_range(SECONDS(20), SECONDS(120));
