@@ -25,7 +25,7 @@ from troubles import TROUBLES  # noqa: E402
 CURL_LOOP = pathlib.Path(__file__).resolve().with_name("curl_loop.sh")
 COLORS = {"no hook": "#cf222e", "curl loop": "#57606a", "ticdc-drain": "#0969da"}
 WAYS = tuple(COLORS)
-PICTURED = ("restart", "several", "all")
+PICTURED = ("restart", "all", "peer", "death")  # in the last two, ticdc-drain stalls longer than no hook
 TIMERS_S = 5  # the period of TiCDC's balance and of its metrics
 CAUGHT_UP_MS = 500  # the simulator's lag at rest is 400
 PARALLEL_ROUNDS = 3  # more would starve a small machine, and a slow start of a pod prolongs the stall with no hook

@@ -43,7 +43,7 @@ def draw(title, panels, groups):
                 width = max(1, (panel_width - VALUE_WIDTH) * seconds / most)
                 shapes.append(f'<rect x="{left:.0f}" y="{y + 6}" width="{width:.0f}" height="{BAR_HEIGHT}"'
                               f' fill="{bars.color}"/>')
-                shapes.append(label(left + width + 5, y + 18, f"{seconds:.{1 if most < 20 else 0}f} s"))
+                shapes.append(label(left + width + 5, y + 18, f"{round(seconds, 1):g} s"))
         y += GROUP_GAP
     return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {y}" width="{WIDTH}"'
                       f' height="{y}" font-family="sans-serif" font-size="13">',
