@@ -19,6 +19,7 @@ def stop_a_running_rollout(world):
              120)
     run(world, "operations.md", "Stop the rollout")
     world.wait_reason("OnlyNewPods", timeout=180)
+    run(world, "operations.md", "Stop the rollout", index=1)
     assert len(world.sidecars()) < world.count
     world.wait_settled()
 
@@ -32,9 +33,9 @@ def switch_off_and_on(world):
 
 def stop_without_helm(world):
     world.kubectl("patch", "sidecartemplate", "ticdc-drain", "--type=merge", "-p", '{"spec":{"rollout":"Look"}}')
-    run(world, "operations.md", "Stop the rollout", index=1)
-    assert world.template()["spec"]["rollout"] == "NewPods"
     run(world, "operations.md", "Stop the rollout")
+    assert world.template()["spec"]["rollout"] == "NewPods"
+    run(world, "operations.md", "Stop the rollout", index=1)
 
 
 def drain_by_hand(world):

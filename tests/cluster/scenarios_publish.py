@@ -1,4 +1,4 @@
-"""What `make publish` delivers: README.md's two commands install it, and its image has a record of all it contains."""
+"""What `make publish` delivers: README.md's commands install it, and its image has a record of all it contains."""
 
 import hashlib
 import json
@@ -16,12 +16,11 @@ from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
 NEWER = "99.0.0"
+DRY_RUN, ROLLOUT = guide.all_blocks("README.md")[:2]
 
 
-def run_readme(address, namespace):
-    """Runs the first block of commands in README.md as it is written, outside the checkout."""
-    commands = guide.all_blocks("README.md")[0]
-    assert commands.count("helm upgrade --install") == 2, commands
+def run_readme(address, namespace, commands=DRY_RUN + ROLLOUT):
+    """Runs commands of README.md as they are written, outside the checkout."""
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, capture_output=True, text=True, timeout=400, check=False,
                           env={**registry.ENVIRONMENT, "REGISTRY": address, "NS": namespace})
     assert done.returncode == 0, done.stdout + done.stderr
@@ -49,12 +48,23 @@ def wait_for_image(world, image):
     world.wait_settled()
 
 
+def expect_dry_run_changes_no_pod(world, address):
+    def is_looking():
+        return "Looking" in world.kubectl("get", "sidecartemplates").split()
+
+    pods = {pod["metadata"]["uid"] for pod in world.pods()}
+    run_readme(address, world.namespace, DRY_RUN)
+    wait_for("the state is Looking", is_looking, 120)
+    assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "the dry run has replaced pods"
+
+
 def install_repeat_upgrade_drain(world):
     address, pushed_image = registry.publish("readme")
     world.deploy_bare()
     expect_release_asks_for_system_chart(address, world.namespace)
+    expect_dry_run_changes_no_pod(world, address)
 
-    run_readme(address, world.namespace)
+    run_readme(address, world.namespace, ROLLOUT)
     wait_for_image(world, f"{address}/ticdc-drain:{guide.VERSION}")
     assert {status["imageID"] for status in sidecars(world)} == {pushed_image}, sidecars(world)
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
@@ -78,7 +88,7 @@ def install_repeat_upgrade_drain(world):
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=120)
 def scenario_publish(name):
-    """The same two commands install, change nothing when they are repeated, and upgrade. No pod stops with work."""
+    """The same commands install, change nothing when they are repeated, and upgrade. No pod stops with work."""
     with World(name, pods=2, install_with=None, start=False) as world:
         install_repeat_upgrade_drain(world)
         return world.finish()

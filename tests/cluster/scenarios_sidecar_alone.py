@@ -9,6 +9,7 @@ import time
 import guide
 from machine import CACHE, FOLDER
 from scenarios_requests import apply
+from scenarios_on_call import change_settings
 from scenarios_rollout import ticdc
 from scenarios_stops import expect_drained
 from scenarios_upgrade import delete_a_pod
@@ -62,9 +63,21 @@ class Alone(World):
         return "".join(map(self.run, STEPS[heading]))
 
 
-@runs(when=OWN_CLUSTER, seconds=180)
+def switch_the_drains_off_and_on(world):
+    """Returns the stop that was not drained."""
+    switch_off, switch_on = STEPS["Switch the drains off"]
+    change_settings(world, switch_off)
+    pod = max(world.pods(), key=lambda pod: world.capture(pod)["belief"]["dispatchers"])
+    world.kubectl("delete", "pod", pod["metadata"]["name"], "--wait=false")
+    stop = world.wait_stopped(pod, 15)
+    world.wait_settled()
+    change_settings(world, switch_on)
+    return stop
+
+
+@runs(when=OWN_CLUSTER, seconds=230)
 def scenario_sidecar_alone(name):
-    """The restart that adds the sidecar is not drained. Each later stop is, also in the removal."""
+    """The restart that adds the sidecar is not drained. Each later stop is, unless the drains are switched off."""
     with Alone(name) as world:
         items = example(world)
         world.write(without_sidecar(items))
@@ -73,16 +86,18 @@ def scenario_sidecar_alone(name):
 
         world.follow("Apply")
         world.write(items)
-        world.follow("Add the lines")
+        world.follow("Edit your StatefulSet")
         world.wait_settled()
         undrained = world.early_releases()
         assert undrained, "the page says that this restart is not drained"
 
         pod = world.pod("ticdc-1")
-        rows = world.follow("See a drained stop").splitlines()
+        rows = world.follow("Test the drain").splitlines()
         assert any(row.startswith("ticdc-1-") and " Drained " in row for row in rows), rows
         assert world.stop_of(pod)
         world.wait_settled()
+
+        undrained.append(switch_the_drains_off_and_on(world))
 
         world.write(without_sidecar(items))
         world.follow("Remove")
@@ -111,7 +126,7 @@ def change_the_crd():
 def move_to_the_charts(world):
     items = example(world)
     world.write(items)
-    world.follow("Add the lines")
+    world.follow("Edit your StatefulSet")
     world.wait_settled()
     install, restart = STEPS["Move to the charts"]
     before = world.pods()

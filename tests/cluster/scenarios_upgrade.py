@@ -63,7 +63,7 @@ def stop_a_bad_upgrade(world):
     """By the patch for a Helm that is busy. Helm 4 notices who else has written a field, and the rollback must pass."""
     helm("upgrade", "ticdc-drain", f"oci://{registry.published()}/charts/ticdc-drain", "-n", world.namespace,
          "--reset-then-reuse-values", "--set=image.tag=missing")
-    guide.run(guide.blocks("operations.md")["Stop the rollout"][1], world.namespace)
+    guide.run(guide.blocks("operations.md")["Stop the rollout"][0], world.namespace)
     spec = world.template()["spec"]
     assert spec["rollout"] == "NewPods" and spec["sidecar"]["image"].endswith(":missing"), spec
 
