@@ -16,9 +16,9 @@ tests:
           - exp_labels: {namespace: db, reason: TimedOut, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcstoppedundrained
-              summary: "A TiCDC pod has stopped without being drained. Labels: namespace=db reason=TimedOut"
+              summary: "A TiCDC pod has terminated before it was drained. Labels: namespace=db reason=TimedOut"
               description: >-
-                Its tables paused until TiCDC restarted them in another pod. To see which pod it was, and what was left:
+                Its tables stalled until TiCDC restarted them in another pod. To see which pod it was, and what was left:
                 kubectl get drains -n db -o wide
       - {alertname: TicdcStoppedUndrained, eval_time: 12m, exp_alerts: *undrained}
       - {alertname: TicdcStoppedUndrained, eval_time: 69m, exp_alerts: *undrained}
@@ -39,7 +39,7 @@ tests:
               runbook: docs/operations.md#ticdcdraintakeslong
               summary: "A TiCDC pod has been draining for more than 5 minutes. Labels: namespace=db pod=ticdc-0"
               description: >-
-                It stops undrained when its grace period is over. To see what it waits for, and what to do: kubectl get drains -n db -o wide
+                It will terminate undrained if its time runs out. To see what it is waiting for, and what to do: kubectl get drains -n db -o wide
 
   - name: a drained capture stays, and another one is deleted
     interval: 1m
@@ -55,8 +55,8 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainedpodstillruns
-              summary: "A drained TiCDC pod still runs, and gets no work. Labels: namespace=db pod=ticdc-0"
-              description: "To give it work again, delete its DrainRequest, if it has one, and restart it: kubectl delete pod -n db ticdc-0"
+              summary: "A drained TiCDC pod is still running, and receives no tables until it restarts. Labels: namespace=db pod=ticdc-0"
+              description: "To return it to service, delete its DrainRequest, if it has one, and restart it: kubectl delete pod -n db ticdc-0"
 
   - name: a pod is kept as asked for an hour, and then stays
     interval: 1m
@@ -71,8 +71,8 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainedpodstillruns
-              summary: "A drained TiCDC pod still runs, and gets no work. Labels: namespace=db pod=ticdc-0"
-              description: "To give it work again, delete its DrainRequest, if it has one, and restart it: kubectl delete pod -n db ticdc-0"
+              summary: "A drained TiCDC pod is still running, and receives no tables until it restarts. Labels: namespace=db pod=ticdc-0"
+              description: "To return it to service, delete its DrainRequest, if it has one, and restart it: kubectl delete pod -n db ticdc-0"
 
   - name: a sidecar is not ready, and another one only starts
     interval: 1m
@@ -109,12 +109,12 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-1, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcwithoutsidecar
-              summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels: namespace=db pod=ticdc-1"
+              summary: "A TiCDC pod has no running sidecar, so it would not be drained when it terminates. Labels: namespace=db pod=ticdc-1"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
           - exp_labels: {namespace: db, pod: ticdc-3, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcwithoutsidecar
-              summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels: namespace=db pod=ticdc-3"
+              summary: "A TiCDC pod has no running sidecar, so it would not be drained when it terminates. Labels: namespace=db pod=ticdc-3"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
 
   - name: Prometheus scrapes kube-state-metrics without honorLabels, so the labels of the pods have other names
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {cluster: eu, namespace: db, pod: ticdc-1, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcwithoutsidecar
-              summary: "A TiCDC pod has no running sidecar, so it would stop undrained. Labels: cluster=eu namespace=db pod=ticdc-1"
+              summary: "A TiCDC pod has no running sidecar, so it would not be drained when it terminates. Labels: cluster=eu namespace=db pod=ticdc-1"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
 
   - name: the API server cannot be reached from minute 10 on, and another sidecar's connection breaks every other minute
@@ -167,7 +167,7 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainwrongsettings
-              summary: "The sidecar of a TiCDC pod has refused its new settings, and keeps the previous ones. Labels: namespace=db pod=ticdc-0"
+              summary: "The sidecar of a TiCDC pod has rejected its new settings, and keeps the previous ones. Labels: namespace=db pod=ticdc-0"
               description: "The event WrongSettings says what is wrong: kubectl describe pod -n db ticdc-0"
 
   - name: new pods would get no sidecar in minutes 2 to 4, while two controllers overlap
@@ -184,7 +184,7 @@ tests:
           - exp_labels: {namespace: db, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainprotectionlost
-              summary: "A new TiCDC pod would get no sidecar, and later stop undrained. Labels: namespace=db"
+              summary: "A new TiCDC pod would be created without a sidecar, so it would not be drained when it terminates. Labels: namespace=db"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
       - alertname: TicdcDrainProtectionLost
         eval_time: 3m
@@ -192,7 +192,7 @@ tests:
           - exp_labels: {namespace: db, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainprotectionlost
-              summary: "A new TiCDC pod would get no sidecar, and later stop undrained. Labels: namespace=db"
+              summary: "A new TiCDC pod would be created without a sidecar, so it would not be drained when it terminates. Labels: namespace=db"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
       - {alertname: TicdcDrainProtectionLost, eval_time: 5m}
 
@@ -213,8 +213,8 @@ tests:
           - exp_labels: {namespace: db, reason: NoOtherCapture, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcstoppedundrained
-              summary: "A TiCDC pod has stopped without being drained, because the other pods took no work. Labels: namespace=db reason=NoOtherCapture"
-              description: "Delete each pod that is drained and still runs: kubectl get drains -n db -o wide"
+              summary: "A TiCDC pod has terminated before it was drained, because no other pod could take its tables. Labels: namespace=db reason=NoOtherCapture"
+              description: "Delete each drained pod that is still running. To find these pods: kubectl get drains -n db -o wide"
       - {alertname: TicdcStoppedUndrained, eval_time: 14m, exp_alerts: *no_other_capture}
       - {alertname: TicdcStoppedUndrained, eval_time: 69m, exp_alerts: *no_other_capture}
       - {alertname: TicdcStoppedUndrained, eval_time: 70m}
@@ -236,12 +236,12 @@ tests:
           - exp_labels: {namespace: db, job: a, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdraincontrollermissing
-              summary: "The controller has disappeared, so new TiCDC pods may lose their sidecar unnoticed. Labels: job=a namespace=db"
+              summary: "The controller has disappeared, so new TiCDC pods that lack a sidecar may go unnoticed. Labels: job=a namespace=db"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
           - exp_labels: {namespace: bare, job: c, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdraincontrollermissing
-              summary: "The controller has disappeared, so new TiCDC pods may lose their sidecar unnoticed. Labels: job=c namespace=bare"
+              summary: "The controller has disappeared, so new TiCDC pods that lack a sidecar may go unnoticed. Labels: job=c namespace=bare"
               description: "To see the cause and the fix: kubectl ticdc-drain check -n bare"
       - {alertname: TicdcDrainControllerMissing, eval_time: 24h, exp_alerts: *missing}
       - {alertname: TicdcDrainControllerMissing, eval_time: 24h10m}
