@@ -36,9 +36,9 @@ bool td_core_is_identified(const struct td_core *core);
 /* True if another capture can take the work, and keep it. */
 bool td_core_has_destination(const struct td_core *core);
 
-/* True if the drain waits for a successor, or has just done so. That pod may be being replaced, or
+/* True if the drain waits for a new pod, or has just done so. That pod may be being replaced, or
  * its TiCDC may be restarting after a crash. */
-bool td_core_expects_successor(const struct td_core *core);
+bool td_core_expects_new_pod(const struct td_core *core);
 
 /* True for the causes of a 401 response. */
 bool td_is_unauthorized(enum td_error_cause cause);

@@ -109,7 +109,7 @@ enum td_holdup td_core_holdup(const struct td_core *core)
 	if (is_pending(core) && td_core_cannot_list_captures(core))
 		return TD_HOLDUP_CAPTURE_LIST;
 	/* An empty pod needs no destination: it stops after its proof. */
-	if (is_under_way(core) && td_core_awaits_successor(core) && !td_core_looks_empty(core))
+	if (is_under_way(core) && td_core_awaits_new_pod(core) && !td_core_looks_empty(core))
 		return TD_HOLDUP_NEW_POD;
 	if (waits_to_begin(core))
 		return holdup_of_beginning(core);

@@ -7,7 +7,7 @@
 /* These times apply in the state Moving. */
 
 /* A wave looks at least this long for tables that are left. A maintainer that has closed refuses
- * moves, and its successor lists only some tables while it starts. */
+ * moves, and the new maintainer lists only some tables while it starts. */
 #define WAVE_MIN_MS (10 * SECOND)
 /* After that time, a wave ends once TiCDC has accepted no move for this long. */
 #define WAVE_QUIET_MS (2 * SECOND)

@@ -19,7 +19,7 @@
 #define WITHOUT_CONTROLLER "Without a controller, delete the pod yourself"
 #define TO_SEE_WHY                                                                                 \
 	WITHOUT_CONTROLLER                                                                         \
-		". If the controller keeps the pod, see why: kubectl get sidecartemplates"
+	". If the controller keeps the pod, see why: kubectl get sidecartemplates"
 
 #define append(message, format, ...)                                                               \
 	td_snprintf_utf8(message, TD_MESSAGE_MAX, "%s" format, message, __VA_ARGS__)
@@ -138,7 +138,7 @@ void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod
 		append_own_command(core, pod, request, message);
 }
 
-void td_marked_pod_describe_hold(const char *pod, int64_t due_wall_ms, bool is_due,
+void td_marked_pod_describe_kept(const char *pod, int64_t due_wall_ms, bool is_due,
 				 char message[TD_MESSAGE_MAX])
 {
 	char time[TD_TIME_TEXT_MAX];

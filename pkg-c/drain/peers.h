@@ -14,7 +14,7 @@
  * capture's ID, or "" if it is not known.
  *
  * If doubts_pods is set, a capture can take work although the cache says that its pod stops first.
- * It may be the successor of that pod.
+ * It may be the replacement of that pod.
  *
  * ret_nodes receives the captures that are not down, and must have room for `count` entries. This
  * includes draining captures, so give work only to those with the liveness TD_ALIVE.
@@ -35,8 +35,7 @@ void td_peers_note_started(const struct td_context *context, const struct td_pro
  * has ended is not worth waiting for: the kubelet's restart backoff can take five minutes. */
 bool td_peers_may_be_starting(const struct td_strv *started, const struct td_kube_object *pod);
 
-/* Returns the name of a successor (see td_peers.successor), or "" if there is none. */
-const char *td_peers_find_successor(const struct td_context *context,
-				    const struct td_strv *started);
+/* Returns the name of a new pod (see td_peers.new_pod), or "" if there is none. */
+const char *td_peers_find_new_pod(const struct td_context *context, const struct td_strv *started);
 
 #endif

@@ -54,7 +54,7 @@ int64_t td_help_patience_ms(enum td_help_cause cause);
 const char *td_help_cause_name(enum td_help_cause cause);
 
 /* True if `pod` runs a sidecar or the controller, and is healthy enough to take over the drain of
- * another pod. A helper's successor has the same name, but may have no sidecar. */
+ * another pod. A helper's replacement has the same name, but may have no sidecar. */
 bool td_help_is_available(const struct td_pod *pod);
 
 #endif

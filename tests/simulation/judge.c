@@ -48,7 +48,7 @@ static bool is_alone(const struct world *w, const struct pod *pod)
 
 void judge_full_stop(struct world *w)
 {
-	note(w, &w->due_ms, w->full_stop.is_successor_due);
+	note(w, &w->due_ms, w->full_stop.is_replacement_due);
 	if (for_long(w, w->due_ms, OVERDUE_MS - TICK_MS))
 		w->overdue_ms = w->now_ms;
 }
@@ -70,7 +70,7 @@ static bool has_any_fault(const struct world *w)
 /* True if the pod's work could only go to pods that leave, and nothing hides that from its sidecar. */
 static bool is_futile(const struct world *w, const struct pod *pod)
 {
-	return pod->full_stop.is_successor_due && pod->core.desired.hook_waits && pod->held && !has_any_fault(w) &&
+	return pod->full_stop.is_replacement_due && pod->core.desired.hook_waits && pod->held && !has_any_fault(w) &&
 	       pod->core.state != TD_STATE_PROVING;
 }
 

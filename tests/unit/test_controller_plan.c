@@ -125,7 +125,7 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 	if (has(words, "due"))
 		pod->restart = TD_RESTART_DUE;
 	if (has(words, "awaits-successor"))
-		pod->restart = TD_RESTART_AWAITS_SUCCESSOR;
+		pod->restart = TD_RESTART_AWAITS_REPLACEMENT;
 	if (has(words, "suspect"))
 		pod->maintainers = TD_MAINTAINER_SUSPECT;
 	if (has(words, "stuck"))

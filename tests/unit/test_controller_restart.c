@@ -150,10 +150,10 @@ static void a_restart_waits_for_a_new_pod_but_not_for_a_lost_pod(void **state)
 	test->pods[1].ready = false;
 	assert_int_equal(decide_at(test, HOLD_S + 1), TD_RESTART_DUE);
 	test->snapshot.replaced_pod = "ticdc-9";
-	assert_int_equal(decide_at(test, HOLD_S + 2), TD_RESTART_AWAITS_SUCCESSOR);
+	assert_int_equal(decide_at(test, HOLD_S + 2), TD_RESTART_AWAITS_REPLACEMENT);
 	test->snapshot.replaced_pod = "";
 	test->pods[1].is_new = true;
-	assert_int_equal(decide_at(test, HOLD_S + 3), TD_RESTART_AWAITS_SUCCESSOR);
+	assert_int_equal(decide_at(test, HOLD_S + 3), TD_RESTART_AWAITS_REPLACEMENT);
 	test->input.request = NULL;
 	assert_int_equal(decide_at(test, HOLD_S + 4), TD_RESTART_DUE);
 }
@@ -165,7 +165,7 @@ static void a_broken_successor_does_not_block_its_own_repair(void **state)
 	test->pods[1].ready = false;
 	test->pods[1].is_new = true;
 	test->pods[1].drift = TD_DRIFT_SPEC;
-	assert_int_equal(decide_at(test, HOLD_S + 1), TD_RESTART_AWAITS_SUCCESSOR);
+	assert_int_equal(decide_at(test, HOLD_S + 1), TD_RESTART_AWAITS_REPLACEMENT);
 	test->pods[1].drain.phase = TD_DRAIN_RUNNING;
 	assert_int_equal(decide_at(test, HOLD_S + 2), TD_RESTART_DUE);
 }

@@ -13,11 +13,11 @@ static void begin_full_stop(struct script *s)
 }
 
 /* The local capture is being drained, and the first pod has just gone. */
-static void await_successor(struct script *s)
+static void await_replacement(struct script *s)
 {
 	begin_full_stop(s);
 	script_drain(s);
-	s->goal.successor_is_due = true;
+	s->goal.replacement_is_due = true;
 	script_want(s);
 }
 
@@ -37,7 +37,7 @@ static void the_drain_ends_when_the_successor_is_overdue(void **state)
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	assert_gives_up_when_overdue(&s);
 	assert_int_equal(s.asked[TD_REQUEST_PODS], 9);
 }
@@ -58,12 +58,12 @@ static void each_successor_gets_its_whole_time(void **state)
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	assert_drains_for(&s, 26000);
-	s.goal.successor_is_due = false;
+	s.goal.replacement_is_due = false;
 	script_want(&s);
 	assert_drains_for(&s, 2000);
-	s.goal.successor_is_due = true;
+	s.goal.replacement_is_due = true;
 	script_want(&s);
 	assert_gives_up_when_overdue(&s);
 }
@@ -74,7 +74,7 @@ static void the_time_begins_again_after_a_list_that_does_not_confirm(void **stat
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	assert_drains_for(&s, 26000);
 	s.is_full_stop = false;
 	assert_drains_for(&s, 60000);
@@ -87,7 +87,7 @@ static void a_capture_in_another_cluster_takes_the_work(void **state)
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	s.others.has_only_terminating = false;
 	assert_drains_for(&s, 100000);
 }
@@ -97,7 +97,7 @@ static void an_old_list_of_captures_is_no_evidence(void **state)
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	s.fails[TD_REQUEST_CAPTURES] = "500";
 	assert_drains_for(&s, 100000);
 }
@@ -108,7 +108,7 @@ static void without_a_coordinator_the_last_pod_waits_for_one_election(void **sta
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	assert_drains_for(&s, 25000);
 	s.others = (struct td_peers){.registered = true};
 	s.fails[TD_REQUEST_DRAIN] = "election: no leader";
@@ -121,7 +121,7 @@ static void an_old_list_of_pods_is_no_evidence(void **state)
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	s.others.has_only_terminating = false;
 	assert_drains_for(&s, 40000);
 	s.takes_ms[TD_REQUEST_PODS] = 60000;
@@ -135,7 +135,7 @@ static void an_empty_capture_is_proven_first(void **state)
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	assert_drains_for(&s, 25000);
 	s.counts = (struct td_work_counts){0};
 	script_until(&s, TD_STATE_EMPTY, 20000);
@@ -206,7 +206,7 @@ static void without_pd_the_pod_waits_only_until_its_ticdc_exits(void **state)
 	struct script s;
 
 	(void)state;
-	await_successor(&s);
+	await_replacement(&s);
 	s.fails[TD_REQUEST_CAPTURES] = s.fails[TD_REQUEST_DRAIN] = "500";
 	assert_drains_for(&s, 2 * OVERDUE_MS);
 	s.refuses = s.goal.is_down = true;

@@ -31,7 +31,7 @@ static void the_last_working_pod_waits_for_each_step_of_the_other_pods_restart(v
 		{.turn.pod_ahead = "ticdc-1", .peers.available = 1},
 		{.peers = {.has_marked = true, .slot_pod = "ticdc-1"}},
 		{.turn.pod_away = "ticdc-1"},
-		{.peers.successor = "ticdc-1"},
+		{.peers.new_pod = "ticdc-1"},
 		{.peers.absent_pod = "ticdc-1"},
 	};
 	struct script s;

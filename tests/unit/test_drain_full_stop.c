@@ -100,8 +100,8 @@ static void a_successor_is_due_when_its_owner_could_create_it(void **state)
 			KEEP_UNTIL_EXIT(pods);
 			peer_stop(&test.peer);
 		}
-		if (stop.is_on != cases[i].is_on || stop.is_successor_due != cases[i].is_due)
-			fail_msg("case %zu: on %d, due %d", i, stop.is_on, stop.is_successor_due);
+		if (stop.is_on != cases[i].is_on || stop.is_replacement_due != cases[i].is_due)
+			fail_msg("case %zu: on %d, due %d", i, stop.is_on, stop.is_replacement_due);
 	}
 }
 

@@ -170,7 +170,7 @@ static void a_successor_is_new_stays_and_has_neither_joined_nor_crashed(void **s
 		cluster_put(&cluster, cluster.pods, pod);
 		(void)cluster_run(&cluster, 100);
 		td_peers_note_started(&cluster.context, &peer, cases[i].is_listed, &started);
-		if (strcmp(td_peers_find_successor(&cluster.context, &started), cases[i].is_successor ? "ticdc-1" : "") != 0)
+		if (strcmp(td_peers_find_new_pod(&cluster.context, &started), cases[i].is_successor ? "ticdc-1" : "") != 0)
 			fail_msg("%s", cases[i].what);
 		td_strv_done(&started);
 		cluster_stop(&cluster);

@@ -105,7 +105,7 @@ static void a_long_wait_for_a_pod_costs_no_turn_and_gets_a_warning(void **state)
 
 	(void)state;
 	start(&test, BOTH, OWN RESTART(1, 4, ""));
-	test.core.peers = (struct td_peers){.successor = "ticdc-2"};
+	test.core.peers = (struct td_peers){.new_pod = "ticdc-2"};
 	(void)reconcile_for(&test, 295);
 	assert_int_equal(json_array_size(test.cluster.events), 0);
 	assert_string_equal(reconcile_for(&test, 100)->pod_ahead, "ticdc-1");

@@ -285,13 +285,19 @@ static void a_late_proof_ends_before_the_kubelet_kills_the_pod(void **state)
 
 static void a_goal_with_any_difference_is_another_one(void **state)
 {
-	static const struct td_desired
-		none = {0},
-		others[] = {
-			{.pod_terminating = true},	 {.hook_waits = true}, {.requested = true},	   {.dry_run = true},
-			{.namespace_terminating = true}, {.since_ms = 1},      {.deadline_ms = 1},	   {.hold_ms = 1},
-			{.peers_terminating = 1},	 {.is_down = true},    {.has_other_writer = true},
-		};
+	static const struct td_desired none = {0}, others[] = {
+							   {.pod_terminating = true},
+							   {.hook_waits = true},
+							   {.requested = true},
+							   {.dry_run = true},
+							   {.namespace_terminating = true},
+							   {.since_ms = 1},
+							   {.deadline_ms = 1},
+							   {.extension_ms = 1},
+							   {.peers_terminating = 1},
+							   {.is_down = true},
+							   {.has_other_writer = true},
+						   };
 
 	(void)state;
 	assert_true(td_desired_equal(&none, &none));

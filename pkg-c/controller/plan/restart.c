@@ -1,6 +1,6 @@
-/* The controller only reads the request. Its status has the start of the hold, so neither an
- * election nor a restart of the controller prolongs it. Only the wish of a deleted request is in
- * memory alone, until the controller has created its own request to finish the drain. */
+/* The controller only reads the request. Its status says since when the pod is kept, so neither an
+ * election nor a restart of the controller prolongs that time. Only the wish of a deleted request
+ * is in memory alone, until the controller has created its own request to finish the drain. */
 #include "controller/plan/restart.h"
 
 #include "base/text.h"
@@ -27,17 +27,17 @@ static void make_wish(struct td_restart_wish *wish, const struct td_restart_inpu
 	(void)td_strlcpy_utf8(wish->capture, sizeof(wish->capture), capture);
 }
 
-/* True if the hold has lasted as long as the request asks. The controller's own measure is the
+/* True if the pod has been kept as long as the request asks. The controller's own measure is the
  * limit, because the clock of the request's writer may be ahead. */
 static bool is_time_up(const struct td_restart_wish *wish, const struct td_drainrequest *request,
 		       struct td_clock *clock)
 {
-	int64_t hold_ms = request->restart_s * 1000;
+	int64_t keep_ms = request->restart_s * 1000;
 	int64_t since_ms =
 		request->kept_since_wall_ms + ROUNDING_MS - clock->wall_ms + clock->now_ms;
 
 	return wish->kept.is_running &&
-	       td_clock_reached_or_wake(clock, td_min_ms(since_ms, wish->kept.since_ms) + hold_ms);
+	       td_clock_reached_or_wake(clock, td_min_ms(since_ms, wish->kept.since_ms) + keep_ms);
 }
 
 static void follow_open_request(struct td_restart_wish *wish, const struct td_restart_input *input,
@@ -113,7 +113,7 @@ void td_restart_follow(struct td_restart_wish *wish, const struct td_restart_inp
 	wish->is_taken_out = is_taken_out(wish, input, pod);
 }
 
-/* ---- the end of the hold ---- */
+/* ---- when the restart is due ---- */
 
 bool td_restart_waits_for_slot(const struct td_pod_snapshot *pod,
 			       const struct td_drainrequest *report)
@@ -151,6 +151,6 @@ enum td_restart td_restart_decide(const struct td_restart_wish *wish,
 	if (!wish->is_time_up && !hinders_rollout(snapshot, pod))
 		return TD_RESTART_NOT_DUE;
 	if (td_pod_is_missing(snapshot) || td_find_pod_in_transit(snapshot))
-		return TD_RESTART_AWAITS_SUCCESSOR;
+		return TD_RESTART_AWAITS_REPLACEMENT;
 	return TD_RESTART_DUE;
 }

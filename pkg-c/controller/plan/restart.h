@@ -1,5 +1,5 @@
-/* Decides when to restart a pod for a DrainRequest with restartAfterSeconds. The time between the
- * drain and the restart is the "hold". A restart that is due counts as a replacement that has begun
+/* Decides when to restart a pod for a DrainRequest with restartAfterSeconds. Between its drain
+ * and its restart, the pod is "kept". A restart that is due counts as a replacement that has begun
  * (rule 2), so the rollout finishes the drain, checks the pod, and evicts it. This module does no
  * I/O. */
 #ifndef TD_CONTROLLER_RESTART_H
