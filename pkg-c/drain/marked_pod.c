@@ -187,10 +187,11 @@ void td_marked_pod_warn(const struct td_context *context, const struct td_core *
 			"restarts",
 			pod.name, core->stuck_changefeed);
 	else
-		td_snprintf_utf8(message, sizeof(message),
-				 "%s runs on after a drain, and takes no work until it restarts, "
-				 "even if all other pods stop",
-				 pod.name);
+		td_snprintf_utf8(
+			message, sizeof(message),
+			"%s still runs after a drain, and takes no work until it restarts, "
+			"even if all other pods stop",
+			pod.name);
 	append_own_command(core, pod.name, td_marked_pod_request(context, pod.name), message);
 	td_log(TD_LOG_WARN, "drained_pod_still_runs", "pod", pod.name, "message", message, NULL);
 	/* The plugin ignores an Event from before TiCDC's last start. */

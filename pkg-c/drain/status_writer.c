@@ -174,7 +174,7 @@ static void handle_failure(struct td_status_writer *writer, const struct td_erro
 		td_log(TD_LOG_WARN, "report_not_written", "request", selected->name, "error",
 		       err->text, "message",
 		       "the status of this DrainRequest could not be written, so it may be out of "
-		       "date. The drain goes on. If this repeats, check the API server",
+		       "date. The drain continues. If this repeats, check the API server",
 		       NULL);
 }
 

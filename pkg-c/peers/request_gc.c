@@ -271,9 +271,10 @@ static void plan_for_redirected_request(const struct td_request_gc *gc,
 		set_message(ret, "%s. %s is still drained, and takes no work until it restarts",
 			    ret->status.message, pod);
 	else
-		set_message(ret,
-			    "%s. TiCDC goes on draining %s, which takes no work until it restarts",
-			    ret->status.message, pod);
+		set_message(
+			ret,
+			"%s. TiCDC continues to drain %s, which takes no work until it restarts",
+			ret->status.message, pod);
 	td_marked_pod_append_advice(td_marked_pod_advice(gc->context, pod), pod, NULL,
 				    ret->status.message);
 }

@@ -173,7 +173,7 @@ def scenario_plugin_names_a_drained_pod(name):
             world.kubectl("delete", "drain", request)
             wait_for("check names the pod without its request", lambda: re.search(f"(?m)^WRONG  ticdc-1 .*{deletion}$", check()), 150)
             for command in ["status"], ["explain", "ticdc-1"]:
-                assert re.search(f"(?m)^ticdc-1 runs on .*{deletion}$", said := plugin(world, *command)), said
+                assert re.search(f"(?m)^ticdc-1 still runs .*{deletion}$", said := plugin(world, *command)), said
 
         def restarts():
             return next(status["restartCount"] for status in world.pod("ticdc-1")["status"]["containerStatuses"] if status["name"] == "ticdc")

@@ -494,7 +494,7 @@ static void a_request_that_names_another_pod_since_its_drain_began_is_closed(voi
 		 EDITED ". ticdc-1 is still drained, and takes no work until it restarts. To restart that pod: kubectl "
 			"-n ns delete pod ticdc-1 (it is empty); "},
 		{DRAIN("r", "\"captureID\":\"def\"", OF_TICDC_1("Draining")),
-		 EDITED ". TiCDC goes on draining ticdc-1, which takes no work until it restarts. To restart that pod: "
+		 EDITED ". TiCDC continues to drain ticdc-1, which takes no work until it restarts. To restart that pod: "
 			"kubectl -n ns delete pod ticdc-1; "},
 		{DRAIN("r", "\"podName\":\"ticdc-0\"", OF_TICDC_1("Pending")), EDITED "; "},
 		{DRAIN("r", "\"captureID\":\"abc\"", OF_TICDC_1("Drained")), ""},

@@ -60,7 +60,7 @@ static void describe_outdated_template(const struct facts *facts, char *message)
 		[TD_ROLLOUT_LOOK] = "start replacing the pods: kubectl ticdc-drain rollout",
 		[TD_ROLLOUT_ALL_PODS] = upgrade,
 		[TD_ROLLOUT_REMOVE] =
-			"go on removing the sidecars: kubectl ticdc-drain rollout --remove",
+			"continue removing the sidecars: kubectl ticdc-drain rollout --remove",
 	};
 
 	append(message, "this SidecarTemplate was created outside Helm, and lacks the release's "
@@ -263,7 +263,7 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
 	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
-	append(message, "Check the sink of each changefeed that stands still. ");
+	append(message, "Check the sink of each stalled changefeed. ");
 	append(message,
 	       "Only if you cannot wait, replace the pod undrained: kubectl delete pod %s "
 	       "--grace-period=5",
@@ -498,8 +498,9 @@ static const struct {
 					      .describe = describe_missing_pod},
 	[TD_SITUATION_POD_MISSING_PAUSED] = {"Paused", TD_HEALTH_STALLED,
 					     .describe = describe_missing_pod},
-	[TD_SITUATION_SIDECAR_RESTARTING] = {"NewImage", TD_HEALTH_PROGRESSING,
-					     .text = "the sidecar of $pod restarts. TiCDC runs on"},
+	[TD_SITUATION_SIDECAR_RESTARTING] =
+		{"NewImage", TD_HEALTH_PROGRESSING,
+		 .text = "the sidecar of $pod restarts. TiCDC keeps running"},
 	[TD_SITUATION_EXTERNAL_DRAIN] = {"WaitingForPod", TD_HEALTH_PROGRESSING,
 					 .text = "the new image waits for the drain of $pod"},
 	[TD_SITUATION_AWAITING_REPLACEMENT] = {"Replacing", TD_HEALTH_PROGRESSING,
@@ -512,7 +513,7 @@ static const struct {
 				      .describe = describe_no_progress},
 	[TD_SITUATION_UPDATING_IMAGE] =
 		{"NewImage", TD_HEALTH_PROGRESSING,
-		 .text = "the sidecar of $pod gets the new image. TiCDC runs on"},
+		 .text = "the sidecar of $pod gets the new image. TiCDC keeps running"},
 	[TD_SITUATION_DRAINING] = {"Draining", TD_HEALTH_PROGRESSING,
 				   .text = "$pod is draining: kubectl get drains -w"},
 	[TD_SITUATION_DRAIN_BLOCKED] = {"Draining", TD_HEALTH_STALLED,
