@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "controller/checks/check_run.h"
+#include "controller/checks/prechecks.h"
 #include "controller/status/budget_warning.h"
 
 #define TWO_BUDGETS "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."
@@ -63,7 +64,7 @@ static void start(struct test *test)
 	td_queue_init(&test->queue, &test->caches.context, reconcile, test);
 	test->prechecks = td_prechecks_new(&test->queue, NULL, "");
 	test->prechecks->filter.selector = "app=ticdc";
-	test->warning = (struct td_budget_warning){.events = &test->events, .prechecks = test->prechecks};
+	test->warning = (struct td_budget_warning){.events = &test->events};
 }
 
 static void stop(struct test *test)

@@ -15,7 +15,7 @@ void td_budget_warning_reconcile(struct td_budget_warning *warning,
 	const struct td_condition *refusal = checks->conditions[TD_CONDITION_EVICTION_ALLOWED];
 	char message[TD_MESSAGE_MAX];
 
-	if (!td_prechecks_budget_blocks(warning->prechecks)) {
+	if (!checks->budget_blocks) {
 		warning->warn_ms = 0;
 		return;
 	}

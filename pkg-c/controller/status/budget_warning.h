@@ -3,13 +3,12 @@
 #ifndef TD_CONTROLLER_BUDGET_WARNING_H
 #define TD_CONTROLLER_BUDGET_WARNING_H
 
-#include "controller/checks/prechecks.h"
+#include "controller/plan/snapshot.h"
 #include "controller/status/events.h"
 
-/* To initialize the struct, set the pointers and zero the other member. */
+/* To initialize the struct, set the pointer and zero the other member. */
 struct td_budget_warning {
 	struct td_event_recorder *events;
-	const struct td_prechecks *prechecks;
 	/* The earliest time for the next Event. */
 	int64_t warn_ms;
 };
