@@ -103,3 +103,5 @@ class BudgetCheck(Managed):
         self.api.objects["pods"].remove(self.pod)
         message = "a TiCDC pod cannot be evicted, because more than one PodDisruptionBudget selects it"
         self.assertIn(f"WRONG  {message}", self.check(message))
+        message = REFUSAL + "This pod has more than one PodDisruptionBudget. Keep only one"
+        self.assertIn(f"WRONG  {message}", self.check(message))

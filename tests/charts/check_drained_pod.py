@@ -117,6 +117,14 @@ class DrainedPod(Managed):
         for done in results:
             self.assertRegex(done.stdout, f"ticdc-1 has a stuck maintainer, .* orders .* To restart it: {DELETION}")
 
+    def test_the_controller_has_a_minute_to_restart_a_stuck_pod(self):
+        restart = {"spec": {"restartAfterSeconds": 0}, "message": CANNOT_CANCEL, **STUCK}
+        self.request(completionTime=hours_ago(0), **restart)
+        status = self.api.objects["drainrequests"][-1]["status"]
+        self.assert_not_named()
+        status["completionTime"] = hours_ago(1)
+        self.assertIn("ticdc-1 has a stuck maintainer", self.run_plugin("check").stdout)
+
     def test_a_stuck_maintainer_ends_with_its_process(self):
         self.request(time=BEFORE, **STUCK)
         self.request("of-the-earlier-pod", podUID="earlier", **STUCK)

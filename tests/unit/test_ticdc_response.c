@@ -176,6 +176,7 @@ static const struct {
 	{"consistent", "{}", "tables 20"},
 	{"level", "", "tables 20"},
 	{"level", "''", "tables 20"},
+	{"level", "'\\u0000'", "tables 20"},
 	{"level", "'text'", "tables 20"},
 	{"node_id", "''", "tables 20r"}, /* nowhere, or elsewhere */
 	{"node_id", "'text'", "tables 20r"},

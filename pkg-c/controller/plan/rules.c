@@ -254,7 +254,8 @@ static bool others_can_take_over(const struct td_snapshot *snapshot,
 {
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
-		bool is_leaving = pod->terminating && !pod->needs_destination;
+		bool has_hook = pod->sidecar != TD_SIDECAR_NONE || pod->has_hook;
+		bool is_leaving = pod->terminating && !(has_hook && pod->needs_destination);
 
 		if (pod != stuck && (!pod->ready || is_leaving))
 			return false;
