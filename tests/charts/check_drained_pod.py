@@ -118,6 +118,7 @@ class DrainedPod(Managed):
             self.assertRegex(done.stdout, f"ticdc-1 has a stuck maintainer, .* orders .* To restart it: {DELETION}")
 
     def test_the_controller_has_a_minute_to_restart_a_stuck_pod(self):
+        self.use_real_clock()
         restart = {"spec": {"restartAfterSeconds": 0}, "message": CANNOT_CANCEL, **STUCK}
         self.request(completionTime=hours_ago(0), **restart)
         status = self.api.objects["drainrequests"][-1]["status"]
