@@ -111,6 +111,7 @@ static bool has_cause(const char *reason, const char *uid)
 		{"EvictionsRefused", OF(REFUSAL)},
 		{"InVain", OF(INJECTION)},
 		{"DrainSlotTaken", OF(POD)},
+		{"WaitingForSlot", OF(POD) | OF(MOVES) | OF(REFUSAL)},
 		{"NotReady", OF(CONTROLLER)},
 		{"RolloutNotPossible", OF(CONTROLLER)},
 		/* The controller records these as the helper of a pod. */
