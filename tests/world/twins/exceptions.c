@@ -49,14 +49,30 @@ static bool is_held_while_hung(const struct pod *pod, int feed)
 	return is_hung && pod->ticdc.state == CONTAINER_IN_HOOK;
 }
 
-/* True if no capture takes work, and the hook has held this hung pod, so that its replacement is late. */
-static bool has_delayed_only_capture(const struct pod *pod, int feed)
+/* True if a lost pod of a lower ordinal became not Ready while this pod terminated. An ordered StatefulSet then replaces
+ * that pod first. */
+static bool has_missed_its_turn(const struct pod *pod)
+{
+	if (!pod->owner->is_ordered || !pod->is_removed)
+		return false;
+	FOR_EACH_POD (other) {
+		bool is_lost_ahead = other->node_lost_ms != NEVER && other->ordinal < pod->ordinal;
+
+		if (is_lost_ahead && pod->deleted_ms < other->ready_since_ms && other->ready_since_ms <= pod->removed_ms)
+			return true;
+	}
+	return false;
+}
+
+/* True if no capture takes work, and this pod's replacement is late because its hook has held it in vain. */
+static bool has_late_replacement(const struct pod *pod, int feed)
 {
 	int64_t hung_until_ms = later(pod->trouble_until_ms[TROUBLE_TICDC_HUNG], pod->trouble_until_ms[TROUBLE_LOOP_STUCK]);
-	bool was_held = pod_has_sidecar(pod) && pod->ended_ms < hung_until_ms;
 
 	(void)feed;
-	return was_held && !has_destination(pod);
+	if (!pod_has_sidecar(pod) || has_destination(pod))
+		return false;
+	return pod->ended_ms < hung_until_ms || has_missed_its_turn(pod);
 }
 
 static bool resigns_beside_kafka(const struct pod *pod, int feed)
@@ -116,7 +132,7 @@ static const struct {
 	[EXCEPTION_STUCK_AND_KEPT] = {"stuck-and-kept", 300, is_stuck_and_kept},
 	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 45, has_stuck_maintainer},
 	[EXCEPTION_HUNG_TICDC] = {"hung-ticdc", 70, is_held_while_hung},
-	[EXCEPTION_LATE_REPLACEMENT] = {"late-replacement", 70, has_delayed_only_capture},
+	[EXCEPTION_LATE_REPLACEMENT] = {"late-replacement", 70, has_late_replacement},
 	[EXCEPTION_KAFKA] = {"blocked-kafka", 120, resigns_beside_kafka},
 	[EXCEPTION_LAST_CAPTURE] = {"last-capture", 25, is_last_and_draining},
 	[EXCEPTION_NO_CAPTURE] = {"no-capture", 180, has_left_no_capture},
