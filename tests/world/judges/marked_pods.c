@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define WARNING_MS SECONDS(120)
+#define OVERDUE_MS SECONDS(60) /* a stuck pod that stays for so long, as behind a budget, deserves its Warning */
 
 static struct marked_pod {
 	int64_t stayed_ms; /* the last time at which it was marked, and not terminating */
@@ -64,7 +65,7 @@ static void judge_named_pod(const struct pod *pod, const struct pod *sender, con
 		sim_fail("a Warning about %s, which does not stay drained", pod->name);
 	if (is_kept_as_asked(pod) && has_been_sound(sender, CAUSE_MS))
 		sim_fail("a Warning about %s, which is kept as its user has asked", pod->name);
-	if (is_taken_out(pod) && may_stop_for_maintainer(pod))
+	if (is_taken_out(pod) && may_stop_for_maintainer(pod) && is_recent(maintainer_stuck_since_ms(pod), OVERDUE_MS))
 		sim_fail("a Warning tells the user to delete %s, which the controller restarts", pod->name);
 	marked->is_named = true;
 	sim_count("event: a drained pod that stays was named");
