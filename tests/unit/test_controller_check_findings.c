@@ -15,7 +15,7 @@
 struct example {
 	const char *claim;
 	int64_t pods_listed_ms;
-	bool pod_is_gone, a_pod_terminates, is_left_out, control_is_admitted, watch_lags;
+	bool pod_is_gone, a_pod_terminates, is_left_out, control_is_admitted, control_ran_once;
 	bool blames_sidecar;
 };
 
@@ -45,7 +45,6 @@ static bool blames_sidecar(const struct example *example)
 					  .pod = pod,
 					  .answered_pod = pod,
 					  .sidecar_is_left_out = example->is_left_out,
-					  .watch_lag.is_running = example->watch_lags,
 					  .control = TD_CONTROL_OPTED_OUT};
 	for (enum td_check id = 0; id < TD_CHECK_COUNT; id++)
 		prechecks.checks[id] = (struct check){.prechecks = &prechecks, .type = &td_check_types[id]};
@@ -61,11 +60,12 @@ static bool blames_sidecar(const struct example *example)
 	for (int64_t now_ms = TRIAL_MS; now_ms <= TRIAL_MS + 2000; now_ms += 2000) {
 		answer(&prechecks, TD_CHECK_ADMISSION, now_ms);
 		answer(&prechecks, TD_CHECK_QUOTAS, now_ms);
-		answer(&prechecks, TD_CHECK_CONTROL, now_ms);
+		answer(&prechecks, TD_CHECK_CONTROL, example->control_ran_once ? TRIAL_MS : now_ms);
 		td_checks_evaluate(&prechecks, now_ms);
 	}
 	json_decref(pod);
-	assert_int_equal(prechecks.conditions[TD_CONDITION_POD_ADMITTED].status, TD_STATUS_FALSE);
+	assert_int_equal(prechecks.conditions[TD_CONDITION_POD_ADMITTED].status,
+			 example->control_ran_once ? TD_STATUS_UNSET : TD_STATUS_FALSE);
 	return prechecks.conditions[TD_CONDITION_POD_ADMITTED].cause == TD_CAUSE_SIDECAR_REFUSED;
 }
 
@@ -81,8 +81,8 @@ static void an_uncertain_prediction_never_turns_injection_off(void **state)
 		 .blames_sidecar = true},
 		{"a terminating pod may have made that room", TRIAL_MS, .pod_is_gone = true, .a_pod_terminates = true,
 		 .control_is_admitted = true, .blames_sidecar = false},
-		{"a pod that the watch has missed may have left and come back", TRIAL_MS, .pod_is_gone = true,
-		 .control_is_admitted = true, .watch_lags = true, .blames_sidecar = false},
+		{"a pod may have gone before the control, and come back before the second trial", TRIAL_MS,
+		 .pod_is_gone = true, .control_is_admitted = true, .control_ran_once = true, .blames_sidecar = false},
 		{"injection stays off for the successor of a deleted pod", TRIAL_MS, .a_pod_terminates = true,
 		 .is_left_out = true, .blames_sidecar = true},
 	};

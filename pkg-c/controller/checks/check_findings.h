@@ -9,6 +9,9 @@
  * responses about the pods' owners, so call this function whenever such a response is replaced. */
 void td_checks_evaluate_owners(struct td_prechecks *prechecks);
 
+/* True if the dry run of a new pod has been repeated since the dry run of its control. */
+bool td_checks_control_predates_trial(const struct td_prechecks *prechecks);
+
 /* Recomputes the SidecarTemplate's conditions from the checks' responses. A condition keeps its
  * last value while a check that it needs has no valid result. */
 void td_checks_evaluate(struct td_prechecks *prechecks, int64_t now_ms);
