@@ -503,8 +503,10 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 		entry->help.is_failure_written = true;
 	if (!td_target_must_step_back(target))
 		return;
-	if (td_target_is_written_by_sidecar(target))
+	if (td_target_is_written_by_sidecar(target)) {
 		entry->has_taken_back = true;
+		td_sidecar_probe_note_alive(entry->probe);
+	}
 	stop_help(entry, "other_writer", BACKOFF_MS);
 }
 

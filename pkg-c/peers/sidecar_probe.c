@@ -73,6 +73,12 @@ struct td_sidecar_probe *td_sidecar_probe_free(struct td_sidecar_probe *probe)
 	return NULL;
 }
 
+void td_sidecar_probe_note_alive(struct td_sidecar_probe *probe)
+{
+	if (probe && !probe->refuses)
+		probe->was_open = true;
+}
+
 enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe)
 {
 	if (!probe || !probe->refuses)

@@ -24,6 +24,10 @@ struct td_sidecar_probe *td_sidecar_probe_new(const struct td_context *context,
 					      void (*changed)(void *userdata), void *userdata);
 struct td_sidecar_probe *td_sidecar_probe_free(struct td_sidecar_probe *probe);
 
+/* Records that the sidecar has just written a status. If its port has only been silent until now,
+ * as that of a frozen sidecar is, a later refusal means that the sidecar has died. NULL is fine. */
+void td_sidecar_probe_note_alive(struct td_sidecar_probe *probe);
+
 /* Returns the state of the sidecar's port. Returns TD_PORT_OPEN if probe is NULL. */
 enum td_sidecar_port td_sidecar_probe_port(const struct td_sidecar_probe *probe);
 
