@@ -71,9 +71,34 @@ static void a_failed_preview_does_not_outlast_the_switch_to_remove(void **state)
 	assert_int_equal(preview_of(&history, TD_ROLLOUT_LOOK, NULL), TD_PREVIEW_PENDING);
 }
 
+static bool is_retry_due(struct td_pod_history *history, struct td_drain_snapshot drain, int64_t now_ms)
+{
+	struct td_clock clock = {.now_ms = now_ms, .wake_ms = INT64_MAX};
+
+	td_history_follow_drain(history, 600000, 0, &clock, &drain);
+	return drain.retry_due;
+}
+
+static void a_failure_from_before_a_users_request_does_not_count_twice(void **state)
+{
+	const struct td_drain_snapshot running = {.phase = TD_DRAIN_RUNNING, .uid = "own", .capture = "c"};
+	const struct td_drain_snapshot failed = {.phase = TD_DRAIN_FAILED, .uid = "own", .capture = "c"};
+	const struct td_drain_snapshot users = {
+		.phase = TD_DRAIN_RUNNING, .uid = "user", .capture = "c", .is_external = true};
+	struct td_pod_history history = {0};
+
+	(void)state;
+	assert_false(is_retry_due(&history, running, 1000));
+	assert_false(is_retry_due(&history, failed, 2000));
+	assert_false(is_retry_due(&history, users, 3000));
+	assert_false(is_retry_due(&history, failed, 10000));
+	assert_true(is_retry_due(&history, failed, 40000));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_failure_from_before_a_users_request_does_not_count_twice),
 		cmocka_unit_test(a_request_that_a_stale_watch_hides_counts_from_its_first_creation),
 		cmocka_unit_test(a_second_request_counts_from_its_own_beginning),
 		cmocka_unit_test(a_response_from_before_the_drain_does_not_end_it),

@@ -205,6 +205,10 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	bool is_own_running_drain = ret->phase == TD_DRAIN_RUNNING && !ret->is_external;
 	int64_t overdue_ms;
 
+	/* A user's request hides the controller's failed request, which is counted anew when it
+	 * shows again. */
+	if (ret->is_external)
+		history->drain_failures = 0;
 	if (key != history->drain_key) {
 		/* Count the failure, which delays the retry. But do not count a failure from before
 		 * this controller first saw the pod (drain_key is then 0). The controller may have
