@@ -40,9 +40,12 @@ static bool is_held(const struct pod *pod)
 	return pod_is_terminating(pod) && is_serving(&pod->ticdc);
 }
 
-/* True if a terminating pod holds work, and no capture that stays could take it. */
+/* True if a terminating pod holds work, and no capture that stays could take it. A stuck coordinator
+ * does not count, because no destination would let it move its work. */
 static bool is_stranded(const struct pod *pod)
 {
+	if (is_recent(truth_of(pod)->stuck_ms, TICK_MS))
+		return false;
 	return is_held(pod) && holds_work(pod) && is_recent(truth_of(pod)->stranded_ms, TICK_MS);
 }
 

@@ -15,6 +15,7 @@ struct wish {
 	bool has_begun, is_deleted, is_fulfilled, is_in_gap;
 	/* The last time at which the kept pod was in the way of replication, and of a rollout. 0 if it never was. */
 	int64_t harmful_ms, hindering_ms;
+	int64_t applied_ms;
 	/* Each is NEVER before it has happened. */
 	int64_t marked_ms, empty_ms, reported_ms, closed_ms;
 	struct span overdue;
@@ -106,7 +107,7 @@ static void follow_process(struct wish *wish)
 	const struct pod *pod = wish->pod;
 	bool is_open = wish->closed_ms == NEVER;
 
-	if (is_open && find_reader())
+	if (is_open && !is_recent(wish->applied_ms, SLOW_TICK_MS) && find_reader())
 		wish->reader = find_reader();
 	/* Until a request has drained its pod, it passes to the pod's next TiCDC process. */
 	if (is_open && wish->reported_ms == NEVER && wish->capture != pod->capture)
@@ -141,6 +142,7 @@ static struct wish *add_wish(const json_t *request)
 	struct wish *wish = &wishes[wish_count++];
 
 	*wish = (struct wish){.pod = pod_named(text_at(request, "spec.podName")), .capture = NOBODY};
+	wish->applied_ms = sim_now_ms();
 	wish->marked_ms = wish->empty_ms = wish->reported_ms = wish->closed_ms = NEVER;
 	return wish;
 }

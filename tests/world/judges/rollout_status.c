@@ -76,6 +76,15 @@ static bool is_budget_used_up(void)
 	return false;
 }
 
+/* True if a pod still has the crashing sidecar of a release that may long have been rolled back. */
+static bool has_broken_pod(void)
+{
+	FOR_EACH_REPLICA (pod)
+		if (pod_is_broken(pod))
+			return true;
+	return false;
+}
+
 static bool has_started_without_api_server(const struct pod *controller)
 {
 	int64_t served_ms = later(world.pods_served_ms, world.requests_served_ms);
@@ -117,9 +126,12 @@ static bool has_cause(const char *reason, const char *uid)
 		/* The controller records these as the helper of a pod. */
 		{"Undrained", OF(POD) | OF(MOVES) | OF(CONTROLLER)},
 		{"TiCDCStillRunning", OF(POD)},
+		{"WaitingForSlot", OF(POD) | OF(MOVES) | OF(REFUSAL)},
 	};
 
 	if (is_equal(reason, "Refused") && (world.traits.refuses_image_updates || is_budget_used_up()))
+		return true;
+	if (is_equal(reason, "WaitingForPod") && has_broken_pod())
 		return true;
 	if (is_equal(reason, "BudgetBypassed"))
 		return was_deleted_past_budget(uid);
