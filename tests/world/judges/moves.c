@@ -15,10 +15,11 @@
 #define OWN_PACE 10 /* of TiCDC's drain: tables of a changefeed */
 #define BATCH_MAX 100
 #define STANDSTILL_MS SECONDS(60)
+#define SPLIT_MS SECONDS(120)
 #define WAVE_MS SECONDS(60)
 #define LIST_AGE_MS SECONDS(6) /* the sidecar uses a list of tables for at most this long */
 
-static bool was_requested[FEEDS][1 + TABLES];
+static int64_t requested_ms[FEEDS][1 + TABLES]; /* of the last request, or 0 */
 static bool is_in_wave[FEEDS][1 + TABLES];
 /* When a capture's first request of a wave was sent, or 0, and which changefeeds that wave has included. */
 static int64_t wave_ms[CAPTURES_MAX];
@@ -29,13 +30,21 @@ static const struct piece *pieces_of(int feed)
 	return &world.ticdc.pieces[(ptrdiff_t)feed * (1 + TABLES)];
 }
 
+/* A classic TiCDC lists a moving table as it lists a split table. So after a while the sidecar cannot tell which it is. */
+static bool may_look_split(int feed, int number)
+{
+	bool may_split = world.ticdc.arch == CLASSIC && world.ticdc.feeds[feed].split_tables;
+
+	return may_split && !is_recent(requested_ms[feed][number], SPLIT_MS - 1);
+}
+
 static int count_single_moves(int feed, int source)
 {
 	const struct piece *pieces = pieces_of(feed);
 	int count = 0;
 
 	for (int i = 1; i <= TABLES; i++)
-		if (pieces[i].is_single && !is_in_wave[feed][i])
+		if (pieces[i].is_single && !is_in_wave[feed][i] && !may_look_split(feed, i))
 			count += pieces[i].at == source && pieces[i].to != NOBODY;
 	return count;
 }
@@ -75,7 +84,7 @@ static bool has_waiting_redo(int feed, int source)
 		bool rests = pieces[i].at == source && pieces[i].to == NOBODY;
 		bool was_listed = !is_recent(pieces[i].move_ms, LIST_AGE_MS);
 
-		if (is_redo_piece(&world.ticdc.feeds[feed], i) && rests && was_listed && !was_requested[feed][i])
+		if (is_redo_piece(&world.ticdc.feeds[feed], i) && rests && was_listed && !requested_ms[feed][i])
 			return true;
 	}
 	return false;
@@ -178,7 +187,7 @@ void judge_single_move(int feed, int number, bool waits)
 	const struct pod *pod = piece->at == NOBODY ? NULL : world.capture_pods[piece->at];
 	bool is_wanted = pod && truth_of(pod)->wanted_ms != NEVER;
 
-	was_requested[feed][number] = true;
+	requested_ms[feed][number] = sim_now_ms();
 	if (is_split_piece(&ticdc->feeds[feed], number) && (ticdc->arch != CLASSIC || !is_wanted))
 		sim_fail("the move of a split table of %s cannot gain", changefeed_names[feed]);
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)
