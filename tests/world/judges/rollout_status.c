@@ -126,7 +126,6 @@ static bool has_cause(const char *reason, const char *uid)
 		/* The controller records these as the helper of a pod. */
 		{"Undrained", OF(POD) | OF(MOVES) | OF(CONTROLLER)},
 		{"TiCDCStillRunning", OF(POD)},
-		{"WaitingForSlot", OF(POD) | OF(MOVES) | OF(REFUSAL)},
 	};
 
 	if (is_equal(reason, "Refused") && (world.traits.refuses_image_updates || is_budget_used_up()))
