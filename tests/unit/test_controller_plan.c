@@ -646,6 +646,7 @@ static void a_budget_keeps_no_pod_that_replication_needs_restarted(void **state)
 		{"a terminating pod has no other destination", NEW, KEPT "empty due | terminating with-work", "budget", "Replacing", BYPASS, ""},
 		{"or waits for the slot", NEW, KEPT "empty due | terminating with-work waits-for-slot | -", "budget", "Replacing", BYPASS, ""},
 		{"also beside a rollout", ALL, "terminating with-work | old marked drained empty", "budget", "Replacing", BYPASS, ""},
+		{"a pod without a hook waits for nothing", ALL, "bare terminating with-work | old marked drained empty", "budget", "Refused!", WAIT, ""},
 		{"but only an empty pod goes", ALL, "terminating with-work | old marked draining", "budget", "Draining", WAIT, ""},
 		{"and only on a confirmed watch", NEW, KEPT "empty due | terminating with-work", "budget old-list", "Replacing", WAIT, ""},
 		{"without a refusal it is evicted", NEW, KEPT "empty due | terminating with-work", "", "Replacing", EVICT, ""},

@@ -246,6 +246,20 @@ bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
 	return strands_terminating_pod(snapshot, drained);
 }
 
+/* True if the pod is terminating, and a preStop hook gives its work time to leave. */
+static bool is_held_by_hook(const struct td_pod_snapshot *pod)
+{
+	return pod->needs_destination && (pod->sidecar != TD_SIDECAR_NONE || pod->has_hook);
+}
+
+static bool has_held_pod(const struct td_snapshot *snapshot)
+{
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (is_held_by_hook(&snapshot->pods[i]))
+			return true;
+	return false;
+}
+
 /* True if all other pods exist and are Ready, and TiCDC lists another capture that takes work. A
  * terminating pod counts as Ready until its drain has ended, because that drain may wait for the
  * stuck maintainer: for the slot, or for moves of its tables. */
@@ -254,8 +268,7 @@ static bool others_can_take_over(const struct td_snapshot *snapshot,
 {
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
-		bool has_hook = pod->sidecar != TD_SIDECAR_NONE || pod->has_hook;
-		bool is_leaving = pod->terminating && !(has_hook && pod->needs_destination);
+		bool is_leaving = pod->terminating && !is_held_by_hook(pod);
 
 		if (pod != stuck && (!pod->ready || is_leaving))
 			return false;
@@ -272,9 +285,13 @@ bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_p
 		return false;
 	if (td_only_restart_helps(snapshot, pod))
 		return true;
+	if (td_has_stuck_maintainer(pod) && others_can_take_over(snapshot, pod))
+		return true;
+	/* A terminating pod without a hook stops at once, so no restart can help it. */
+	if (!has_held_pod(snapshot))
+		return false;
 	if (td_has_stuck_maintainer(pod))
-		return others_can_take_over(snapshot, pod) ||
-		       strands_terminating_pod(snapshot, pod);
+		return strands_terminating_pod(snapshot, pod);
 	return td_hinders_terminating_pod(snapshot, pod);
 }
 

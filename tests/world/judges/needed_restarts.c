@@ -13,7 +13,7 @@
 
 static struct need {
 	/* The last time at which each of these was true. */
-	int64_t refused_ms, allowed_ms, stranded_by_us_ms;
+	int64_t refused_ms, allowed_ms, awaited_ms, stranded_by_us_ms;
 	/* The last time at which the pod's sidecar could not see a stuck maintainer. */
 	int64_t unseen_ms;
 	struct span unmet;
@@ -56,6 +56,12 @@ static bool waits(const struct pod *pod)
 	bool is_moving = world.ticdc.arch == NATIVE ? is_target : is_recent(truth_of(pod)->work_left_ms, SECOND);
 
 	return is_held(pod) && (!is_moving || is_recent(truth_of(pod)->stranded_ms, TICK_MS));
+}
+
+/* A hook of the user's own writes no report, so the manual counts its pod as waiting. */
+static bool may_wait(const struct pod *pod)
+{
+	return waits(pod) || (is_held(pod) && !pod_has_sidecar(pod) && world.traits.has_own_hooks);
 }
 
 static bool has_other_pod(const struct pod *pod, bool (*matches)(const struct pod *other))
@@ -141,6 +147,8 @@ void judge_needed_restarts(void)
 
 		if (may_pass_budget(pod))
 			need->allowed_ms = sim_now_ms();
+		if (has_other_pod(pod, may_wait))
+			need->awaited_ms = sim_now_ms();
 		judge_terminating_pod(pod);
 		if (outlasts(&need->unmet, must_restart(pod) && world.release.template && !is_in_listed_gap(pod),
 			     RESTART_MS))
@@ -170,11 +178,13 @@ bool was_deleted_past_budget(const char *uid)
 void judge_deletion(const struct pod *pod, const struct api_request *request)
 {
 	struct need *need = need_of(pod);
+	/* The wait of another pod may have ended just before this pod became empty. */
+	int64_t needed_ms = holds_work(pod) ? need->allowed_ms : later(need->allowed_ms, need->awaited_ms);
 
 	need->was_deleted = true;
 	sim_count("judge: a pod was deleted past a budget");
 	if (need->refused_ms < request->sent_ms - FRESH_MS)
 		sim_fail("budget: %s is deleted, although no budget has refused its eviction", pod->name);
-	if (!may_pass_budget(pod) && need->allowed_ms < request->sent_ms - FRESH_MS - REPORT_MS)
+	if (!may_pass_budget(pod) && needed_ms < request->sent_ms - FRESH_MS - REPORT_MS)
 		sim_fail("budget: %s is deleted, although replication does not need its restart", pod->name);
 }
