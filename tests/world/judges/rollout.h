@@ -35,7 +35,7 @@ struct span {
 struct pod_record {
 	bool is_known;
 	/* The last time at which each of these was true. */
-	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
+	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms, broken_ms;
 	bool is_requested;	  /* the controller has asked for its drain */
 	int64_t requested_ms;	  /* when it last did */
 	int requested_capture;	  /* the pod's last TiCDC process at that time */

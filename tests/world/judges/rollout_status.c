@@ -76,11 +76,11 @@ static bool is_budget_used_up(void)
 	return false;
 }
 
-/* True if a pod still has the crashing sidecar of a release that may long have been rolled back. */
+/* True if a pod has, or has just lost, the crashing sidecar of a release that may long have been rolled back. */
 static bool has_broken_pod(void)
 {
 	FOR_EACH_REPLICA (pod)
-		if (pod_is_broken(pod))
+		if (is_recent(record_of(pod)->broken_ms, SECOND))
 			return true;
 	return false;
 }
