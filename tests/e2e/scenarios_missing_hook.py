@@ -88,6 +88,8 @@ def check_late_hook_is_served(family, reason, **options):
         assert stop.end(LATE_S + 40)["reason"] == reason
         report = closed_report(stop)
         assert report["reason"] == reason and not hook_missing(report), report
+        # The sidecar sends the Event beside the report, so the Event can arrive later.
+        wait_for("the result's Event", lambda: any(event["reason"] == report["phase"] for event in cluster.events()), 10)
         return [event["reason"] for event in cluster.events() if event["type"] == "Warning"]
 
 
@@ -100,7 +102,8 @@ def scenario_late_hook_of_a_pod_without_destination():
 
 
 def scenario_late_hook_of_an_undrainable_pod():
-    assert check_late_hook_is_served("N0", "Undrainable", pods=2) == ["Undrained"]
+    warnings = check_late_hook_is_served("N0", "Undrainable", pods=2)
+    assert warnings == ["Undrained"], warnings
 
 
 def scenario_late_hook_of_a_pod_that_runs_out_of_time():
