@@ -87,12 +87,12 @@ static bool is_last_and_draining(const struct pod *pod, int feed)
 	return is_draining(pod) && !has_destination(pod);
 }
 
-/* True if `other` was drained, and still looked available when the pod was deleted. */
-static bool has_looked_available(const struct pod *other, const struct pod *pod)
+/* True if `other` was drained, and its TiCDC still ran when the pod was deleted. */
+static bool was_drained_beside(const struct pod *other, const struct pod *pod)
 {
 	bool was_drained = other->capture != NOBODY && world.ticdc.captures[other->capture].liveness;
 
-	return was_drained && other->created_ms < pod->deleted_ms && pod->deleted_ms < other->deleted_ms;
+	return was_drained && other->created_ms < pod->deleted_ms && pod->deleted_ms < other->ended_ms;
 }
 
 /* True if no capture runs, because this pod could not wait for the replacement of a drained pod: it had no sidecar, or an
@@ -104,9 +104,10 @@ static bool has_left_no_capture(const struct pod *pod, int feed)
 		return false;
 	FOR_EACH_POD (other) {
 		bool holds_back_replacement = pod->owner->is_ordered && other->ordinal > pod->ordinal;
-		bool cannot_wait = !pod_has_sidecar(pod) || holds_back_replacement;
+		bool has_looked_available = pod->deleted_ms < other->deleted_ms;
+		bool cannot_wait = (!pod_has_sidecar(pod) && has_looked_available) || holds_back_replacement;
 
-		if (cannot_wait && has_looked_available(other, pod) && !is_serving(&other->ticdc))
+		if (cannot_wait && was_drained_beside(other, pod) && !is_serving(&other->ticdc))
 			return true;
 	}
 	return false;
