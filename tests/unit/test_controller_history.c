@@ -95,6 +95,25 @@ static void a_failure_from_before_a_users_request_does_not_count_twice(void **st
 	assert_true(is_retry_due(&history, failed, 40000));
 }
 
+static bool is_unready_pod_stuck(struct td_pod_history *history, int64_t now_ms)
+{
+	const struct td_pod_info pod = {0};
+	struct td_clock clock = {.now_ms = now_ms, .wake_ms = INT64_MAX};
+	struct td_pod_snapshot snapshot = {0};
+
+	td_history_follow_pod(history, &pod, 0, &clock, &snapshot);
+	return snapshot.stuck_reason[0];
+}
+
+static void a_pod_has_seven_minutes_to_become_ready(void **state)
+{
+	struct td_pod_history history = {0};
+
+	(void)state;
+	assert_false(is_unready_pod_stuck(&history, 419000));
+	assert_true(is_unready_pod_stuck(&history, 421000));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -103,6 +122,7 @@ int main(void)
 		cmocka_unit_test(a_second_request_counts_from_its_own_beginning),
 		cmocka_unit_test(a_response_from_before_the_drain_does_not_end_it),
 		cmocka_unit_test(a_failed_preview_does_not_outlast_the_switch_to_remove),
+		cmocka_unit_test(a_pod_has_seven_minutes_to_become_ready),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

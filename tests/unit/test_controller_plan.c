@@ -659,6 +659,7 @@ static void a_budget_keeps_no_pod_that_replication_needs_restarted(void **state)
 		{"or stops", ALL, "terminating | - | old marked failed stuck", "budget", "Refused!", WAIT, ""},
 		{"unless it waits for the stuck drain", ALL, "terminating with-work waits-for-slot | - | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
 		{"or has tables that may need that maintainer", ALL, "terminating with-work | - | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
+		{"a wait for the slot excuses no unready pod", ALL, "terminating with-work waits-for-slot | - | unready | old marked failed stuck", "budget", "Refused!", WAIT, ""},
 		{"but not if no hook holds it", ALL, "bare terminating with-work | - | old marked failed stuck", "budget", "Refused!", WAIT, ""},
 		{"or has no other destination", ALL, "terminating with-work | old marked failed stuck", "budget no-destination", "Replacing", BYPASS, ""},
 		{"a pod is missing", ALL, "- | old marked failed stuck", "budget missing", "Refused!", WAIT, ""},

@@ -205,6 +205,9 @@ static void a_rollout_of_other_pods_ends_the_hold(void **state)
 {
 	struct test *test = *state;
 
+	test->pods[0].drift = TD_DRIFT_SPEC; /* the rollout's own rules decide about the kept pod */
+	assert_int_equal(decide_at(test, 0), TD_RESTART_NOT_DUE);
+	test->pods[0].drift = TD_DRIFT_NONE;
 	test->pods[1].drift = TD_DRIFT_IMAGE;
 	assert_int_equal(decide_at(test, 0), TD_RESTART_NOT_DUE);
 	test->pods[1].drift = TD_DRIFT_SPEC;

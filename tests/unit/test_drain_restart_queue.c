@@ -114,12 +114,27 @@ static void a_long_wait_for_a_pod_costs_no_turn_and_gets_a_warning(void **state)
 	stop(&test);
 }
 
+static void a_queue_that_advances_gets_no_warning(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, BOTH, OWN RESTART(1, 4, ""));
+	test.core.peers = (struct td_peers){.new_pod = "ticdc-2"};
+	(void)reconcile_for(&test, 200);
+	test.core.peers = (struct td_peers){.new_pod = "ticdc-3"};
+	(void)reconcile_for(&test, 200);
+	assert_int_equal(json_array_size(test.cluster.events), 0);
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_daemon_finds_the_same_order),
 		cmocka_unit_test(each_unserved_request_loses_its_turn_after_two_minutes),
 		cmocka_unit_test(a_long_wait_for_a_pod_costs_no_turn_and_gets_a_warning),
+		cmocka_unit_test(a_queue_that_advances_gets_no_warning),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

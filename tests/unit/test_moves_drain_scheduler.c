@@ -476,6 +476,44 @@ static void without_batches_ten_tables_move_in_all(void **state)
 	td_drain_scheduler_done(&world.scheduler);
 }
 
+/* Returns for how many seconds a classic move that never ends keeps its place, up to 300. */
+static int seconds_in_limiter(bool may_split)
+{
+	const char *changefeed = "default/orders";
+	struct td_table table = {.id = 1};
+	const struct td_table_list result = {.tables = &table, .count = 1, .may_split = may_split};
+	struct td_capture_load load = {.counts.dispatchers = 1};
+	struct td_drain_action order;
+	struct world world;
+	int seconds = 0;
+
+	load.changefeeds[TD_WORK_DISPATCHERS] = &changefeed;
+	load.changefeed_counts[TD_WORK_DISPATCHERS] = 1;
+	begin(&world, 1, NULL);
+	world.scheduler.family = TD_FAMILY_CLASSIC;
+	(void)place(&world, 0);
+	do {
+		world.now_ms += 1000;
+		td_drain_scheduler_observe(&world.scheduler, &load, world.now_ms);
+		td_drain_scheduler_begin_pass(&world.scheduler, TD_MOVES_STEADY, 0, world.now_ms);
+		while (td_drain_scheduler_next(&world.scheduler, world.now_ms, &order))
+			if (order.move)
+				td_drain_scheduler_responded(&world.scheduler, order.move, TD_MOVE_ACCEPTED, world.now_ms);
+			else
+				td_drain_scheduler_listed(&world.scheduler, order.list, &result, world.now_ms);
+		table.is_shared = true;
+	} while (td_limiter_count(&world.scheduler.limiter) && ++seconds < 300);
+	td_drain_scheduler_done(&world.scheduler);
+	return seconds;
+}
+
+static void a_slow_classic_move_counts_until_it_looks_like_a_split_table(void **state)
+{
+	(void)state;
+	assert_in_range(seconds_in_limiter(true), 120, 122);
+	assert_int_equal(seconds_in_limiter(false), 300);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -490,6 +528,7 @@ int main(void)
 		cmocka_unit_test(what_shall_stay_stays),
 		cmocka_unit_test(changefeeds_are_listed_side_by_side),
 		cmocka_unit_test(without_batches_ten_tables_move_in_all),
+		cmocka_unit_test(a_slow_classic_move_counts_until_it_looks_like_a_split_table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -336,6 +336,26 @@ static void a_helper_that_loses_the_report_leaves_the_request_alone(void **state
 	stop(&test);
 }
 
+static void a_port_that_was_never_open_causes_only_one_takeover(void **state)
+{
+	struct test test;
+	int takeovers = 0;
+
+	(void)state;
+	start(&test, SELF POD(1, "", RUNS, RUNS, NOT_READY), "");
+	close_sidecar_port(&test);
+	cluster_put(&test.cluster, test.cluster.drains, REPORT(1, DRAINING));
+	cluster_put(&test.cluster, test.cluster.pods, POD(1, TERMINATING, RUNS, RUNS, NOT_READY));
+	for (int second = 0; second < 240; second++) {
+		if (!cluster_run(&test.cluster, 1000)[0])
+			continue;
+		takeovers++;
+		cluster_put(&test.cluster, test.cluster.drains, REPORT(1, DRAINING));
+	}
+	assert_int_equal(takeovers, 1);
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -353,6 +373,7 @@ int main(void)
 		cmocka_unit_test(a_sidecar_that_has_taken_its_report_back_keeps_it),
 		cmocka_unit_test(the_second_daemon_notices_a_dead_sidecar_if_the_first_does_not),
 		cmocka_unit_test(a_helper_that_loses_the_report_leaves_the_request_alone),
+		cmocka_unit_test(a_port_that_was_never_open_causes_only_one_takeover),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
