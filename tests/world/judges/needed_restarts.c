@@ -72,9 +72,14 @@ static bool has_other_pod(const struct pod *pod, bool (*matches)(const struct po
 	return false;
 }
 
+static bool has_hook(const struct pod *pod)
+{
+	return pod_has_sidecar(pod) || world.traits.has_own_hooks;
+}
+
 static bool is_unready(const struct pod *pod)
 {
-	bool awaits_drain = waits(pod) || (is_held(pod) && holds_work(pod));
+	bool awaits_drain = waits(pod) || (is_held(pod) && holds_work(pod) && has_hook(pod));
 
 	return !pod->is_shown_ready || (pod_is_terminating(pod) && !awaits_drain);
 }
