@@ -38,14 +38,32 @@ static bool may_look_split(int feed, int number)
 	return may_split && !is_recent(requested_ms[feed][number], SPLIT_MS - 1);
 }
 
+/* A classic drain can pause for another draining pod that is deleted, and then forgets its moves in progress. */
+static bool may_predate_pause(int feed, int number, int source)
+{
+	if (world.ticdc.arch != CLASSIC)
+		return false;
+	FOR_EACH_POD (peer) {
+		bool was_draining = truth_of(peer)->wanted_ms < requested_ms[feed][number];
+		bool is_deleted_later = pod_is_terminating(peer) && peer->deleted_ms + SECOND > requested_ms[feed][number];
+
+		if (peer->capture != source && was_draining && is_deleted_later)
+			return true;
+	}
+	return false;
+}
+
 static int count_single_moves(int feed, int source)
 {
 	const struct piece *pieces = pieces_of(feed);
 	int count = 0;
 
-	for (int i = 1; i <= TABLES; i++)
-		if (pieces[i].is_single && !is_in_wave[feed][i] && !may_look_split(feed, i))
-			count += pieces[i].at == source && pieces[i].to != NOBODY;
+	for (int i = 1; i <= TABLES; i++) {
+		bool is_leaving = pieces[i].at == source && pieces[i].to != NOBODY;
+
+		if (is_leaving && pieces[i].is_single && !is_in_wave[feed][i])
+			count += !may_look_split(feed, i) && !may_predate_pause(feed, i, source);
+	}
 	return count;
 }
 
