@@ -89,7 +89,7 @@ def check_late_hook_is_served(family, reason, **options):
         report = closed_report(stop)
         assert report["reason"] == reason and not hook_missing(report), report
         # The sidecar sends the Event beside the report, so the Event can arrive later.
-        wait_for("the result's Event", lambda: any(event["reason"] == report["phase"] for event in cluster.events()), 10)
+        wait_for("the Event", lambda: any(event["reason"] == report["phase"] for event in cluster.events()), 10)
         return [event["reason"] for event in cluster.events() if event["type"] == "Warning"]
 
 
