@@ -294,21 +294,28 @@ static void a_failure_is_not_written_after_an_absence(void **state)
 	stop(&test);
 }
 
+/* Counts how often the helper takes over a report that the sidecar takes back each time. */
+static int count_takeovers(struct test *test, int seconds)
+{
+	int takeovers = 0;
+
+	for (int second = 0; second < seconds; second++) {
+		if (!cluster_run(&test->cluster, 1000)[0])
+			continue;
+		takeovers++;
+		cluster_put(&test->cluster, test->cluster.drains, REPORT(1, DRAINING));
+	}
+	return takeovers;
+}
+
 /* Only the kubelet is lost. The sidecar has nothing new to write, but takes its report back. */
 static void a_sidecar_that_has_taken_its_report_back_keeps_it(void **state)
 {
 	struct test test;
-	int takeovers = 0;
 
 	(void)state;
 	start(&test, SELF ON_LOST_NODE, REPORT(1, DRAINING));
-	for (int second = 0; second < 120; second++) {
-		if (!cluster_run(&test.cluster, 1000)[0])
-			continue;
-		takeovers++;
-		cluster_put(&test.cluster, test.cluster.drains, REPORT(1, DRAINING));
-	}
-	assert_int_equal(takeovers, 1);
+	assert_int_equal(count_takeovers(&test, 120), 1);
 	stop(&test);
 }
 
@@ -339,20 +346,13 @@ static void a_helper_that_loses_the_report_leaves_the_request_alone(void **state
 static void a_port_that_was_never_open_causes_only_one_takeover(void **state)
 {
 	struct test test;
-	int takeovers = 0;
 
 	(void)state;
 	start(&test, SELF POD(1, "", RUNS, RUNS, NOT_READY), "");
 	close_sidecar_port(&test);
 	cluster_put(&test.cluster, test.cluster.drains, REPORT(1, DRAINING));
 	cluster_put(&test.cluster, test.cluster.pods, POD(1, TERMINATING, RUNS, RUNS, NOT_READY));
-	for (int second = 0; second < 240; second++) {
-		if (!cluster_run(&test.cluster, 1000)[0])
-			continue;
-		takeovers++;
-		cluster_put(&test.cluster, test.cluster.drains, REPORT(1, DRAINING));
-	}
-	assert_int_equal(takeovers, 1);
+	assert_int_equal(count_takeovers(&test, 240), 1);
 	stop(&test);
 }
 

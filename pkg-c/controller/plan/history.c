@@ -205,8 +205,8 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 	bool is_own_running_drain = ret->phase == TD_DRAIN_RUNNING && !ret->is_external;
 	int64_t overdue_ms;
 
-	/* A user's request hides the controller's failed request, which is counted anew when it
-	 * shows again. */
+	/* The count of failures restarts during a user's request. Otherwise the controller's failed
+	 * request would count twice: before the user's request, and again after it. */
 	if (ret->is_external)
 		history->drain_failures = 0;
 	if (key != history->drain_key) {
