@@ -163,6 +163,8 @@ void judge_event(const json_t *event)
 	sim_trace("event", "%s %s: %s", text_at(event, "type"), reason, text_at(event, "message"));
 	if (!is_equal(text_at(event, "type"), "Warning"))
 		return;
+	if (is_equal(reason, "EvictionsRefused"))
+		sim_count("judge: a Warning said that a budget blocks node drains");
 	if (!warning && judge.warning_count < REASONS_MAX)
 		warning = &judge.warnings[judge.warning_count++];
 	if (warning)
