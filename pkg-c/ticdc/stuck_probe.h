@@ -2,19 +2,18 @@
  * maintainer that is asked to leave during a DDL or a sync point can hang for good
  * (docs/upstream.md). Its changefeed then stalls until the process ends.
  *
- * A maintainer is stuck if all of this has held for TD_STUCK_MS:
- *  - The capture's metrics count it.
- *  - It is closing: its list of tables lacks table 0, which it drops when it is asked to leave.
- *  - Its changefeed's checkpoint does not advance.
- *  - The capture runs no DDL of that changefeed.
+ * A maintainer is stuck if the capture's metrics count it throughout these steps:
+ *  1. It is closing: its list of tables lacks table 0, which it drops when it is asked to leave.
+ *  2. After that, the metrics show that table 0 runs no DDL. A closing table 0 takes no new DDL, so
+ *     any later DDL is another table's.
+ *  3. After a wait, its list of tables still lacks table 0.
  *
+ * The checkpoint is no evidence, because it can advance while a lagging table catches up.
  * Only successful responses are evidence. The sidecar and the controller each have a probe. */
 #ifndef TD_TICDC_STUCK_PROBE_H
 #define TD_TICDC_STUCK_PROBE_H
 
-#include "ticdc/checkpoints.h"
-
-#define TD_STUCK_MS 20000
+#include "ticdc/client.h"
 
 /* The struct starts zeroed. Only stuck_probe.c uses its members. */
 struct td_stuck_probe {
@@ -22,16 +21,15 @@ struct td_stuck_probe {
 	char capture[TD_ID_MAX];
 	int64_t read_ms;
 
-	struct td_checkpoints checkpoints;
-	struct td_ticdc_call *list_call;
-	int64_t list_sent_ms;
-
 	/* The changefeed whose maintainer was last examined, or "". */
 	char suspect[TD_NAME_MAX];
 	struct td_ticdc_call *check_call;
-	int64_t check_sent_ms;
-	/* The first and the last request that found that maintainer closing, or 0. */
-	int64_t closing_since_ms, closing_until_ms;
+	int64_t next_check_ms;
+	/* True if the last list of the suspect's tables lacked table 0. */
+	bool is_closing;
+	/* When the wait for the closing suspect ends, or 0 while its table 0 may run a DDL. */
+	int64_t overdue_ms;
+	bool is_stuck;
 };
 
 void td_stuck_probe_done(struct td_stuck_probe *probe);

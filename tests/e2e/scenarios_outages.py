@@ -13,10 +13,10 @@ from rollout import BUDGETS, OPTIONAL, RIGHTS
 from scenarios_rollout import is_complete, rollout_of
 
 SMALL = {"changefeeds": 6, "tables": 36, "grace": 600}
-# A maintainer counts as stuck after 20 s. A drain that is held for longer has not taken it for stuck.
-PAST_THE_VERDICT_S = 32
+# A maintainer counts as stuck after 10 s. A drain that is held for longer has not taken it for stuck.
+PAST_THE_VERDICT_S = 22
 # How much later than after a stop without a hook the changefeed may resume.
-STUCK_COST_S = 45
+STUCK_COST_S = 30
 
 
 def changefeed_of(stop):
@@ -64,8 +64,10 @@ def scenario_stuck_maintainer_is_let_go_under_hold():
         cluster.fault("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
         changefeed = make_stuck(stop)
+        cluster.fault("table_ddls", changefeeds=[changefeed], busy_ms=2000)
+        cluster.fault("creeping_checkpoint", changefeeds=[changefeed])
         stop.delete().undrained("Undrainable", changefeed, "is stuck", timeout=90)
-        assert 20 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
+        assert 10 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
         wait_for("the report names the changefeed", lambda: stop.said(changefeed, "is stuck"), 10)
         wait_for("the changefeed has caught up", lambda: lag_seconds(cluster) < 5, 60)
 
@@ -76,12 +78,13 @@ def scenario_stuck_maintainer_ends_a_request():
         cluster.wait_reason("Complete")
         stop = Stop(cluster)
         changefeed = make_stuck(stop, trigger_stops=True)
+        cluster.fault("table_ddls", changefeeds=[changefeed], busy_ms=8000)
         cluster.apply("maintenance", podName=stop.pod)
         assert changefeed in cluster.wait_phase("maintenance", "Undrained", timeout=90)["message"]
         warning = warning_about(stop, "DrainedPodStillRuns")
         assert changefeed in warning and f"kubectl -n tidb delete pod {stop.pod}" in warning, warning
         assert "deletionTimestamp" not in cluster.pod(stop.pod)["metadata"]
-        stop.delete().undrained("Undrainable", changefeed, "is stuck", timeout=15)  # a second wait would take 20 s
+        stop.delete().undrained("Undrainable", changefeed, "is stuck", timeout=8)  # a second wait would take longer
 
 
 def scenario_stuck_maintainer_does_not_stop_a_rollout():
@@ -90,7 +93,7 @@ def scenario_stuck_maintainer_does_not_stop_a_rollout():
         stuck, last = Stop(cluster, "ticdc-1"), Stop(cluster, "ticdc-0")
         make_stuck(stuck)
         cluster.release(rollout="AllPods")
-        assert 20 <= stuck_seconds(stuck) <= STUCK_COST_S, stuck_seconds(stuck)
+        assert 10 <= stuck_seconds(stuck) <= STUCK_COST_S, stuck_seconds(stuck)
         is_complete(cluster)
         assert [stop["capture_id"] for stop in cluster.early_releases()] == [stuck.id]
         assert last.stop()["t"] > stuck.stop()["t"]

@@ -78,6 +78,27 @@ class Maintainers(unittest.TestCase):
         self.assert_is_closing()
         self.assertEqual(self.sim.gauge(TRIGGERS), 0)
 
+    def test_other_tables_run_ddls_beside_it(self):
+        sim = self.sim
+        sim.fault("stuck_maintainer", changefeeds=[NAME], trigger_stops=True)
+        sim.fault("table_ddls", changefeeds=[NAME], busy_ms=2000)
+        sim.begin_drain()
+        busy_seconds = 0
+        for _ in range(8):
+            busy_seconds += sim.gauge(DDLS)
+            sim.sleep(1)
+        self.assertEqual((busy_seconds, sim.gauge(TRIGGERS)), (2, 0))
+
+    def test_its_checkpoint_can_creep_on(self):
+        sim = self.sim
+        sim.fault("stuck_maintainer", changefeeds=[NAME])
+        sim.fault("creeping_checkpoint", changefeeds=[NAME])
+        sim.begin_drain()
+        lag = sim.lag(NAME)
+        sim.sleep(5)
+        self.assertGreater(sim.lag(NAME), lag + 4)
+        self.assertLess(sim.lag(NAME), lag + 4.99)
+
     def test_it_outlasts_the_fault_and_the_coordinator_but_not_its_process(self):
         sim = self.sim
         sim.fault("stuck_maintainer", changefeeds=[NAME])

@@ -38,6 +38,21 @@ static int lingering(const struct ticdc *t, int capture)
 	return count;
 }
 
+/* Counts the capture's stuck maintainers whose table 0 has stopped. */
+static int stopped_triggers(const struct ticdc *t, int capture)
+{
+	int count = 0;
+
+	if (!t->hangs_stop_table_0)
+		return 0;
+	for (int i = 0; i < FEEDS; i++) {
+		bool has_stopped = t->feeds[i].is_stuck && t->feeds[i].ddl_end_ms <= t->now_ms;
+
+		count += has_stopped && t->pieces[i * (1 + TABLES)].at == capture;
+	}
+	return count;
+}
+
 struct holding ticdc_holding(const struct ticdc *t, int capture)
 {
 	struct holding holding = {0};
@@ -49,7 +64,7 @@ struct holding ticdc_holding(const struct ticdc *t, int capture)
 			*(is_maintainer(i) ? &holding.maintainers : &holding.tables) += 1;
 		holding.preparing += t->arch == CLASSIC && t->pieces[i].to == capture;
 	}
-	holding.triggers = holding.maintainers;
+	holding.triggers = holding.maintainers - stopped_triggers(t, capture);
 	if (t->arch == CLASSIC)
 		holding.tables += lingering(t, capture);
 	return holding;

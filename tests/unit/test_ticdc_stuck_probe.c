@@ -1,7 +1,6 @@
 /* Which maintainers count as stuck, against a scripted TiCDC whose metrics are read every second. */
 #include "ticdc_peer.h"
 
-#include "base/text.h"
 #include "ticdc/stuck_probe.h"
 
 #define NEVER_S (-1)
@@ -9,16 +8,26 @@
 #define WITH_TABLE_0 "{'items':[{'node_id':'a','table_ids':[7]},{'node_id':'b','table_ids':[8,0]}]}"
 #define WITHOUT_TABLE_0 "{'items':[{'node_id':'a','table_ids':[7,8]}]}"
 
-/* The capture has the maintainers of "default/items" and "default/orders". Only the second may be closing. */
+struct seconds {
+	int from, until;
+};
+
+/* The capture has the maintainer of "default/orders". That of "default/items" is never closing. */
 struct example {
 	const char *claim;
 	/* When the probe finds "default/orders" stuck, or NEVER_S. */
 	int stuck_s;
 	const char *tables; /* NULL: WITHOUT_TABLE_0 */
-	int tables_status;  /* 0: 200 */
-	int advances_until_s, ddl_until_s, leaves_s;
-	bool is_queued, list_fails, do_items_stall;
+	struct seconds ddl, list_fails, metrics_fail;
+	int leaves_s;
+	bool is_queued, has_items, has_table_0_stopped;
+	bool has_alters; /* other tables run a DDL for 2 s in every 8 s */
 };
+
+static bool is_within(struct seconds span, int second)
+{
+	return second >= span.from && second < span.until;
+}
 
 static void stop_loop(void *userdata)
 {
@@ -29,12 +38,16 @@ static void read_metrics(struct peer *peer, struct td_stuck_probe *probe, const 
 {
 	static const char *const names[] = {"default/items", "default/orders"};
 	bool has_left = example->leaves_s && second >= example->leaves_s;
+	bool is_altering = example->has_alters && second % 8 < 2;
+	uint32_t maintainers = example->has_items + !has_left;
 	const struct td_capture_load load = {.status = {.id = ID, .liveness = example->is_queued ? TD_ALIVE : TD_DRAINING},
-					     .counts.maintainers = has_left ? 1 : 2,
-					     .changefeeds[TD_WORK_MAINTAINERS] = names,
-					     .changefeed_counts[TD_WORK_MAINTAINERS] = has_left ? 1 : 2,
+					     .counts.maintainers = maintainers,
+					     .counts.triggers =
+						     example->has_items + !(has_left || example->has_table_0_stopped),
+					     .changefeeds[TD_WORK_MAINTAINERS] = example->has_items ? names : &names[1],
+					     .changefeed_counts[TD_WORK_MAINTAINERS] = maintainers,
 					     .ddl_changefeeds = &names[1],
-					     .ddl_count = second < example->ddl_until_s};
+					     .ddl_count = is_altering || is_within(example->ddl, second)};
 
 	td_stuck_probe_observe(probe, peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, &load,
 			       td_loop_now_ms(peer->loop));
@@ -43,12 +56,9 @@ static void read_metrics(struct peer *peer, struct td_stuck_probe *probe, const 
 /* Returns the second at which the probe has a result, or NEVER_S. */
 static int watch(struct peer *peer, const struct example *example)
 {
-	char list[256];
-	const struct rule rules[] = {
+	struct rule rules[] = {
+		{"GET /api/v2/changefeeds/orders/tables*", 200, JSON, example->tables ? example->tables : WITHOUT_TABLE_0},
 		{"GET /api/v2/changefeeds/items/tables*", 200, JSON, WITH_TABLE_0},
-		{"GET /api/v2/changefeeds/orders/tables*", example->tables_status ? example->tables_status : 200, JSON,
-		 example->tables ? example->tables : WITHOUT_TABLE_0},
-		{"GET /api/v2/changefeeds?*", example->list_fails ? 500 : 200, JSON, list},
 		{0},
 	};
 	struct td_timer *timer = td_timer_new(peer->loop, stop_loop, peer->loop);
@@ -58,12 +68,9 @@ static int watch(struct peer *peer, const struct example *example)
 	peer->rules = rules;
 	td_buf_clear(&peer->log);
 	for (int second = 0; second < WATCHED_S && stuck_s == NEVER_S; second++) {
-		td_snprintf_utf8(list, sizeof(list),
-				 "{'items':[{'id':'items','state':'normal','checkpoint_tso':%d000000000},"
-				 "{'id':'orders','state':'normal','checkpoint_tso':%d000000000}]}",
-				 1 + (example->do_items_stall ? 0 : second),
-				 1 + (second < example->advances_until_s ? second : example->advances_until_s));
-		read_metrics(peer, &probe, example, second);
+		rules[0].status = is_within(example->list_fails, second) ? 500 : 200;
+		if (!is_within(example->metrics_fail, second))
+			read_metrics(peer, &probe, example, second);
 		if (td_stuck_probe_result(&probe)[0]) {
 			assert_string_equal(td_stuck_probe_result(&probe), "default/orders");
 			stuck_s = second;
@@ -85,22 +92,30 @@ static size_t count_requests(const struct peer *peer, const char *part)
 	return count;
 }
 
-static void a_maintainer_is_stuck_only_if_all_signs_agree_for_20_seconds(void **state)
+static void a_maintainer_is_stuck_only_if_all_signs_agree_for_long_enough(void **state)
 {
 	static const struct example examples[] = {
-		{"all signs agree", .stuck_s = 26},
-		{"its changefeed has no tables", 26, .tables = "{'items':[]}"},
-		{"another changefeed stalls, too", 31, .do_items_stall = true},
-		{"the time counts from the end of a DDL", 71, .ddl_until_s = 50},
-		{"and from the last advance", 54, .advances_until_s = 30},
-		{"a long DDL ends well", NEVER_S, .ddl_until_s = 60, .leaves_s = 63},
-		{"the checkpoint advances", NEVER_S, .advances_until_s = WATCHED_S},
+		{"all signs agree", .stuck_s = 15},
+		{"its changefeed has no tables", 15, .tables = "{'items':[]}"},
+		{"another maintainer is examined first", 20, .has_items = true},
+		{"other tables run DDLs", 15, .has_alters = true},
+		{"a later DDL is another table's", 15, .ddl = {5, WATCHED_S}},
+		{"table 0 has stopped", 10, .has_table_0_stopped = true},
+		{"so that any DDL is another table's", 10, .has_table_0_stopped = true, .ddl = {0, WATCHED_S}},
+		{"the time counts from the end of a DDL", 62, .ddl = {0, 50}},
+		{"also of a DDL that began just before the closing", 17, .ddl = {4, 6}},
+		{"and from the end of an election", 31, .list_fails = {5, 17}},
+		{"and from the end of the process's silence", 45, .metrics_fail = {6, 30}},
+		{"a long DDL ends well", NEVER_S, .ddl = {0, 60}, .leaves_s = 63},
+		{"also if it began just before the closing", NEVER_S, .ddl = {4, 60}, .leaves_s = 63},
+		{"it leaves soon after an election", NEVER_S, .has_table_0_stopped = true, .list_fails = {4, 14},
+		 .leaves_s = 17},
+		{"it leaves, and another stays", NEVER_S, .has_items = true, .leaves_s = 12},
 		{"only its rows are blocked", NEVER_S, .tables = WITH_TABLE_0},
 		{"the drain is queued", NEVER_S, .is_queued = true},
-		{"the list of tables fails", NEVER_S, .tables_status = 500},
+		{"the list of tables fails", NEVER_S, .list_fails = {0, WATCHED_S}},
 		{"or is garbage", NEVER_S, .tables = "{'items':[{'table_ids':['0']}]}"},
 		{"or has no items", NEVER_S, .tables = "{}"},
-		{"the list of changefeeds fails", NEVER_S, .list_fails = true},
 	};
 
 	for (size_t i = 0; i < COUNT(examples); i++) {
@@ -116,16 +131,18 @@ static void the_tables_are_listed_seldom(void **state)
 {
 	(void)watch(*state, &(struct example){0});
 	assert_int_equal(count_requests(*state, "/tables"), 2);
-	(void)watch(*state, &(struct example){.advances_until_s = WATCHED_S});
+	(void)watch(*state, &(struct example){.leaves_s = 3});
 	assert_int_equal(count_requests(*state, "/tables"), 0);
-	(void)watch(*state, &(struct example){.tables = WITH_TABLE_0, .do_items_stall = true});
+	(void)watch(*state, &(struct example){.ddl = {0, WATCHED_S}});
+	assert_int_equal(count_requests(*state, "/tables"), 0);
+	(void)watch(*state, &(struct example){.tables = WITH_TABLE_0, .has_items = true});
 	assert_in_range(count_requests(*state, "/tables"), 1, WATCHED_S / 5);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		peer_test(a_maintainer_is_stuck_only_if_all_signs_agree_for_20_seconds),
+		peer_test(a_maintainer_is_stuck_only_if_all_signs_agree_for_long_enough),
 		peer_test(the_tables_are_listed_seldom),
 	};
 

@@ -96,6 +96,9 @@ void traits_trace(void)
 	TRACE_TRAIT(has_waves_off);
 	TRACE_TRAIT(ddls);
 	TRACE_TRAIT(stuck_maintainers);
+	TRACE_TRAIT(hangs_stop_table_0);
+	TRACE_TRAIT(alter_ms);
+	TRACE_TRAIT(has_creeping_checkpoints);
 	TRACE_TRAIT(has_kafka);
 	TRACE_TRAIT(has_drain_limit);
 	TRACE_TRAIT(has_old_role);

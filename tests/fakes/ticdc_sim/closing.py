@@ -12,10 +12,19 @@ outlasts a coordinator. Three faults prolong it, each for the changefeeds that i
   maintainer no longer gives (onBlockStateRequest in maintainer/maintainer.go).
 
 All of this was seen on release-8.5 with a locked MySQL. It is no claim of tests/contract, which cannot lock a sink.
+
+Two more faults can disguise a hang:
+
+- table_ddls: ordinary tables run DDLs for busy_ms in every 8 s. Those need no maintainer (shouldBlock in
+  basic_dispatcher.go), and ticdc_ddl_exec_running counts them like a DDL of table 0.
+- creeping_checkpoint: a closing maintainer's checkpoint advances, while a lagging table approaches the barrier.
+  This was only read, in v8.5.7's handleSingleMaintainerStatus.
+
 Not simulated: a maintainer that finishes closing while no coordinator asks it to. It waits for the next move.
 """
 
 BARRIERS = ("long_ddl", "long_sync_point")
+TABLE_DDL_PERIOD_MS = 8000
 
 
 def stays(cluster, changefeed, capture):
@@ -36,9 +45,24 @@ def is_closing(changefeed, capture):
     return changefeed.closed_on is capture or changefeed.id in capture.closing
 
 
+def _alters_table(cluster, changefeed, capture):
+    fault = cluster.faults.find("table_ddls", capture)
+    if not fault or changefeed.id not in fault["changefeeds"]:
+        return False
+    has_tables = any(key[0] == changefeed.id for key in capture.dispatchers)
+    return has_tables and cluster.now() % TABLE_DDL_PERIOD_MS < fault["busy_ms"]
+
+
 def runs_ddl(cluster, changefeed, capture):
     """True if this capture is executing a DDL of the changefeed. A maintainer's successor executes it again."""
+    if _alters_table(cluster, changefeed, capture):
+        return True
     return (changefeed.id, 0) in capture.triggers and changefeed.id in cluster.faults.changefeeds("long_ddl")
+
+
+def creeping(cluster):
+    """Returns the stalled changefeeds whose checkpoints still advance a little."""
+    return stalled(cluster) & cluster.faults.changefeeds("creeping_checkpoint")
 
 
 def stalled(cluster):

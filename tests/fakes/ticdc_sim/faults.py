@@ -51,6 +51,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "long_ddl": {"changefeeds"},  # this and the next two: see closing.py
     "long_sync_point": {"changefeeds"},
     "stuck_maintainer": {"changefeeds", "trigger_stops"},
+    "table_ddls": {"changefeeds", "busy_ms"},  # this and the next: see closing.py
+    "creeping_checkpoint": {"changefeeds"},
     "slow_maintainer": {"closed_ms", "start_ms"},  # one that moves refuses moves for so long, and then lists only some tables for so long
     "unbootstrapped": {"changefeeds"},  # their maintainers know of nothing but their triggers
     "unrelated_moves": set(),  # capture: all its spans are on their way elsewhere, do not arrive, and turn back when this is off

@@ -97,6 +97,7 @@ def look_at_homes(cluster):
     if classic.is_halted(cluster):
         absent.update(cluster.changefeeds)
     _advance_checkpoints(cluster, {cf.id for cf in running} - absent, _CATCH_UP_MS, moving.values())
+    _advance_checkpoints(cluster, closing.creeping(cluster), most_ms=1)
     cluster.judge.replication([key for key in homeless | moving.keys() if key[1:] in cluster.changefeeds[key[0]].spans],
                               max((cluster.unix_ms() - cf.checkpoint_ms for cf in running), default=0))
 

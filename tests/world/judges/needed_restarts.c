@@ -6,8 +6,9 @@
 #include "restarts.h"
 #include "rollout.h"
 
-#define STUCK_MS SECONDS(20)   /* a maintainer has been stuck for so long before its pod may stop with work */
-#define LET_GO_MS SECONDS(40)  /* of the 45 s by which such a changefeed may resume later than without a hook */
+#define STUCK_MS SECONDS(10)   /* a maintainer has been stuck for so long before its pod may stop with work */
+#define STOPPED_MS SECONDS(5)  /* the same, if its table 0 has stopped */
+#define LET_GO_MS SECONDS(25)  /* of the 30 s by which such a changefeed may resume later than without a hook */
 #define RESTART_MS SECONDS(40) /* a survey, the checks, and an election that voids the proof */
 #define REPORT_MS SECONDS(5)   /* the controller learns from a report that a pod waits */
 
@@ -164,7 +165,9 @@ void judge_needed_restarts(void)
 
 bool may_stop_for_maintainer(const struct pod *pod)
 {
-	return !is_recent(maintainer_stuck_since_ms(pod), STUCK_MS - SECOND);
+	int64_t patience_ms = world.traits.hangs_stop_table_0 ? STOPPED_MS : STUCK_MS;
+
+	return !is_recent(maintainer_stuck_since_ms(pod), patience_ms - SECOND);
 }
 
 void judge_budget_refusal(const struct pod *pod)

@@ -131,7 +131,7 @@ static const struct {
 } exceptions[EXCEPTION_COUNT] = {
 	[EXCEPTION_NONE] = {.name = "no exception"},
 	[EXCEPTION_STUCK_AND_KEPT] = {"stuck-and-kept", 300, is_stuck_and_kept},
-	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 45, has_stuck_maintainer},
+	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 30, has_stuck_maintainer},
 	[EXCEPTION_HUNG_TICDC] = {"hung-ticdc", 70, is_held_while_hung},
 	[EXCEPTION_LATE_REPLACEMENT] = {"late-replacement", 70, has_late_replacement},
 	[EXCEPTION_KAFKA] = {"blocked-kafka", 120, resigns_beside_kafka},

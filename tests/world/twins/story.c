@@ -54,6 +54,10 @@ static void draw_traits(struct traits *traits, const bool *has)
 	traits->has_kafka = sim_chance(500);
 	traits->feeds[sim_range(0, FEEDS - 1)].has_redo = has[FEATURE_REDO];
 	traits->ddls = traits->stuck_maintainers = has[FEATURE_STUCK_MAINTAINER];
+	if (has[FEATURE_STUCK_MAINTAINER]) {
+		traits->hangs_stop_table_0 = sim_chance(500);
+		traits->alter_ms = sim_chance(500) ? SECONDS(2) : 0;
+	}
 }
 
 static int draw_ordinal(void)
