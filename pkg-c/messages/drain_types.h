@@ -12,6 +12,13 @@
 #define TD_UNDRAINED_EFFECT                                                                        \
 	"Other pods resume any work that was left, so check the changefeeds' lag"
 
+/* The way out for a terminating pod whose TiCDC may outlive SIGTERM. A kubelet that has begun to
+ * stop a pod does not kill it sooner for a shorter grace period. The manual and the plugin have the
+ * command, because the plugin lets no shell syntax from a message through. */
+#define TD_ABORT_TICDC                                                                             \
+	"abort TiCDC with the command in docs/operations.md#ticdc-does-not-exit-after-sigterm"
+#define TD_SLOW_EXIT_ADVICE "If the pod stays, " TD_ABORT_TICDC
+
 enum td_phase {
 	TD_PHASE_PENDING,
 	TD_PHASE_DRAINING,

@@ -31,12 +31,11 @@ struct lingering_pod {
 	int64_t due_ms;
 	struct td_kube_call *call;
 	struct td_ticdc_call *ticdc_call;
-	/* These two come from the pod that was read. */
-	int64_t grace_ms;
+	/* These names come from the pod that was read. */
 	char other_containers[TD_TEXT_MAX];
 };
 
-enum ticdc_state { TICDC_RESPONDS, TICDC_HAS_ENDED, TICDC_NOT_KNOWN };
+enum ticdc_state { TICDC_RESPONDS, TICDC_PORT_CLOSED, TICDC_NOT_KNOWN };
 
 struct td_still_running {
 	const struct td_context *context;
@@ -96,14 +95,13 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 		td_snprintf_utf8(
 			into, TD_MESSAGE_MAX,
 			"TiCDC has not ended on SIGTERM, and still responds. " EXEC_ADVICE);
-	else if (ticdc == TICDC_HAS_ENDED && others[0])
+	else if (ticdc == TICDC_PORT_CLOSED && others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
-				 "TiCDC seems to have ended (its port is closed), so one of the "
-				 "pod's other containers probably ignores SIGTERM: %s. Make that "
-				 "container end on SIGTERM. Note that tail and sleep ignore "
-				 "SIGTERM when they run as PID 1",
+				 "TiCDC's port is closed. Either its shutdown hangs, or one of the "
+				 "pod's other containers ignores SIGTERM: %s. Note that tail and "
+				 "sleep ignore SIGTERM when they run as PID 1",
 				 others);
-	else if (ticdc == TICDC_HAS_ENDED)
+	else if (ticdc == TICDC_PORT_CLOSED)
 		td_snprintf_utf8(
 			into, TD_MESSAGE_MAX,
 			"TiCDC's port refuses connections, but its container has not ended. See "
@@ -129,9 +127,10 @@ static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)
 
 	describe_cause(ticdc, entry->other_containers, cause);
 	td_snprintf_utf8(message, sizeof(message),
-			 "%s still runs %lld s after its drain. You can wait: Kubernetes kills it "
-			 "when the grace period of %lld s is over. %s",
-			 entry->name, waited_s, (long long)entry->grace_ms / 1000, cause);
+			 "%s still runs %lld s after its drain. Kubernetes kills it only when the "
+			 "grace period of its first deletion is over. %s. If a changefeed stalls, "
+			 "or you cannot wait, " TD_ABORT_TICDC,
+			 entry->name, waited_s, cause);
 	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
 	td_event_warn_once(context,
 			   &(struct td_object_reference){"v1", "Pod", entry->name, entry->uid},
@@ -149,7 +148,7 @@ static void on_ticdc_status(const struct td_response *response, const struct td_
 	if (err->code == TD_OK)
 		record(entry, TICDC_RESPONDS);
 	else
-		record(entry, err->sys_errno == ECONNREFUSED ? TICDC_HAS_ENDED : TICDC_NOT_KNOWN);
+		record(entry, err->sys_errno == ECONNREFUSED ? TICDC_PORT_CLOSED : TICDC_NOT_KNOWN);
 }
 
 static void ask_ticdc(struct lingering_pod *entry, struct td_pod *pod)
@@ -179,13 +178,12 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 	td_pod_from_json(object, &pod);
 	if (!is_stopping(&pod))
 		return;
-	entry->grace_ms = pod.grace_ms;
 	append_other_containers(object, "spec.containers", "status.containerStatuses",
 				entry->other_containers);
 	append_other_containers(object, "spec.initContainers", "status.initContainerStatuses",
 				entry->other_containers);
 	if (pod.is_down)
-		record(entry, TICDC_HAS_ENDED);
+		record(entry, TICDC_PORT_CLOSED);
 	else if (pod.ip[0])
 		ask_ticdc(entry, &pod);
 	else

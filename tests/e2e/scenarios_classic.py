@@ -116,4 +116,4 @@ def scenario_stuck_classic_owner_is_let_go():
                 cluster.fault("http", capture=capture["id"], path_prefix=f"/api/v2/{route}", action="hang")
         stop.delete().hold(55)
         assert stop.said("the request for its captures fails", "/captures"), stop.status()
-        stop.undrained("NoAnswer", "seems stuck", timeout=25)
+        stop.undrained("NoAnswer", "seems stuck", "abort TiCDC", timeout=25)

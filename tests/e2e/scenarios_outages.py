@@ -5,10 +5,11 @@ tests/world/mixes has the rules. These scenarios have what needs sockets and pro
 
 import json
 import pathlib
+import signal
 import time
 
 from claims import Stop, cluster_of, followers
-from harness import DRAINS, PODS, wait_for
+from harness import DRAINS, NAMESPACE, PODS, wait_for
 from rollout import BUDGETS, OPTIONAL, RIGHTS
 from scenarios_rollout import is_complete, rollout_of
 
@@ -158,11 +159,11 @@ def scenario_classic_owner_beside_a_blocked_kafka_sink():
         assert not cluster.judge()["resigns"]
 
         cluster.fault("sink_hangs", enabled=False)
-        cure = f"delete pod {stop.pod} --grace-period=5"
+        cure = "docs/operations.md#ticdc-does-not-exit-after-sigterm"
         wait_for("the report has the cure", lambda: stop.said("has accepted a resignation", cure), 30)
         assert not stop.said("other TiCDC pods"), stop.status()
-        stop.delete(grace=5)
-        wait_for("only SIGKILL ends TiCDC", lambda: stop.event("sigkill"), 20)
+        wait_for("TiCDC gets SIGTERM", lambda: stop.event("sigterm"), 40)
+        cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{stop.pod}/ticdc/kill", {"signal": signal.SIGABRT})
         wait_for("another capture is the owner", cluster.ticdc_owner_pod, 30)
         assert secret not in all_output(cluster, stop.report)
 

@@ -616,7 +616,7 @@ class PodTest(PodCase):
         items = self.call(200, "GET", self.path("/api/v1/namespaces/{ns}/events?fieldSelector=involvedObject.name=" + self.ns))["items"]
         return [(item["type"], item["reason"], item["message"]) for item in items]
 
-    def test_grace_can_be_shortened_and_never_extended(self):
+    def test_grace_can_be_shortened_only_in_the_object_and_never_extended(self):
         self.pod([container("cdc", STUBBORN)])
         self.eventually(lambda: "ready" in self.log("cdc"), "trap is set")
         first = self.delete(grace=600)["metadata"]
@@ -626,9 +626,17 @@ class PodTest(PodCase):
         shorter = self.delete(grace=1)["metadata"]
         self.assertEqual(shorter["deletionGracePeriodSeconds"], 1)
         self.assertLess(shorter["deletionTimestamp"], first["deletionTimestamp"])
-        self.eventually(lambda: [e["grace"] for e in self.timeline("delete-requested")] == [600, 1], "the kubelet knows")
-        self.assert_comes_after(2, "sigkill")
-        self.eventually(self.is_gone, "pod is removed")
+        self.delete(grace=0)
+        self.eventually(lambda: [e["grace"] for e in self.timeline("delete-requested")] == [600, 1, 0], "the kubelet knows")
+        self.assert_comes_after(600, "sigkill")
+
+    def test_shorter_grace_does_not_end_a_hook(self):
+        self.pod([container("cdc", hook="exec sleep infinity")], grace=30)
+        self.delete()
+        self.eventually(self.hook_runs, "hook runs")
+        self.delete(grace=5)
+        self.eventually(lambda: len(self.timeline("delete-requested")) == 2, "the kubelet knows")
+        self.assert_comes_after(30, "sigterm")
 
     def test_deletion_without_grace_runs_no_hook(self):
         self.pod([container("cdc", hook="exec sleep infinity")])

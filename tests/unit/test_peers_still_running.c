@@ -113,8 +113,8 @@ static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 		bool advises_exec;
 	} cases[] = {
 		{WITH_OTHERS(RUNS), RESPONDS, "TiCDC has not ended on SIGTERM", true},
-		{WITH_OTHERS(RUNS), REFUSES, "probably ignores SIGTERM: log, proxy. Make", false},
-		{WITH_OTHERS(DOWN), FAILS, "probably ignores SIGTERM: log, proxy. Make", false},
+		{WITH_OTHERS(RUNS), REFUSES, "containers ignores SIGTERM: log, proxy. Note", false},
+		{WITH_OTHERS(DOWN), FAILS, "containers ignores SIGTERM: log, proxy. Note", false},
 		{WITH_OTHERS(RUNS), FAILS, "TiCDC's container or another container (log, proxy)", false},
 		{LINGERS, REFUSES, "but its container has not ended", false},
 		{LINGERS, FAILS, "TiCDC's container has not ended", true},
@@ -141,6 +141,7 @@ static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 		message = td_json_get_string(json_array_get(test.cluster.events, 0), "message");
 		if (!strstr(message, cases[i].says) || (strstr(message, "with exec") != NULL) != cases[i].advises_exec)
 			fail_msg("row %zu: %s", i, message);
+		assert_non_null(strstr(message, "docs/operations.md#ticdc-does-not-exit-after-sigterm"));
 		stop(&test);
 	}
 	close(fd);

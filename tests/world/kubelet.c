@@ -110,8 +110,7 @@ static void begin_to_stop(struct pod *pod, struct container *container, int64_t 
 	bool has_hook = pod->owner && (pod_has_sidecar(pod) || world.traits.has_own_hooks);
 	int64_t deadline_ms = sim_now_ms() + grace_ms;
 
-	if (container->state == CONTAINER_IN_HOOK && deadline_ms < container->deadline_ms)
-		container->deadline_ms = deadline_ms;
+	/* A stop that has begun keeps its deadline, even if the grace period is shortened. */
 	if (container->state != CONTAINER_RUNNING)
 		return;
 	container->state = CONTAINER_IN_HOOK;

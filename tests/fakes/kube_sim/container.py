@@ -161,18 +161,18 @@ class Container:
     # ---- stopping ----
 
     def stop(self, deadline, my_turn=lambda: True, with_hook=True):
-        """The kubelet's kill routine. deadline() may come closer while this runs; my_turn() holds back the SIGTERM of a native sidecar."""
+        """The kubelet's kill routine. deadline() may come closer until SIGTERM; my_turn() holds back the SIGTERM of a native sidecar."""
         with self._stopping:
             if self.alive() and with_hook and deadline() != AT_ONCE:
                 self._run_hook(deadline)
             self.pod.wait(my_turn, deadline)
             if not self.alive():
                 return
-            end_of_minimum = self._clock.monotonic() + MINIMUM_GRACE
+            kill_at = max(deadline(), self._clock.monotonic() + MINIMUM_GRACE)
             if deadline() != AT_ONCE:
                 self._signal(signal.SIGTERM, "sigterm")
                 self.pod.wait(lambda: not self.alive(),
-                              lambda: AT_ONCE if deadline() == AT_ONCE else max(deadline(), end_of_minimum))
+                              lambda: AT_ONCE if self.pod.node_is_lost() else max(deadline(), kill_at))
             self._signal(signal.SIGKILL, "sigkill")
             self.pod.wait(lambda: not self.alive(), lambda: float("inf"))
 

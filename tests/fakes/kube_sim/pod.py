@@ -6,7 +6,8 @@ Claims:
   reverse order, within the same grace period. A container that ends while its pod terminates stays down, unless the control API starts it.
 - a deletion does not interrupt the restart of a container: the pod's end, with a whole grace period, begins when that container runs again
   (seen in a 1.34 kubelet).
-- a shorter grace period counts from its arrival, as the kubelet takes it, and never puts the deadline off.
+- a pod that is stopping keeps its deadline if its grace period is shortened. After SIGTERM it does so even if it is deleted without
+  grace (both seen in a 1.34 kubelet).
 - phase, conditions, podIP and container statuses follow; when no process is left, the phase becomes Succeeded or
   Failed, and the object is removed a moment later (seen in a 1.34 kubelet).
 - a pod that terminates has the status of that moment until all its containers have ended: one that ends earlier is still called running (seen in a
@@ -18,7 +19,8 @@ Claims:
 - of a pod whose node is lost, the node controller sets Ready to False. The rest of its status stays, and so does the
   object, until it is deleted without grace.
 
-Leaves out readiness (running is ready), and that packets to a lost node vanish: its ports refuse.
+Leaves out readiness (running is ready), and that packets to a lost node vanish: its ports refuse. Before SIGTERM, a deletion
+without grace kills at once, although a kubelet waits for a hook that runs.
 """
 
 import contextlib
@@ -55,6 +57,7 @@ class Pod:
         self._obj = obj
         self._predecessor = predecessor
         self._deadline = float("inf")
+        self._grace = float("inf")  # the shortest that a deletion has asked for
         self._started_at = rfc3339(self.clock.time())
         self._restarts = 0  # of single containers, under way
         self._is_ending = False  # the status stays what it is
@@ -73,6 +76,9 @@ class Pod:
 
     def terminating(self):
         return self._deadline != float("inf")
+
+    def node_is_lost(self):
+        return self._node_is_lost
 
     def deadline(self):
         return self._deadline
@@ -143,13 +149,17 @@ class Pod:
     def terminate(self, grace):
         with self.changed:
             deadline = self.clock.monotonic() + grace if grace > 0 else AT_ONCE
-            if deadline < self._deadline:
-                if self._kubelet.breaks_hooks_off and self.terminating() and grace > 0:
-                    for container in self.mains + self._sidecars:
-                        container.cut_off_hook(self.clock.monotonic())
-                self._deadline = deadline
-                self.note("", "delete-requested", grace=grace)
-                self.changed.notify_all()
+            if grace >= self._grace or deadline >= self._deadline:
+                return
+            self._grace = grace
+            self.note("", "delete-requested", grace=grace)
+            if self.terminating() and grace > 0:
+                if not self._kubelet.breaks_hooks_off:
+                    return
+                for container in self.mains + self._sidecars:
+                    container.cut_off_hook(self.clock.monotonic())
+            self._deadline = deadline
+            self.changed.notify_all()
 
     def restart_kubelet(self, away):
         """The kubelet is away for so many seconds. Back, it ends the pod from the start: hooks again, and a whole grace period."""
