@@ -47,6 +47,9 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
     "sink_hangs": {"changefeeds"},  # it takes nothing, and says no error: their checkpoints stand still
+    "connection_hangs": {"changefeeds"},  # this and the next two: see stalls.py
+    "queue_blocks": {"changefeeds"},
+    "exits_late": {"ms"},
     "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py
     "long_ddl": {"changefeeds"},  # this and the next two: see closing.py
     "long_sync_point": {"changefeeds"},

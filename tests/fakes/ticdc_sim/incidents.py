@@ -5,6 +5,7 @@ Each is named in faults.KNOBS. Those of at_once() act when they are set; the oth
 
 from functools import partial
 
+from . import stalls
 from .capture import new_id
 
 AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "balance_together", "version")
@@ -187,6 +188,8 @@ def is_forgotten(cluster, changefeed):
 
 
 def frozen(cluster, operator):
+    if stalls.keeps_table(cluster, operator):
+        return True
     faults = [cluster.faults.find("freeze")] + [cluster.faults.find("freeze", c) for c in cluster.members() if operator.touches(c.id)]
     return getattr(operator, "unrelated", False) or any(fault and _freezes(fault, operator) for fault in faults)
 

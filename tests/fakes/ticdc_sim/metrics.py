@@ -6,13 +6,14 @@ ticdc_event_service_dispatcher_count drifts negative, because triggers are decre
 
 from decimal import Decimal
 
-from . import closing
+from . import closing, stalls
 
 _OLD_NAMES = {
     "ticdc_dispatchermanager_table_dispatcher_count": "ticdc_dispatchermanager_table_event_dispatcher_count",
     "ticdc_dispatchermanager_table_trigger_dispatcher_count": "ticdc_dispatchermanager_table_trigger_event_dispatcher_count",
 }
 _EVENT_TYPES = ("eventDispatcher", "redoDispatcher")  # by mode
+_NO_CHECKPOINT = 2.0 ** 64  # the minimum over no dispatchers
 _BUCKETS = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10)
 
 
@@ -89,6 +90,9 @@ def _dispatchers(cluster, capture):
     yield ("ticdc_ddl_exec_running", "gauge", "Total count of running ddl.",
            [("", labels(cf.id), int(closing.runs_ddl(cluster, cf, capture))) for cf in running])
     tables, triggers = _counts(capture.dispatchers, 2), _counts(capture.triggers, 1)
+    yield ("ticdc_dispatchermanager_checkpoint_ts", "gauge", "The checkpoint of a changefeed's dispatchers here",
+           [("", labels(cf.id), float(int(stalls.local_checkpoint_ms(cluster, cf)) << 18) if (cf.id, 0) in tables else _NO_CHECKPOINT)
+            for cf in running])
     kinds = [(cf.id, mode) for cf in running for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
     yield ("ticdc_dispatchermanager_table_dispatcher_count", "gauge", "The number of table event dispatchers",
            _by_type(kinds + [k for k in tables if k not in kinds] + crowd, tables))

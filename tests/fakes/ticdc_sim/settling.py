@@ -6,7 +6,7 @@ dead process that still holds its key blocks both.
 
 from collections import Counter
 
-from . import classic, closing, incidents
+from . import classic, closing, incidents, stalls
 
 _LAG_MS = 400
 _CATCH_UP_MS = 2000  # in each look, 200 ms apart: what was missed is replicated ten times as fast as time passes
@@ -42,6 +42,8 @@ def bootstrap_maintainers(cluster, now):
         return
     for changefeed in cluster.changefeeds.values():
         node = cluster.registered(changefeed.maintainer)
+        if stalls.cannot_start(cluster, changefeed):
+            continue
         if node and not changefeed.bootstrapped and changefeed.id in node.maintainers and now >= changefeed.bootstrap_ms:
             changefeed.adopt_truth(members)
 
@@ -93,7 +95,7 @@ def look_at_homes(cluster):
             changefeed.redo.step(cluster, moving)
     homeless = {key for key in wanted if not homes[key]}
     absent = {key[0] for key in homeless - moving.keys()}
-    absent.update(cluster.faults.changefeeds("sink_hangs", "sink_fails"), closing.stalled(cluster))
+    absent.update(cluster.faults.changefeeds("sink_hangs", "sink_fails"), closing.stalled(cluster), stalls.stalled(cluster))
     if classic.is_halted(cluster):
         absent.update(cluster.changefeeds)
     _advance_checkpoints(cluster, {cf.id for cf in running} - absent, _CATCH_UP_MS, moving.values())
@@ -116,6 +118,7 @@ def _advance_checkpoints(cluster, changefeeds, most_ms, operators=()):
     for operator in operators:
         known_ms[operator.changefeed.id] = min(known_ms[operator.changefeed.id], operator.reported_ms)
     for changefeed in map(cluster.changefeeds.get, changefeeds):
+        changefeed.held_ms = 0 if changefeed.redo else cluster.unix_ms() - known_ms[changefeed.id]
         if changefeed.redo and cluster.placed:
             known_ms[changefeed.id] = min(known_ms[changefeed.id], changefeed.redo.position_ms())
         changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, min(known_ms[changefeed.id] - _LAG_MS, changefeed.checkpoint_ms + most_ms))

@@ -50,6 +50,7 @@ class Changefeed:
         self.spans = {(table, mode, part): Span(name, table, mode, part)
                       for mode in self.modes for table, count in parts.items() for part in range(count)}
         self.checkpoint_ms = int(created * 1000)  # all before is replicated
+        self.held_ms = 0  # by how much its moving tables hold the checkpoint back, while its other tables replicate
         self.report = None  # (epoch, dispatchers on the target, moves off it): the maintainer's last status about a drain
         self.drain_limit = None  # (epoch, {mode: concurrent moves})
 

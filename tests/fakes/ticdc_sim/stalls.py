@@ -1,0 +1,46 @@
+"""Stalls whose cause is in one process, so that its end cures them. Each fault names that process as its capture.
+
+- connection_hangs: the process cannot flush the rows of these changefeeds. Their checkpoints stand still while it has
+  tables of them. Those cannot leave, because a table closes only after its rows are flushed.
+- queue_blocks: the process waits for a sink to open, which blocks a control queue that these changefeeds share
+  (dispatcher_orchestrator.go). A new maintainer of theirs cannot start. Their rows flow, but no table moves.
+- exits_late: after SIGTERM the process stops its tables and gives up its office, but stays registered for `ms`.
+
+All of this was seen beside a hung MySQL connection or a silent Kafka broker. It is no claim of tests/contract, which
+cannot make a sink hang. Not simulated: that Kafka's timeouts end such a wait after some minutes.
+"""
+
+
+def _named(cluster, name, capture):
+    fault = capture and capture.up and cluster.faults.find(name, capture)
+    return fault["changefeeds"] if fault else ()
+
+
+def keeps_table(cluster, operator):
+    """True if the operator moves a table that its origin cannot close."""
+    origin = hasattr(operator, "span") and cluster.registered(operator.origin)
+    return operator.changefeed.id in _named(cluster, "connection_hangs", origin)
+
+
+def cannot_start(cluster, changefeed):
+    """True if the changefeed's new maintainer waits for a blocked queue."""
+    return not changefeed.bootstrapped and any(changefeed.id in _named(cluster, "queue_blocks", capture)
+                                               for capture in cluster.captures)
+
+
+def stalled(cluster):
+    """Returns the changefeeds whose checkpoints stand still for these faults."""
+    hung = {name for capture in cluster.captures for name in _named(cluster, "connection_hangs", capture)
+            if any(key[0] == name for key in capture.dispatchers)}
+    return hung | {changefeed.id for changefeed in cluster.changefeeds.values() if cannot_start(cluster, changefeed)}
+
+
+def local_checkpoint_ms(cluster, changefeed):
+    """Returns how far the tables that stay in their processes have replicated."""
+    if cannot_start(cluster, changefeed):
+        return cluster.unix_ms()
+    return min(cluster.unix_ms(), changefeed.checkpoint_ms + changefeed.held_ms)
+
+
+def exit_delay_ms(cluster, capture):
+    return (cluster.faults.find("exits_late", capture) or {}).get("ms", 0)
