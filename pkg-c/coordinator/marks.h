@@ -23,7 +23,7 @@ bool td_marks_must_wait(const struct td_core *core);
 bool td_marks_are_two(const struct td_core *core);
 
 /* Withholds a scheduled drain request that might mark a second capture, and schedules the list of
- * captures that decides that. */
+ * captures that decides that. Also withholds the request of a pod that stops as the owner. */
 void td_marks_guard_drain_request(struct td_core *core);
 
 /* Copies the known marks, contenders and versions into a new list that lacks an owner. Such a list

@@ -2,6 +2,7 @@
  * moment. So each reason against a resignation is checked here, just before the request. */
 #include "coordinator/resignation.h"
 
+#include "coordinator/facts.h"
 #include "coordinator/peer_loss.h"
 #include "coordinator/polling.h"
 #include "coordinator/timing.h"
@@ -40,6 +41,13 @@ bool td_core_spares_blocked_owner(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC && core->status.is_coordinator &&
 	       core->blocked_changefeed[0] && !core->no_coordinator_ms;
+}
+
+bool td_core_stops_as_owner(const struct td_core *core)
+{
+	bool is_in_office = td_core_is_coordinator(core) && !td_core_is_marked(core);
+
+	return core->desired.pod_terminating && is_in_office && td_core_spares_blocked_owner(core);
 }
 
 bool td_core_stays_in_office(const struct td_core *core, int64_t span_ms)

@@ -1,17 +1,19 @@
-/* Finds out what keeps work on a capture that is being drained. While work leaves, as in every
- * ordinary drain, the probe sends no request. After 10 s without that, it lists the changefeeds'
- * checkpoints every 10 s. The result goes only into the report, never into a decision. */
+/* Finds out what keeps work on a capture that is being drained. For that it lists the changefeeds'
+ * checkpoints during a standstill, and while a terminating pod's drain lasts longer than usual. A
+ * short drain costs no request. */
 #ifndef TD_DRAIN_STANDSTILL_PROBE_H
 #define TD_DRAIN_STANDSTILL_PROBE_H
 
 #include "api/context.h"
 #include "messages/standstill.h"
+#include "ticdc/stall_watch.h"
 
 /* To initialize the struct, set `context`, and zero the rest. */
 struct td_standstill_probe {
 	const struct td_context *context;
 	struct td_standstill result;
 
+	struct td_stall_watch watch;
 	struct td_checkpoints checkpoints;
 	struct td_ticdc_call *call;
 	/* When the list was last requested, or 0 for never. */
@@ -21,8 +23,8 @@ struct td_standstill_probe {
 
 void td_standstill_probe_done(struct td_standstill_probe *probe);
 
-/* Updates probe->result. Call it after the core has received `load`, a read of the capture's
- * metrics. */
+/* Updates probe->result from `load`, a read of the capture's metrics. Call it before the core
+ * receives that read, so that the core gets the counts together with the verdict on them. */
 void td_standstill_probe_observe(struct td_standstill_probe *probe, const struct td_core *core,
 				 const struct td_capture_load *load);
 

@@ -68,6 +68,8 @@ struct td_target {
 	enum td_phase recorded_phase;
 	/* See td_marked_pod_warn(). */
 	int64_t warned_ms;
+	/* When the Warning about a stalled request was last sent, or 0 for never. */
+	int64_t stall_warned_ms;
 };
 
 static inline const struct td_core *core_of(const struct td_target *target)

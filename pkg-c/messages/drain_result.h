@@ -21,4 +21,8 @@ void td_drain_describe_drained(const struct td_core *core, const char *pod,
 void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret);
 
+/* Writes that the drain has timed out, and how much work is left. It names no cause. */
+void td_drain_describe_timeout(const struct td_core *core, const char *pod, long long seconds,
+			       struct td_drain_status *ret);
+
 #endif

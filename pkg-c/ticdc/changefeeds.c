@@ -11,8 +11,6 @@
 #include <string.h>
 
 #define KEYSPACE "default"
-/* A TSO (TiDB's timestamp) is a time in milliseconds, followed by a counter of 18 bits. */
-#define TSO_PER_MS 262144.0
 #define NAMES_MAX ((size_t)4 * 1024 * 1024)
 
 struct changefeeds_call {
@@ -99,7 +97,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 			return "the response has a changefeed without a valid checkpoint_tso";
 		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
 			return "the changefeeds' names are larger than the limit of 4 MiB";
-		op->changefeeds[op->count++].checkpoint_wall_ms = (int64_t)(tso / TSO_PER_MS);
+		op->changefeeds[op->count++].checkpoint_wall_ms = (int64_t)(tso / TD_TSO_PER_MS);
 	}
 	name = td_buf_str(&op->names);
 	for (i = 0; i < op->count; i++, name += strlen(name) + 1)

@@ -94,6 +94,22 @@ static void sum_dispatchers(struct load_call *op)
 	op->load.dispatchers = op->dispatchers;
 }
 
+static void add_checkpoints(struct load_call *op)
+{
+	const int64_t *series = (const void *)op->metrics.checkpoints.data;
+	size_t series_count = op->metrics.checkpoints.len / sizeof(*series);
+	const char *name = td_buf_str(&op->metrics.checkpoint_names);
+	const char **names = op->names[TD_WORK_DISPATCHERS];
+	size_t count = op->load.changefeed_counts[TD_WORK_DISPATCHERS];
+
+	for (size_t i = 0; i < series_count; i++, name += strlen(name) + 1) {
+		const char **found = bsearch(&name, names, count, sizeof(*names), compare_names);
+
+		if (found)
+			op->dispatchers[found - names].checkpoint_wall_ms = series[i];
+	}
+}
+
 static uint32_t count_pairs(const struct td_capture_load *load)
 {
 	uint32_t pairs = 0;
@@ -134,7 +150,9 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 	op->ddl_names = sort_unique_names(&op->metrics.ddl_names, op->metrics.ddl_count,
 					  &op->load.ddl_count);
 	op->load.ddl_changefeeds = op->ddl_names;
+	op->load.is_classic = is_classic;
 	sum_dispatchers(op);
+	add_checkpoints(op);
 	op->load.counts.paired = count_pairs(&op->load);
 }
 

@@ -19,6 +19,8 @@
  * ticdc_event_service_dispatcher_count is not used, because it drifts below 0. */
 #include "ticdc/metrics.h"
 
+#include "ticdc/types.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,6 +38,7 @@ static const struct {
 	{"ticdc_event_service_dispatcher_status_count", TD_SERIES_BROKERS},
 	{"ticdc_processor_num_of_tables", TD_SERIES_TABLES},
 	{"ticdc_ddl_exec_running", TD_SERIES_DDLS},
+	{"ticdc_dispatchermanager_checkpoint_ts", TD_SERIES_CHECKPOINTS},
 	{"ticdc_owner_ownership_counter", TD_SERIES_OWNERSHIP},
 	{"ticdc_dispatcher_event_collector_registered_dispatcher_count", TD_SERIES_REGISTERED},
 };
@@ -58,6 +61,8 @@ void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics)
 		td_buf_init(&metrics->names[work], TD_TICDC_NAMES_MAX);
 	td_buf_init(&metrics->dispatchers, TD_TICDC_NAMES_MAX);
 	td_buf_init(&metrics->ddl_names, TD_TICDC_NAMES_MAX);
+	td_buf_init(&metrics->checkpoint_names, TD_TICDC_NAMES_MAX);
+	td_buf_init(&metrics->checkpoints, TD_TICDC_NAMES_MAX);
 }
 
 void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics)
@@ -67,6 +72,8 @@ void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics)
 		td_buf_done(&metrics->names[work]);
 	td_buf_done(&metrics->dispatchers);
 	td_buf_done(&metrics->ddl_names);
+	td_buf_done(&metrics->checkpoint_names);
+	td_buf_done(&metrics->checkpoints);
 }
 
 /* Invalidates the scrape. Only its first error is kept. */
@@ -203,12 +210,23 @@ static void add_name(struct td_ticdc_metrics *metrics, enum td_ticdc_series seri
 		(void)td_buf_append(&metrics->dispatchers, &dispatchers, sizeof(dispatchers));
 }
 
+/* Keeps a checkpoint. A changefeed without dispatchers has the highest possible value instead. */
+static void add_checkpoint(struct td_ticdc_metrics *metrics, const struct labels *labels,
+			   double tso)
+{
+	int64_t wall_ms = tso > 0 && tso < 0x1p63 ? (int64_t)(tso / TD_TSO_PER_MS) : 0;
+
+	if (wall_ms && append_name(&metrics->checkpoint_names, labels))
+		(void)td_buf_append(&metrics->checkpoints, &wall_ms, sizeof(wall_ms));
+}
+
 static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_t len)
 {
 	int index = find_series(line, len);
 	struct labels labels = {.status = {NULL, 0}};
 	bool is_broker;
 	bool has_labels;
+	bool is_readable;
 	double value;
 	size_t at;
 
@@ -219,7 +237,14 @@ static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_
 		at = parse_labels(line, len, at, &labels);
 	is_broker = known[index].series == TD_SERIES_BROKERS;
 	has_labels = at != 0 && (!is_broker || labels.status.text);
-	if (!has_labels || !parse_value(line + at, len - at, &value)) {
+	is_readable = has_labels && parse_value(line + at, len - at, &value);
+	/* The counts of work stay valid without a checkpoint. */
+	if (known[index].series == TD_SERIES_CHECKPOINTS) {
+		if (is_readable)
+			add_checkpoint(metrics, &labels, value);
+		return;
+	}
+	if (!is_readable) {
 		invalidate(metrics, known[index].name, "cannot be read");
 		return;
 	}

@@ -28,6 +28,8 @@ enum td_ticdc_series {
 	TD_SERIES_TABLES,
 	/* The number of DDLs that are being executed in the sink. */
 	TD_SERIES_DDLS,
+	/* The lowest checkpoint of a changefeed's dispatchers in this process, as a TSO. */
+	TD_SERIES_CHECKPOINTS,
 	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
 	TD_SERIES_OWNERSHIP,
 	/* The number of dispatchers (replication tasks) ever registered. TiCDC's new architecture
@@ -55,6 +57,9 @@ struct td_ticdc_metrics {
 	/* A list of the same form, of the changefeeds that are executing a DDL. */
 	struct td_buf ddl_names;
 	size_t ddl_count;
+	/* Another such list, and an array with a checkpoint for each name, as an int64_t wall time.
+	 */
+	struct td_buf checkpoint_names, checkpoints;
 };
 
 void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics);

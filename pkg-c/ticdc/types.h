@@ -25,4 +25,7 @@ struct td_ticdc_options {
 typedef void (*td_ticdc_response_fn)(const struct td_response *response, const struct td_error *err,
 				     void *userdata);
 
+/* A TSO (TiDB's timestamp) is a time in milliseconds, followed by a counter of 18 bits. */
+#define TD_TSO_PER_MS 262144.0
+
 #endif

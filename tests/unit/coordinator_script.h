@@ -24,7 +24,7 @@ struct script {
 	struct td_capture_status status;
 	struct td_work_counts counts;
 	bool has_wave_tables;
-	const char *stuck_changefeed, *blocked_changefeed;
+	const char *stuck_changefeed, *blocked_changefeed, *stalled_changefeeds;
 	struct td_peers others;
 	struct td_peer_probe peers;
 	bool is_cut_off;   /* from the API server */
@@ -81,6 +81,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.counts = s->counts,
 		.has_wave_tables = s->has_wave_tables,
 		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
+		.stalled_changefeeds = s->stalled_changefeeds,
 		.peers = s->others,
 		.family = s->family,
 		.remaining = s->left,

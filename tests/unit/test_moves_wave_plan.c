@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 static const char *const names[] = {"default/a", "default/b", "default/c", "default/d"};
-static const struct td_dispatcher_counts dispatchers[] = {{10, 0}, {10, 5}, {11, 0}, {11, 1}};
+static const struct td_dispatcher_counts dispatchers[] = {{10, 0, 0}, {10, 5, 0}, {11, 0, 0}, {11, 1, 0}};
 static const struct td_capture_load load = {
 	.changefeeds[TD_WORK_DISPATCHERS] = names, .changefeed_counts[TD_WORK_DISPATCHERS] = 4, .dispatchers = dispatchers};
 
@@ -46,7 +46,7 @@ static void the_settings_choose_among_the_changefeeds_with_more_than_ten_dispatc
 static void a_changefeed_stays_in_the_wave_until_it_has_left(void **state)
 {
 	const struct td_config config = {.all_at_once = TD_CHOICE_TRUE, .max_batch_size = 100};
-	const struct td_dispatcher_counts last[] = {{50, 25}, {50, 25}, {1, 0}};
+	const struct td_dispatcher_counts last[] = {{50, 25, 0}, {50, 25, 0}, {1, 0, 0}};
 	struct td_capture_load later = load;
 	struct td_strv plan = {0};
 

@@ -295,9 +295,14 @@ bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_p
 	return td_hinders_terminating_pod(snapshot, pod);
 }
 
-bool td_drain_is_blocked(const struct td_snapshot *snapshot)
+bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	return snapshot->ticdc.standstill.blocked_ms >= TD_STANDSTILL_MS;
+	const struct td_standstill *standstill = &snapshot->ticdc.standstill;
+
+	/* A resignation rightly waits for the drain of a terminating pod. */
+	if (pod->drain.awaits_resignation)
+		return standstill->since_wall_ms && !has_held_pod(snapshot);
+	return standstill->is_all_stalled || standstill->blocked_ms >= TD_STANDSTILL_MS;
 }
 
 /* ---- one disruption at a time ---- */

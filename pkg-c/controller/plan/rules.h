@@ -85,10 +85,10 @@ bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
  * counts the pod as healthy, although it takes no work. */
 bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
-/* True if no work has left the pod that is being drained for a minute, and some of it belongs to a
- * changefeed that stopped replicating before the drain and has stood still for that long. This only
- * changes what the status says. */
-bool td_drain_is_blocked(const struct td_snapshot *snapshot);
+/* True if the pod's drain has made no progress for a minute, and slow moves do not explain that.
+ * Its capture has not resigned, or all of its work is stalled, or some of it had stalled before the
+ * drain. This only changes what the status says. */
+bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */
 

@@ -1,0 +1,132 @@
+/* A terminating pod does not wait for stalled work, and a classic owner beside such work moves its own tables. */
+#include "coordinator_script.h"
+
+static void drain_stalled(struct script *s)
+{
+	script_begin(s, TD_FAMILY_NATIVE);
+	s->stalled_changefeeds = "default/orders";
+	script_drain(s);
+}
+
+static void the_wait_counts_from_when_work_last_left(void **state)
+{
+	struct script s;
+
+	(void)state;
+	drain_stalled(&s);
+	script_pass(&s, 15000);
+	s.counts.dispatchers--;
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 30000), 20000, 22500);
+	s.stalled_changefeeds = NULL;
+	script_pass(&s, 10000);
+	assert_string_equal(s.core.stalled_changefeeds, "default/orders");
+}
+
+static void other_waits_go_on_beside_stalled_work(void **state)
+{
+	enum { HOLD, REQUEST, QUEUED, NO_DESTINATION, PEER_EXITS_SLOWLY, METRICS_FAIL, CASES };
+	struct script s;
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		drain_stalled(&s);
+		s.goal.waits_for_stalled = i == HOLD;
+		s.goal.requested = i == REQUEST;
+		s.goal.pod_terminating = s.goal.hook_waits = i != REQUEST;
+		s.left = 1;
+		s.others.has_marked = i == QUEUED;
+		s.others.available = i != NO_DESTINATION;
+		s.others.has_unresponsive = i == PEER_EXITS_SLOWLY;
+		s.others.starting = 1;
+		s.fails[TD_REQUEST_COUNTS] = i == METRICS_FAIL ? "500" : NULL;
+		script_want(&s);
+		script_pass(&s, 50000);
+		assert_int_equal(s.core.state, TD_STATE_MOVING);
+	}
+}
+
+static void a_count_of_one_is_no_queue_without_another_drain(void **state)
+{
+	struct script s;
+
+	(void)state;
+	drain_stalled(&s);
+	s.left = 1;
+	script_until(&s, TD_STATE_UNDRAINABLE, 22000);
+}
+
+static void delete_owner(struct script *s)
+{
+	script_begin(s, TD_FAMILY_CLASSIC);
+	s->status.is_coordinator = true;
+	s->others = (struct td_peers){.registered = true, .coordinator = "mine", .available = 2};
+	s->blocked_changefeed = "default/orders";
+	s->counts.dispatchers = 200;
+	s->moved = true;
+	script_delete(s);
+	script_until(s, TD_STATE_MOVING, 1000);
+	script_pass(s, 100);
+}
+
+static void an_emptied_owner_stops_in_office(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_owner(&s);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 1);
+	s.counts.dispatchers = 0;
+	assert_in_range(script_until(&s, TD_STATE_EMPTY, 5000), 1000, 3000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN] + s.asked[TD_REQUEST_DRAIN], 0);
+}
+
+static void an_owner_goes_as_soon_as_its_healthy_tables_have_left(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_owner(&s);
+	for (; s.counts.dispatchers > 10; s.counts.dispatchers -= 10)
+		script_pass(&s, 1500);
+	s.stalled_changefeeds = "default/orders";
+	script_until(&s, TD_STATE_UNDRAINABLE, 1100);
+}
+
+static void an_owner_keeps_tables_that_are_not_known_to_be_stalled(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_owner(&s);
+	s.unmovable = true;
+	script_pass(&s, 300000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+}
+
+static void an_owner_lets_the_balancer_finish(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_owner(&s);
+	for (s.counts.dispatchers = 10; s.counts.dispatchers < 200; s.counts.dispatchers += 10)
+		script_pass(&s, 1500);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 1);
+	script_pass(&s, 6500);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_wait_counts_from_when_work_last_left),
+		cmocka_unit_test(other_waits_go_on_beside_stalled_work),
+		cmocka_unit_test(a_count_of_one_is_no_queue_without_another_drain),
+		cmocka_unit_test(an_emptied_owner_stops_in_office),
+		cmocka_unit_test(an_owner_goes_as_soon_as_its_healthy_tables_have_left),
+		cmocka_unit_test(an_owner_keeps_tables_that_are_not_known_to_be_stalled),
+		cmocka_unit_test(an_owner_lets_the_balancer_finish),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
