@@ -7,6 +7,9 @@
 /* The periods of the lists: for a message, and for the release of a pod. */
 #define LIST_PERIOD_MS 10000
 #define URGENT_PERIOD_MS 3000
+/* If the lists fail for this long, TiCDC may be down, and gets a new chance to advance afterwards.
+ */
+#define OUTAGE_MS 10000
 
 static void stop_listing(struct td_standstill_probe *probe)
 {
@@ -30,7 +33,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	if (err->code == TD_OK)
 		td_checkpoints_add_list(&probe->checkpoints, changefeeds, count, probe->sent_ms,
 					probe->sent_wall_ms);
-	else
+	else if (probe->sent_ms - probe->checkpoints.listed_ms >= OUTAGE_MS)
 		td_checkpoints_done(&probe->checkpoints);
 }
 
@@ -77,6 +80,5 @@ void td_standstill_probe_observe(struct td_standstill_probe *probe, const struct
 		result->since_wall_ms = core->work_left_ms + to_wall_ms;
 	td_standstill_assess(result, load, &probe->checkpoints,
 			     core->desired.since_ms + to_wall_ms);
-	result->is_all_stalled =
-		td_stall_watch_observe(&probe->watch, load, &probe->checkpoints, now_ms);
+	td_standstill_follow(result, &probe->watch, load, &probe->checkpoints, now_ms);
 }

@@ -114,6 +114,11 @@ static void follow_ddls(struct td_stall_watch *watch, const struct td_capture_lo
 		watch->long_ddl_ms = watch->read_ms;
 }
 
+bool td_stall_watch_sees_long_ddl(const struct td_stall_watch *watch)
+{
+	return watch->long_ddl_ms == watch->read_ms;
+}
+
 /* ---- the verdict ---- */
 
 /* True if a checkpoint that has stood still for still_ms is stalled. That time also counts as its
@@ -158,7 +163,7 @@ static bool are_tables_stalled(const struct td_stall_watch *watch,
 
 		if (are_moving || !has_stalled_checkpoint(checkpoints, tables->changefeed))
 			return false;
-		/* A classic table replicates at its origin until its scan has ended. */
+		/* A moving classic table replicates at its origin until its scan has ended. */
 		if (!load->is_classic &&
 		    may_wait_for_scans(tables, watch->read_ms, checkpoints->listed_wall_ms))
 			return false;

@@ -33,4 +33,7 @@ void td_stall_watch_done(struct td_stall_watch *watch);
 bool td_stall_watch_observe(struct td_stall_watch *watch, const struct td_capture_load *load,
 			    const struct td_checkpoints *checkpoints, int64_t now_ms);
 
+/* True if the last read showed a DDL that has lasted long enough to explain a stall. */
+bool td_stall_watch_sees_long_ddl(const struct td_stall_watch *watch);
+
 #endif

@@ -152,7 +152,8 @@ def scenario_classic_owner_beside_a_blocked_kafka_sink():
         stop = Stop(cluster, cluster.ticdc_owner_pod())
         cluster.fault("kafka_blocks", changefeeds=[changefeed])
         cluster.fault("sink_hangs", changefeeds=[changefeed])
-        cluster.fault("freeze")  # or else the sidecar would empty the owner
+        # Without a list of its tables, the sidecar cannot empty the owner.
+        cluster.fault("http", path_prefix="/api/v2/processors", action="status", status=500)
         wait_for("the changefeed lags", lambda: lag_seconds(cluster) > 11, 30)
         stop.delete()
         wait_for("the report says why it waits", lambda: stop.said(changefeed, "Check the Kafka brokers"), 20)

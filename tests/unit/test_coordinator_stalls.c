@@ -64,7 +64,7 @@ static void delete_owner(struct script *s)
 	s->counts.dispatchers = 200;
 	s->moved = true;
 	script_delete(s);
-	script_until(s, TD_STATE_MOVING, 1000);
+	assert_in_range(script_until(s, TD_STATE_MOVING, 5000), 3000, 4500);
 	script_pass(s, 100);
 }
 
@@ -116,6 +116,33 @@ static void an_owner_lets_the_balancer_finish(void **state)
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
 }
 
+static void an_owner_resigns_after_a_recovery_only_if_its_moves_get_nowhere(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_owner(&s);
+	s.blocked_changefeed = NULL;
+	script_pass(&s, 119000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+	script_pass(&s, 2000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
+}
+
+static void a_classic_pod_waits_for_the_scans_of_a_pod_that_has_gone(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_CLASSIC);
+	s.stalled_changefeeds = "default/orders";
+	s.goal.peers_terminating = 1;
+	script_drain(&s);
+	s.goal.peers_terminating = 0;
+	script_want(&s);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 70000), 60000, 61000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -126,6 +153,8 @@ int main(void)
 		cmocka_unit_test(an_owner_goes_as_soon_as_its_healthy_tables_have_left),
 		cmocka_unit_test(an_owner_keeps_tables_that_are_not_known_to_be_stalled),
 		cmocka_unit_test(an_owner_lets_the_balancer_finish),
+		cmocka_unit_test(an_owner_resigns_after_a_recovery_only_if_its_moves_get_nowhere),
+		cmocka_unit_test(a_classic_pod_waits_for_the_scans_of_a_pod_that_has_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

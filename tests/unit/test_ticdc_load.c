@@ -71,9 +71,13 @@ static void count_changefeeds(const struct td_capture_load *load, const struct t
 	on_load(load, err, userdata);
 }
 
+#define CHECKPOINT(changefeed, tso)                                                                                         \
+	"ticdc_dispatchermanager_checkpoint_ts{changefeed='" changefeed "',namespace='default'} " tso "\n"
+
 static void check_dispatchers(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
-	static const struct td_dispatcher_counts expected[] = {{.all = 4, .redo = 2}, {.all = 2}};
+	static const struct td_dispatcher_counts expected[] = {{.all = 4, .redo = 2, .checkpoint_wall_ms = 1800000000000},
+							       {.all = 2}};
 
 	assert_int_equal(err->code, TD_OK);
 	assert_memory_equal(load->dispatchers, expected, sizeof(expected));
@@ -82,7 +86,9 @@ static void check_dispatchers(const struct td_capture_load *load, const struct t
 
 static void dispatchers_are_counted_for_each_changefeed(void **state)
 {
-	const struct rule rules[] = {METRICS_OF(NEW), AFTER(ID, ",'liveness':0"), {0}};
+	static const char metrics[] = NEW CHECKPOINT("orders", "4.718592e+17") CHECKPOINT("search", "1.8446744073709552e+19")
+		CHECKPOINT("search", "NaN") CHECKPOINT("elsewhere", "4e+17");
+	const struct rule rules[] = {METRICS_OF(metrics), AFTER(ID, ",'liveness':0"), {0}};
 	struct peer *peer = *state;
 
 	peer->rules = rules;

@@ -263,15 +263,11 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
 	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
-	if (facts->pod->drain.awaits_resignation) {
-		append(message,
-		       "The pod is still TiCDC's coordinator, and its DrainRequest %s says why. To "
-		       "restart it without a resignation: ",
+	if (facts->pod->drain.awaits_resignation)
+		append(message, "The pod is still TiCDC's coordinator. See its DrainRequest %s. ",
 		       facts->pod->drain.name);
-		append_deletion(facts->pod, message);
-		return;
-	}
-	append(message, "Check the sink of each stalled changefeed. ");
+	else
+		append(message, "Check the sink of each stalled changefeed. ");
 	append(message,
 	       "Only if you cannot wait, replace the pod undrained: kubectl delete pod %s "
 	       "--grace-period=5",
