@@ -24,6 +24,8 @@ static bool is_led(const struct ticdc *t, int piece)
 
 	if (t->arch == CLASSIC)
 		return classic_is_scheduled(t, feed);
+	if (feed->cannot_start)
+		return false;
 	return feed->retry_ms <= t->now_ms && is_up(t, t->pieces[piece - piece % (1 + TABLES)].at);
 }
 
@@ -130,6 +132,8 @@ static void end_moves(struct ticdc *t)
 		struct piece *piece = &t->pieces[i];
 		int to = piece->to;
 
+		if (to != NOBODY && piece->is_held && piece->move_ms <= t->now_ms)
+			piece->move_ms = t->now_ms + TICK_MS;
 		if (to == NOBODY || piece->move_ms > t->now_ms)
 			continue;
 		if (t->arch == CLASSIC && t->captures[to].listed && !t->captures[to].runs)
@@ -141,6 +145,8 @@ static void end_moves(struct ticdc *t)
 		piece->from = piece->at;
 		leave(t, piece);
 		piece->at = to;
+		if (is_maintainer(i))
+			feed_of(t, i)->cannot_start = feed_of(t, i)->is_queue_blocked;
 	}
 }
 
@@ -184,7 +190,13 @@ int ticdc_start(struct ticdc *t, bool is_old)
 void ticdc_stop(struct ticdc *t, int capture, bool crash)
 {
 	t->captures[capture].runs = false;
-	t->captures[capture].delist_ms = t->now_ms + DELIST_MS + (crash ? LEASE_MS : 0);
+	t->captures[capture].resign_ms = t->now_ms + (crash ? LEASE_MS : 0);
+	t->captures[capture].delist_ms = t->captures[capture].resign_ms + DELIST_MS;
+}
+
+void ticdc_exit_late(struct ticdc *t, int capture, int64_t exit_ms, bool is_killed)
+{
+	t->captures[capture].delist_ms = exit_ms + DELIST_MS + (is_killed ? LEASE_MS : 0);
 }
 
 static void delist(struct ticdc *t, int capture)
@@ -214,7 +226,7 @@ static void elect(struct ticdc *t)
 {
 	int c = t->coordinator, next = NOBODY;
 
-	if (c != NOBODY && !t->captures[c].runs && t->now_ms >= t->captures[c].delist_ms - DELIST_MS)
+	if (c != NOBODY && !t->captures[c].runs && t->now_ms >= t->captures[c].resign_ms)
 		lose_coordinator(t);
 	if (t->coordinator != NOBODY)
 		return;
@@ -251,6 +263,9 @@ static int count_left(const struct ticdc *t, int capture)
 
 		count += counted && (piece->at == capture || piece->to == capture);
 	}
+	/* The move of a maintainer ends only when that has started. */
+	for (int feed = 0; feed < FEEDS; feed++)
+		count += t->feeds[feed].cannot_start && t->feeds[feed].tracked;
 	return count;
 }
 
@@ -269,7 +284,7 @@ static void move_off(struct ticdc *t, int capture)
 	int busy = 0;
 
 	for (int i = 0; i < PIECES; i++)
-		busy += t->pieces[i].at == capture && t->pieces[i].to != NOBODY;
+		busy += t->pieces[i].at == capture && t->pieces[i].to != NOBODY && !t->pieces[i].is_held;
 	for (int i = 0; i < PIECES && busy < BATCH; i++) {
 		struct piece *piece = &t->pieces[i], *maintainer = &t->pieces[i - i % (1 + TABLES)];
 
@@ -402,6 +417,8 @@ void ticdc_tick(struct ticdc *t, int64_t now_ms)
 		if ((now_ms + c * 1100) % GAUGE_MS < TICK_MS)
 			t->captures[c].gauge = ticdc_entries(t, c);
 	}
+	for (int feed = 0; feed < FEEDS; feed++)
+		t->feeds[feed].cannot_start &= t->feeds[feed].is_queue_blocked;
 	elect(t);
 	end_moves(t);
 	place(t);

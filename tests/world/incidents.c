@@ -180,6 +180,14 @@ static void apply_request(struct pod *pod, const struct incident *incident)
 	sim_after(sim_range(SECOND, 20 * SECOND), follow_request, request);
 }
 
+static void request_restart(struct pod *pod, const struct incident *incident)
+{
+	json_t *spec = json_pack("{s:s, s:i}", "podName", pod->name, "restartAfterSeconds", 0);
+
+	(void)incident;
+	(void)api_create("drainrequests", json_pack("{s:{s:s}, s:o}", "metadata", "name", pod->name, "spec", spec));
+}
+
 /* ---- what goes wrong ---- */
 
 static void begin_trouble(struct pod *pod, const struct incident *incident)
@@ -204,12 +212,31 @@ static void delete_stuck_coordinator(struct pod *pod, const struct incident *inc
 	pod_delete(pod);
 }
 
+static void note_stall(const struct incident *incident)
+{
+	note_mishap(MISHAP_MOVES, incident->span_ms);
+	note_mishap(MISHAP_CHANGEFEED, incident->span_ms);
+}
+
 static void block_sink(struct pod *pod, const struct incident *incident)
 {
 	(void)pod;
 	world.sink_blocked_until_ms = later(world.sink_blocked_until_ms, sim_now_ms() + incident->span_ms);
-	note_mishap(MISHAP_MOVES, incident->span_ms);
-	note_mishap(MISHAP_CHANGEFEED, incident->span_ms);
+	note_stall(incident);
+}
+
+static void stall_process(struct pod *pod, const struct incident *incident)
+{
+	begin_trouble(pod, incident);
+	note_stall(incident);
+}
+
+static void throttle_scans(struct pod *pod, const struct incident *incident)
+{
+	(void)pod;
+	world.scans_throttled_from_ms = sim_now_ms();
+	world.scans_throttled_until_ms = sim_now_ms() + incident->span_ms;
+	note_stall(incident);
 }
 
 static void kill_daemon(struct pod *pod, const struct incident *incident)
@@ -292,6 +319,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
 	[INCIDENT_DRY_RUN] = {"a dry run", 0, .begin = apply_request},
+	[INCIDENT_RESTART_REQUEST] = {"a request for a restart", 0, .begin = request_restart},
 	[INCIDENT_DRAIN_CALL] = {"a script calls TiCDC's drain API", 0, .begin = call_drain_api},
 	[INCIDENT_NEW_SANDBOX] = {"a new sandbox", 2, .begin = restart_sandbox},
 	[INCIDENT_TICDC_RESTART] = {"a restart of TiCDC's container", 1, .begin = restart_ticdc},
@@ -318,6 +346,10 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_TICDC_HUNG] = {"TiCDC hangs", 2, begin_trouble, TROUBLE_TICDC_HUNG},
 	[INCIDENT_COORDINATOR_STUCK] = {"a stuck coordinator is deleted", 2, delete_stuck_coordinator, TROUBLE_LOOP_STUCK},
 	[INCIDENT_SINK_BLOCKED] = {"a sink is blocked", 0, .begin = block_sink},
+	[INCIDENT_SINK_HUNG] = {"a sink hangs in one process", 0, stall_process, TROUBLE_SINK_HUNG},
+	[INCIDENT_QUEUE_BLOCKED] = {"a control queue is blocked", 0, stall_process, TROUBLE_QUEUE_BLOCKED},
+	[INCIDENT_LONG_DDL] = {"a long DDL", 0, stall_process, TROUBLE_LONG_DDL},
+	[INCIDENT_SCANS_THROTTLED] = {"scans are throttled", 0, .begin = throttle_scans},
 	[INCIDENT_TICDC_LOSSY] = {"requests to TiCDC are lost or late", 2, begin_trouble, TROUBLE_TICDC_LOSSY},
 	[INCIDENT_TICDC_SILENT] = {"all requests to TiCDC are lost", 0, begin_trouble, TROUBLE_TICDC_SILENT},
 	[INCIDENT_METRICS_LOST] = {"reads of TiCDC's metrics are lost", 0, begin_trouble, TROUBLE_METRICS_LOST},
@@ -325,11 +357,32 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 
 /* ---- when ---- */
 
+static int ordinal_in_role(int role)
+{
+	int capture = role == THE_QUEUED_MAINTAINER ? piece_of(QUEUED_FEED, 0)->at : world.ticdc.coordinator;
+	int ordinal = capture == NOBODY ? 0 : world.capture_pods[capture]->ordinal;
+
+	return role == THE_NEXT_POD ? (ordinal + 1) % world.owners[0].replicas : ordinal;
+}
+
+static int resolve_ordinal(int ordinal)
+{
+	static int ordinals[1 - THE_QUEUED_MAINTAINER];
+	static bool is_resolved;
+
+	if (ordinal >= 0)
+		return ordinal;
+	for (int role = THE_QUEUED_MAINTAINER; role < 0 && !is_resolved; role++)
+		ordinals[-role] = ordinal_in_role(role);
+	is_resolved = true;
+	return ordinals[-ordinal];
+}
+
 static void begin_incident(void *userdata)
 {
 	struct incident *incident = userdata;
 	const struct kind *kind = &kinds[incident->kind];
-	struct pod *pod = find_pod(incident->ordinal);
+	struct pod *pod = find_pod(resolve_ordinal(incident->ordinal));
 
 	if (pod) {
 		note_mishap(incident->kind == INCIDENT_API_RESTART ? MISHAP_CONTROLLER : MISHAP_POD, incident->span_ms);

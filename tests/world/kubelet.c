@@ -98,11 +98,20 @@ void container_kill(struct pod *pod, struct container *container)
 		exit_container(pod, container);
 }
 
+/* The kubelet kills TiCDC at the end of its grace period, but not within 2 s of SIGTERM. */
+static int64_t kill_time_ms(const struct pod *pod)
+{
+	return pod_has_sidecar(pod) ? later(pod->ticdc.deadline_ms, sim_now_ms() + 2 * SECOND)
+				    : sim_now_ms() + pod->grace_ms;
+}
+
 static void send_sigterm(struct pod *pod, struct container *container)
 {
 	end_process(pod, container, false);
 	container->state = CONTAINER_STOPPING;
 	container->due_ms = sim_now_ms() + (container == &pod->ticdc ? sim_range(100, 3 * SECOND) : 0);
+	if (container == &pod->ticdc)
+		delay_exit(pod, kill_time_ms(pod));
 }
 
 static void begin_to_stop(struct pod *pod, struct container *container, int64_t grace_ms)

@@ -31,6 +31,7 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 			td_asprintf("--all-at-once=%s", all_at_once),
 			world.traits.has_drain_limit ? td_asprintf("--max-drain-seconds=%d", world.traits.drain_limit_s)
 						     : td_strdup("--max-drain-seconds="),
+			td_asprintf("--on-timeout=%s", world.traits.holds_on_timeout ? "Hold" : "Release"),
 			td_asprintf("--preflight=%s", is_controller(pod) ? "true" : "false")};
 	const int argc = sizeof(argv) / sizeof(argv[0]);
 	bool show_help, show_version;

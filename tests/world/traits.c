@@ -100,6 +100,11 @@ void traits_trace(void)
 	TRACE_TRAIT(alter_ms);
 	TRACE_TRAIT(has_creeping_checkpoints);
 	TRACE_TRAIT(has_kafka);
+	TRACE_TRAIT(has_one_downstream);
+	TRACE_TRAIT(exits_slowly);
+	TRACE_TRAIT(has_long_lag);
+	TRACE_TRAIT(hides_checkpoints);
+	TRACE_TRAIT(holds_on_timeout);
 	TRACE_TRAIT(has_drain_limit);
 	TRACE_TRAIT(has_old_role);
 	TRACE_TRAIT(has_budget);

@@ -35,6 +35,9 @@ void truth_note_new_pod(void);
 void truth_note_read(const struct pod *reader, int capture, int64_t sent_ms); /* of its metrics */
 void truth_note_drain_served(int capture);
 void truth_note_ticdc_ends(struct pod *pod, bool was_killed); /* before the process loses its work */
+void stalled_work_note_event(const json_t *event);
+/* True if a sink stalls a classic Kafka changefeed, and its checkpoint shows that. */
+bool is_kafka_visibly_stalled(void);
 
 void judge_reports_tick(void);
 void judge_write(const json_t *before, const json_t *after, const struct api_request *cause); /* of a DrainRequest */

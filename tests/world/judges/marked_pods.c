@@ -22,7 +22,7 @@ static bool can_sidecar_tell(const struct pod *pod)
 {
 	const struct truth *truth = truth_of(pod);
 
-	if (pod->flaw != FLAW_NONE || !truth->has_called_for_drain || holds_work(pod))
+	if (pod->flaw != FLAW_NONE || !truth->has_called_for_drain || is_recent(truth->work_ms, TICK_MS))
 		return false;
 	return has_been_sound(pod, CAUSE_MS) && !is_recent(truth->blind_ms, CAUSE_MS);
 }
@@ -54,6 +54,7 @@ void judge_marked_pods(void)
 static void judge_named_pod(const struct pod *pod, const struct pod *sender, const char *message)
 {
 	struct marked_pod *marked = &marked_pods[pod - world.pods];
+	bool has_just_got_stuck = may_stop_for_maintainer(pod) && is_recent(maintainer_stuck_since_ms(pod), OVERDUE_MS);
 	char command[NAME_SIZE + 16];
 
 	(void)snprintf(command, sizeof(command), "delete pod %.*s", NAME_SIZE, pod->name);
@@ -65,7 +66,8 @@ static void judge_named_pod(const struct pod *pod, const struct pod *sender, con
 		sim_fail("a Warning about %s, which does not stay drained", pod->name);
 	if (is_kept_as_asked(pod) && has_been_sound(sender, CAUSE_MS))
 		sim_fail("a Warning about %s, which is kept as its user has asked", pod->name);
-	if (is_taken_out(pod) && may_stop_for_maintainer(pod) && is_recent(maintainer_stuck_since_ms(pod), OVERDUE_MS))
+	/* Without a destination, the drain may have ended for that cause instead. */
+	if (is_taken_out(pod) && has_just_got_stuck && has_destination(pod))
 		sim_fail("a Warning tells the user to delete %s, which the controller restarts", pod->name);
 	marked->is_named = true;
 	sim_count("event: a drained pod that stays was named");

@@ -9,10 +9,9 @@
 
 #include <string.h>
 
-#define UNHEARD_MS SECONDS(12)	 /* a list of captures is up to 5 s old, and requests take their time */
-#define LIST_AGE_MS SECONDS(3)	 /* a pod that is about to resign lists the captures every 2 s */
-#define OVERDUE_MS SECONDS(29)	 /* of the documented 30 s */
-#define KAFKA_LAG_MS SECONDS(14) /* the documented 10 s since the last advance, the usual lag, and the age of a list */
+#define UNHEARD_MS SECONDS(12) /* a list of captures is up to 5 s old, and requests take their time */
+#define LIST_AGE_MS SECONDS(3) /* a pod that is about to resign lists the captures every 2 s */
+#define OVERDUE_MS SECONDS(29) /* of the documented 30 s */
 #define GIVING_UP_MS SECONDS(55)
 #define REFUSED_MS SECONDS(90)
 #define RESTART_MS SECONDS(45) /* a proof, the wait for TiCDC's hook, and the last status */
@@ -22,13 +21,12 @@ static int64_t successor_due_ms = NEVER;
 /* The last time at which that had been so for OVERDUE_MS. */
 static int64_t overdue_ms = LONG_AGO;
 
-static bool waits_in_hook(const struct pod *pod)
+bool waits_in_hook(const struct pod *pod)
 {
 	return pod->ticdc.state == CONTAINER_IN_HOOK && truth_of(pod)->released_ms < pod->deleted_ms;
 }
 
-/* True if nothing has kept the pod's sidecar from following its TiCDC for this long. */
-static bool has_watched(const struct pod *pod, int64_t span_ms)
+bool has_watched(const struct pod *pod, int64_t span_ms)
 {
 	return pod->flaw == FLAW_NONE && has_been_sound(pod, span_ms) && !is_recent(truth_of(pod)->blind_ms, span_ms);
 }
@@ -176,9 +174,7 @@ void judge_own_resignation(const struct pod *pod)
 	/* Such an owner never finishes its resignation, and refuses all requests from then on. */
 	if (cluster_has_version_conflict() && !has_unread_version())
 		sim_fail("%s asks the owner to resign, although the versions conflict", pod->name);
-	if (world.ticdc.arch == CLASSIC && world.traits.has_kafka && is_sink_blocked() &&
-	    !is_recent(world.checkpoint_ms[BLOCKED_FEED], KAFKA_LAG_MS) && has_watched(pod, READ_MS) &&
-	    !is_recent(truth_of(pod)->headless_ms, READ_MS))
+	if (is_kafka_visibly_stalled() && has_watched(pod, READ_MS) && !is_recent(truth_of(pod)->headless_ms, READ_MS))
 		sim_fail("%s asks the owner to resign, although a Kafka sink is blocked", pod->name);
 	if (pod->capture == world.ticdc.coordinator && !has_heard_peer && !must_free_slot(pod))
 		sim_fail("%s resigns as the coordinator, although no peer responds", pod->name);

@@ -13,7 +13,7 @@
 /* A run happens in a fork, and leaves its results here. */
 struct twin_run {
 	bool has_ticdc_drain;
-	struct stalls stalls;
+	struct stalls stalls[GROUP_COUNT];
 	bool had_stuck_maintainer;
 };
 
@@ -23,7 +23,7 @@ static void play(void)
 {
 	sim_name_life(run->has_ticdc_drain ? "with ticdc-drain" : "without ticdc-drain");
 	story_set_up(run->has_ticdc_drain);
-	stalls_measure(&run->stalls);
+	stalls_measure(run->stalls);
 	world_live();
 	run->had_stuck_maintainer = world.ticdc.hangs_to_come < world.traits.stuck_maintainers;
 }
@@ -37,21 +37,22 @@ static void play_both(struct twin_run *with, struct twin_run *without)
 	sim_branch(play);
 	if (sim_has_failed())
 		return;
-	sim_trace("twins", "* stalls of %.1f s with ticdc-drain, and %.1f s without", (double)with->stalls.total_ms / SECOND,
-		  (double)without->stalls.total_ms / SECOND);
+	for (enum group group = 0; group < GROUP_COUNT; group++)
+		sim_trace("twins", "* %s tables stall for %.1f s with ticdc-drain, and %.1f s without", group_name(group),
+			  (double)with->stalls[group].total_ms / SECOND, (double)without->stalls[group].total_ms / SECOND);
 }
 
-static struct stalls median_of(const struct twin_run *runs, size_t count)
+static struct stalls median_of(const struct twin_run *runs, size_t count, enum group group)
 {
 	struct stalls median;
 	int64_t times_ms[RUNS];
 
 	for (size_t i = 0; i < count; i++)
-		times_ms[i] = runs[i].stalls.total_ms;
+		times_ms[i] = runs[i].stalls[group].total_ms;
 	median.total_ms = sort_for_median(times_ms, count);
 	for (enum exception exception = 0; exception < EXCEPTION_COUNT; exception++) {
 		for (size_t i = 0; i < count; i++)
-			times_ms[i] = runs[i].stalls.by_exception_ms[exception];
+			times_ms[i] = runs[i].stalls[group].by_exception_ms[exception];
 		median.by_exception_ms[exception] = sort_for_median(times_ms, count);
 	}
 	return median;
@@ -72,24 +73,50 @@ static enum exception costliest_exception(const struct stalls *stalls)
 	return costliest;
 }
 
+static void compare_group(enum group group, const struct stalls *with, int64_t without_ms, struct comparison *result)
+{
+	int64_t unexplained_ms = with->by_exception_ms[EXCEPTION_NONE];
+	int64_t loss_ms = with->total_ms - without_ms;
+
+	if (is_worse(unexplained_ms, without_ms))
+		sim_fail("twins: a %s table stalls for %.0f s with ticdc-drain and %.0f s without, and exceptions explain "
+			 "%.0f s",
+			 group_name(group), (double)with->total_ms / SECOND, (double)without_ms / SECOND,
+			 (double)(with->total_ms - unexplained_ms) / SECOND);
+	if (group == GROUP_HEALTHY) {
+		result->with_ms = with->total_ms;
+		result->without_ms = without_ms;
+	}
+	if (loss_ms > result->loss_ms) {
+		result->loss_ms = loss_ms;
+		result->is_worse = is_worse(with->total_ms, without_ms);
+		result->cause = costliest_exception(with);
+	}
+}
+
 static void compare(const struct twin_run *with, const struct twin_run *without, size_t count)
 {
-	struct stalls stalls = median_of(with, count);
-	struct comparison result = {.with_ms = stalls.total_ms, .without_ms = median_of(without, count).total_ms};
-	int64_t unexplained_ms = stalls.by_exception_ms[EXCEPTION_NONE];
+	struct comparison result = {0};
 
 	memcpy(result.has, story.has, sizeof(result.has));
 	/* A maintainer hangs only if a drain asks it to leave. */
 	result.has[FEATURE_STUCK_MAINTAINER] = with->had_stuck_maintainer;
-	result.is_worse = is_worse(result.with_ms, result.without_ms);
-	if (is_worse(unexplained_ms, result.without_ms))
-		sim_fail("twins: a table stalls for %.0f s with ticdc-drain and %.0f s without, and exceptions explain %.0f "
-			 "s",
-			 (double)result.with_ms / SECOND, (double)result.without_ms / SECOND,
-			 (double)(result.with_ms - unexplained_ms) / SECOND);
-	else
-		result.cause = costliest_exception(&stalls);
+	for (enum group group = 0; group < GROUP_COUNT; group++) {
+		struct stalls stalls = median_of(with, count, group);
+
+		compare_group(group, &stalls, median_of(without, count, group).total_ms, &result);
+	}
+	if (sim_has_failed())
+		result.cause = EXCEPTION_NONE;
 	summary_add(&result);
+}
+
+static bool seems_worse(const struct twin_run *with, const struct twin_run *without)
+{
+	for (enum group group = 0; group < GROUP_COUNT; group++)
+		if (is_worse(with->stalls[group].total_ms, without->stalls[group].total_ms))
+			return true;
+	return false;
 }
 
 static void live(void)
@@ -100,7 +127,7 @@ static void live(void)
 
 	story_draw();
 	play_both(with, without);
-	count = is_worse(with->stalls.total_ms, without->stalls.total_ms) ? RUNS : 1;
+	count = seems_worse(with, without) ? RUNS : 1;
 	for (size_t i = 1; i < count; i++)
 		play_both(&with[i], &without[i]);
 	if (!sim_has_failed())
@@ -109,7 +136,8 @@ static void live(void)
 
 int main(int argc, char **argv)
 {
-	static const char *const required_counts[] = {REPEATED_EVICTION, NULL};
+	static const char *const required_counts[] = {REPEATED_EVICTION, "a sink hangs in one process",
+						      "a control queue is blocked", NULL};
 	const struct simulation simulation = {.make_target = "simulate-twins",
 					      .live = live,
 					      .usual_lives = USUAL_LIVES,

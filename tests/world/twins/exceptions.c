@@ -75,10 +75,52 @@ static bool has_late_replacement(const struct pod *pod, int feed)
 	return pod->ended_ms < hung_until_ms || has_missed_its_turn(pod);
 }
 
+/* True if the owner waits for a Kafka sink whose checkpoint did not show the stall when the resignation began. */
 static bool resigns_beside_kafka(const struct pod *pod, int feed)
 {
 	(void)feed;
-	return has_trouble(pod, TROUBLE_RESIGNING) && is_serving(&pod->ticdc);
+	return has_trouble(pod, TROUBLE_RESIGNING) && is_serving(&pod->ticdc) && !world.was_kafka_stall_visible;
+}
+
+/* True if the hook holds a process whose end would cure the changefeed. */
+static bool is_held_with_stalled_work(const struct pod *pod, int feed)
+{
+	if (pod->ticdc.state != CONTAINER_IN_HOOK)
+		return false;
+	if (has_trouble(pod, TROUBLE_QUEUE_BLOCKED))
+		return feed == SICK_FEED || world.ticdc.feeds[feed].cannot_start;
+	return feed == SICK_FEED && has_trouble(pod, TROUBLE_SINK_HUNG);
+}
+
+/* True if such a pod's drain cannot go on: it lacks its sidecar, its turn, or a destination that stays. Or TiCDC's
+ * drain overlooks healthy tables, or may pause for another pod's. */
+static bool waits_with_stalled_work(const struct pod *pod, int feed)
+{
+	bool has_staying_peer = false;
+
+	if (!is_held_with_stalled_work(pod, feed))
+		return false;
+	for (int other_feed = 0; other_feed < FEEDS; other_feed++)
+		if (has_overlooked_table(pod, other_feed))
+			return true;
+	FOR_EACH_REPLICA (other) {
+		if (!is_draining(pod) && is_draining(other))
+			return true;
+		has_staying_peer |= !pod_is_terminating(other) && is_up(&world.ticdc, other->capture) && !is_draining(other);
+	}
+	return !has_staying_peer || is_sidecar_down(pod) || has_classic_capture_just_left();
+}
+
+/* True if a process that has outlived SIGTERM keeps tables of the changefeed, or the place of the only pod that could
+ * take them. judges/gate.c says with which tables a pod may stop. */
+static bool exits_slowly(const struct pod *pod, int feed)
+{
+	if (!has_trouble(pod, TROUBLE_SLOW_EXIT))
+		return false;
+	for (int number = 1; number <= TABLES; number++)
+		if (piece_of(feed, number)->at == pod->capture)
+			return true;
+	return !has_destination(pod);
 }
 
 static bool is_last_and_draining(const struct pod *pod, int feed)
@@ -135,6 +177,9 @@ static const struct {
 	[EXCEPTION_HUNG_TICDC] = {"hung-ticdc", 70, is_held_while_hung},
 	[EXCEPTION_LATE_REPLACEMENT] = {"late-replacement", 70, has_late_replacement},
 	[EXCEPTION_KAFKA] = {"blocked-kafka", 120, resigns_beside_kafka},
+	[EXCEPTION_STALLED_AND_WAITING] = {"stalled-and-waiting", 300, waits_with_stalled_work},
+	[EXCEPTION_STALLED_WORK] = {"stalled-work", 80, is_held_with_stalled_work},
+	[EXCEPTION_SLOW_EXIT] = {"slow-exit", 90, exits_slowly},
 	[EXCEPTION_LAST_CAPTURE] = {"last-capture", 25, is_last_and_draining},
 	[EXCEPTION_NO_CAPTURE] = {"no-capture", 180, has_left_no_capture},
 	[EXCEPTION_REPEATED_MOVES] = {"repeated-moves", 30, gets_work_while_held},

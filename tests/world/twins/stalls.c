@@ -2,7 +2,7 @@
  *
  * A table stalls while no working process runs it, and for the whole time of each move. All tables of a changefeed stall
  * without a working coordinator or maintainer, and with a redo log while any of them does. A hung process replicates
- * nothing. A changefeed is not measured while its own sink is blocked, because that stall would hide all shorter ones. */
+ * nothing, and neither does a stalled sink. A maintainer that cannot start does not work. */
 #include "twins.h"
 
 #include "../../simulation/model.h"
@@ -18,7 +18,9 @@ static bool works(int capture)
 
 static bool has_working_coordinator(void)
 {
-	if (!is_coordinated(&world.ticdc) || is_coordinator_hung())
+	bool has_started = is_coordinated(&world.ticdc) || owner_awaits_slow_exit();
+
+	if (!has_started || is_coordinator_hung())
 		return false;
 	return !has_trouble(world.capture_pods[world.ticdc.coordinator], TROUBLE_RESIGNING);
 }
@@ -26,9 +28,13 @@ static bool has_working_coordinator(void)
 /* Number 0 is the changefeed's maintainer, and the others are its tables. */
 static bool is_piece_stalled(int feed, int number)
 {
-	const struct piece *piece = &world.ticdc.pieces[feed * (1 + TABLES) + number];
+	const struct piece *piece = piece_of(feed, number);
+	/* A classic table runs at its origin until its destination has prepared it, which an exiting process never does. */
+	bool is_moving = piece->to != NOBODY && !has_trouble(world.capture_pods[piece->to], TROUBLE_SLOW_EXIT);
 
-	return !works(piece->at) || piece->to != NOBODY;
+	if (!works(piece->at) || is_moving)
+		return true;
+	return number == 0 ? world.ticdc.feeds[feed].cannot_start : is_sink_stalled(piece->at, feed);
 }
 
 static bool has_stalled_table(int feed)
@@ -56,11 +62,10 @@ static void add_step(int64_t *sum_ms, int64_t *largest_ms)
 
 static void measure_feed(int feed, struct stalls *worst)
 {
-	bool is_blocked = feed == BLOCKED_FEED && is_sink_blocked();
 	bool do_all_stall = is_feed_stalled(feed);
 	enum exception exception;
 
-	if (is_blocked || (!do_all_stall && !has_stalled_table(feed)))
+	if (!do_all_stall && !has_stalled_table(feed))
 		return;
 	exception = exception_charge(feed, STEP_MS);
 	for (int i = 0; i < TABLES; i++) {
@@ -73,21 +78,39 @@ static void measure_feed(int feed, struct stalls *worst)
 	}
 }
 
-static void measure(void *userdata)
+static enum group group_of(int feed)
 {
-	struct stalls *worst = userdata;
+	return feed == SICK_FEED && story.has[FEATURE_SICK_SINK] ? GROUP_SICK : GROUP_HEALTHY;
+}
+
+const char *group_name(enum group group)
+{
+	return group == GROUP_SICK ? "sick" : "healthy";
+}
+
+static void measure_group(enum group group, struct stalls *worst)
+{
 	int64_t before_ms = worst->total_ms;
 
 	for (int feed = 0; feed < FEEDS; feed++)
-		measure_feed(feed, worst);
+		if (group_of(feed) == group)
+			measure_feed(feed, worst);
 	if (worst->total_ms != before_ms && worst->total_ms % SECONDS(10) == 0)
-		sim_trace("twins", "* a table has stalled for %lld s, of which %lld s have no exception",
-			  (long long)(worst->total_ms / SECOND),
+		sim_trace("twins", "* a %s table has stalled for %lld s, of which %lld s have no exception",
+			  group_name(group), (long long)(worst->total_ms / SECOND),
 			  (long long)(worst->by_exception_ms[EXCEPTION_NONE] / SECOND));
-	sim_after(STEP_MS, measure, worst);
 }
 
-void stalls_measure(struct stalls *stalls)
+static void measure(void *userdata)
+{
+	struct stalls *stalls = userdata;
+
+	for (enum group group = 0; group < GROUP_COUNT; group++)
+		measure_group(group, &stalls[group]);
+	sim_after(STEP_MS, measure, stalls);
+}
+
+void stalls_measure(struct stalls stalls[GROUP_COUNT])
 {
 	sim_after(CALM_MS, measure, stalls);
 }

@@ -5,6 +5,7 @@
 #define ELECTION_MS (CALM_MS - SECONDS(10))
 #define BEGIN_MS (CALM_MS + SECONDS(20))
 #define HANG_MS SECONDS(200) /* far beyond the bound of its exception */
+#define SINK_HANG_MS SECONDS(400)
 
 struct story story;
 
@@ -52,6 +53,7 @@ static void draw_traits(struct traits *traits, const bool *has)
 	traits->hangs_stop_moves = true;
 	traits->has_budget = has[FEATURE_BUDGET];
 	traits->has_kafka = sim_chance(500);
+	traits->exits_slowly = sim_chance(500);
 	traits->feeds[sim_range(0, FEEDS - 1)].has_redo = has[FEATURE_REDO];
 	traits->ddls = traits->stuck_maintainers = has[FEATURE_STUCK_MAINTAINER];
 	if (has[FEATURE_STUCK_MAINTAINER]) {
@@ -97,6 +99,19 @@ static void draw_fault(struct incident *fault)
 		fault->span_ms = HANG_MS;
 }
 
+static void draw_sick_sink(struct incident *sink)
+{
+	sink->ordinal = draw_ordinal();
+	sink->at_ms = BEGIN_MS - sim_range(SECOND, SECONDS(20));
+	if (sim_chance(400)) {
+		sink->kind = INCIDENT_SINK_BLOCKED;
+		sink->span_ms = sim_range(SECONDS(60), SECONDS(180));
+	} else {
+		sink->kind = story.has[FEATURE_NATIVE] && sim_chance(400) ? INCIDENT_QUEUE_BLOCKED : INCIDENT_SINK_HUNG;
+		sink->span_ms = SINK_HANG_MS;
+	}
+}
+
 void story_draw(void)
 {
 	story.replicas = (int)sim_range(2, ORDINALS_MAX);
@@ -114,9 +129,7 @@ void story_draw(void)
 	story.deletion.ordinal = draw_ordinal();
 	story.deletion.at_ms = draw_time_ms();
 
-	story.blocked_sink.kind = INCIDENT_SINK_BLOCKED;
-	story.blocked_sink.at_ms = BEGIN_MS - sim_range(0, SECONDS(20));
-	story.blocked_sink.span_ms = sim_range(SECONDS(60), SECONDS(120));
+	draw_sick_sink(&story.sick_sink);
 	draw_fault(&story.fault);
 }
 
@@ -134,9 +147,11 @@ static void appoint_coordinator(void *userdata)
 
 static void add_fault(struct incident fault)
 {
+	bool has_hung_sink = fault.kind == INCIDENT_SINK_HUNG || fault.kind == INCIDENT_QUEUE_BLOCKED;
+
 	incidents_add(fault);
-	/* The user's fix for a hung TiCDC is to delete its pod. */
-	if (fault.kind == INCIDENT_TICDC_HUNG)
+	/* The user's fix for a hang in one process is to delete its pod. */
+	if (fault.kind == INCIDENT_TICDC_HUNG || has_hung_sink)
 		incidents_add((struct incident){.kind = INCIDENT_DELETION, .ordinal = fault.ordinal, .at_ms = BEGIN_MS});
 }
 
@@ -154,8 +169,8 @@ void story_set_up(bool has_ticdc_drain)
 	sim_after(ELECTION_MS, appoint_coordinator, NULL);
 	if (story.has[FEATURE_DELETION])
 		incidents_add(story.deletion);
-	if (story.has[FEATURE_BLOCKED_SINK])
-		incidents_add(story.blocked_sink);
+	if (story.has[FEATURE_SICK_SINK])
+		add_fault(story.sick_sink);
 	if (story.has[FEATURE_FAULT])
 		add_fault(story.fault);
 	users_set_up(has_ticdc_drain);

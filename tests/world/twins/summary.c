@@ -23,7 +23,7 @@ static const char *const feature_names[FEATURE_COUNT] = {
 	[FEATURE_DELETION] = "a deletion",
 	[FEATURE_SLOW_PODS] = "slow replacement pods",
 	[FEATURE_REDO] = "a redo log",
-	[FEATURE_BLOCKED_SINK] = "a blocked sink",
+	[FEATURE_SICK_SINK] = "a sick sink",
 	[FEATURE_STUCK_MAINTAINER] = "a stuck maintainer",
 	[FEATURE_FAULT] = "another fault",
 };
@@ -113,8 +113,9 @@ static void print_stalls(bool has_ticdc_drain)
 	for (size_t i = 0; i < count; i++)
 		stalls_ms[i] = has_ticdc_drain ? run->lives[i].with_ms : run->lives[i].without_ms;
 	median_ms = sort_for_median(stalls_ms, count);
-	(void)printf("stall %s ticdc-drain: median %.1f s, worst %.1f s\n", has_ticdc_drain ? "with" : "without",
-		     (double)median_ms / SECOND, (double)stalls_ms[count - 1] / SECOND);
+	(void)printf("stall of healthy changefeeds %s ticdc-drain: median %.1f s, worst %.1f s\n",
+		     has_ticdc_drain ? "with" : "without", (double)median_ms / SECOND,
+		     (double)stalls_ms[count - 1] / SECOND);
 }
 
 static void print_worse_lives(enum exception cause)
@@ -126,7 +127,7 @@ static void print_worse_lives(enum exception cause)
 		if (!life->is_worse || life->cause != cause)
 			continue;
 		count++;
-		worst_ms = later(worst_ms, life->with_ms - life->without_ms);
+		worst_ms = later(worst_ms, life->loss_ms);
 	}
 	(void)printf("  %-24s %5d %5.1f %%, by up to %.0f s\n", exception_name(cause), count,
 		     100.0 * count / (double)run->count, (double)worst_ms / SECOND);

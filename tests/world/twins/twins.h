@@ -33,7 +33,7 @@ enum feature {
 	FEATURE_DELETION,
 	FEATURE_SLOW_PODS,
 	FEATURE_REDO,
-	FEATURE_BLOCKED_SINK,
+	FEATURE_SICK_SINK,
 	FEATURE_STUCK_MAINTAINER,
 	FEATURE_FAULT,
 	FEATURE_COUNT
@@ -56,7 +56,7 @@ struct story {
 	int restart_after_s;
 	int64_t rollout_ms;
 	bool is_first_rollout; /* the first pods have no sidecar */
-	struct incident deletion, blocked_sink, fault;
+	struct incident deletion, sick_sink, fault;
 };
 
 extern struct story story;
@@ -77,6 +77,9 @@ enum exception {
 	EXCEPTION_HUNG_TICDC,
 	EXCEPTION_LATE_REPLACEMENT,
 	EXCEPTION_KAFKA,
+	EXCEPTION_STALLED_AND_WAITING,
+	EXCEPTION_STALLED_WORK,
+	EXCEPTION_SLOW_EXIT,
 	EXCEPTION_LAST_CAPTURE,
 	EXCEPTION_NO_CAPTURE,
 	EXCEPTION_REPEATED_MOVES,
@@ -95,14 +98,19 @@ struct stalls {
 	int64_t by_exception_ms[EXCEPTION_COUNT]; /* EXCEPTION_NONE has what no exception explains */
 };
 
-/* Keeps *stalls up to date from CALM_MS on. */
-void stalls_measure(struct stalls *stalls);
+/* The changefeed with the sick sink is measured apart, because its stall would hide all shorter ones. */
+enum group { GROUP_HEALTHY, GROUP_SICK, GROUP_COUNT };
+
+const char *group_name(enum group group);
+/* Keeps the stalls up to date from CALM_MS on. */
+void stalls_measure(struct stalls stalls[GROUP_COUNT]);
 
 /* ---- summary.c ---- */
 
 struct comparison {
 	bool has[FEATURE_COUNT];
-	int64_t with_ms, without_ms;
+	int64_t with_ms, without_ms; /* of the healthy changefeeds */
+	int64_t loss_ms;	     /* of the group that has lost more with ticdc-drain */
 	bool is_worse;
 	enum exception cause; /* of a life that is worse */
 };

@@ -1,0 +1,218 @@
+/* Which rows flow, which tables cannot move, and what the checkpoints show of that. docs/upstream.md and
+ * docs/reference/exceptions.md describe these faults.
+ *
+ * The faults of sinks hit SICK_FEED, or all changefeeds if they have one downstream:
+ *  - A blocked sink flushes nothing in any process. A table cannot move until its rows are flushed.
+ *  - A hung sink does the same in one process, until that process ends. So does a long DDL.
+ *  - A process that cannot open a sink blocks a control queue. A new maintainer of QUEUED_FEED cannot start then.
+ *  - A classic process can outlive SIGTERM beside a silent Kafka broker. */
+#include "world.h"
+
+#define LAG_MS SECONDS(2)
+#define LONG_LAG_MS SECONDS(600)
+#define LONG_STEP_MS SECONDS(10)
+#define SLOW_EXIT_MS SECONDS(120)
+
+static int64_t piece_checkpoint_ms[FEEDS][1 + TABLES];
+
+static bool has_trouble_at(int capture, enum trouble trouble)
+{
+	return capture_runs(capture) && has_trouble(world.capture_pods[capture], trouble);
+}
+
+/* ---- sinks ---- */
+
+static bool has_sick_downstream(int feed)
+{
+	return feed == SICK_FEED || world.traits.has_one_downstream;
+}
+
+static bool is_sink_blocked(void)
+{
+	return sim_now_ms() < world.sink_blocked_until_ms;
+}
+
+static bool is_queue_blocked(void)
+{
+	for (int capture = 0; capture < world.ticdc.capture_count; capture++)
+		if (has_trouble_at(capture, TROUBLE_QUEUE_BLOCKED))
+			return true;
+	return false;
+}
+
+static bool is_stuck(int feed)
+{
+	return feed == STUCK_FEED && world.traits.has_stuck_changefeed;
+}
+
+bool writes_to_kafka(int feed)
+{
+	return world.traits.has_kafka && (has_sick_downstream(feed) || is_stuck(feed));
+}
+
+int64_t kafka_silent_until_ms(const struct pod *pod)
+{
+	if (world.ticdc.arch != CLASSIC || !world.traits.has_kafka)
+		return 0;
+	return later(world.sink_blocked_until_ms, pod->trouble_until_ms[TROUBLE_SINK_HUNG]);
+}
+
+/* TiCDC's metric counts the DDLs of table 0 and of all other tables alike. */
+bool executes_ddl(int capture, int feed)
+{
+	const struct feed *model = &world.ticdc.feeds[feed];
+	bool alters_table = model->is_closing && sim_now_ms() % ALTER_PERIOD_MS < world.traits.alter_ms;
+
+	if (piece_of(feed, 0)->at == capture && (alters_table || sim_now_ms() < model->ddl_end_ms))
+		return true;
+	return feed == SICK_FEED && has_trouble_at(capture, TROUBLE_LONG_DDL);
+}
+
+bool cannot_flush(int capture, int feed)
+{
+	if (feed == SICK_FEED && has_trouble_at(capture, TROUBLE_LONG_DDL))
+		return true;
+	return has_sick_downstream(feed) && (is_sink_blocked() || has_trouble_at(capture, TROUBLE_SINK_HUNG));
+}
+
+bool is_sink_stalled(int capture, int feed)
+{
+	if (is_stuck(feed) || (feed == STALLING_FEED && world.stalled_since_ms != NEVER))
+		return true;
+	return cannot_flush(capture, feed) || (feed == SICK_FEED && is_queue_blocked());
+}
+
+/* ---- a slow exit ---- */
+
+void delay_exit(struct pod *pod, int64_t kill_ms)
+{
+	int64_t exit_ms = td_min_ms(sim_now_ms() + SLOW_EXIT_MS, kafka_silent_until_ms(pod));
+
+	if (!world.traits.exits_slowly || exit_ms <= pod->ticdc.due_ms)
+		return;
+	pod->ticdc.due_ms = td_min_ms(exit_ms, kill_ms);
+	ticdc_exit_late(&world.ticdc, pod->capture, pod->ticdc.due_ms, kill_ms < exit_ms);
+	pod->trouble_until_ms[TROUBLE_SLOW_EXIT] = world.ticdc.captures[pod->capture].delist_ms;
+	note_mishap(MISHAP_POD, pod->ticdc.due_ms - sim_now_ms());
+	sim_count(SLOW_EXIT);
+	sim_trace(pod->name, "* TiCDC outlives SIGTERM until %.1f", (double)pod->ticdc.due_ms / SECOND);
+}
+
+/* The owner's scheduler waits for each listed capture (CheckAllCaptureInitialized). That was only read. That rows flow
+ * meanwhile was seen. */
+bool owner_awaits_slow_exit(void)
+{
+	if (!cluster_has_coordinator() || sim_now_ms() >= world.ticdc.ready_ms)
+		return false;
+	FOR_EACH_POD (pod)
+		if (has_trouble(pod, TROUBLE_SLOW_EXIT))
+			return true;
+	return false;
+}
+
+/* ---- moves ---- */
+
+/* True if the table has left its origin, and waits for a throttled scan at its destination. */
+static bool is_scanning(int feed, int number)
+{
+	const struct piece *piece = piece_of(feed, number);
+
+	if (number == 0 || sim_now_ms() >= world.scans_throttled_until_ms)
+		return false;
+	return piece->to == NOBODY && piece->move_ms >= world.scans_throttled_from_ms;
+}
+
+/* True if the capture's drain waits for such a table. A real drain has ten of them. This model's changefeeds are small,
+ * so a single table stands for them. */
+static bool awaits_scan(int capture, int feed)
+{
+	if (sim_now_ms() >= world.scans_throttled_until_ms || capture != world.ticdc.target)
+		return false;
+	for (int number = 1; number <= TABLES; number++) {
+		const struct piece *table = piece_of(feed, number);
+
+		if (is_scanning(feed, number) && table->from == capture && table->move_ms >= world.ticdc.target_ms)
+			return true;
+	}
+	return false;
+}
+
+void replication_hold_tables(void)
+{
+	/* Each cause is also a mishap. Most lives have none, and this runs in every tick. */
+	if (!world.mishap_until_ms[MISHAP_CHANGEFEED])
+		return;
+	world.ticdc.feeds[QUEUED_FEED].is_queue_blocked = is_queue_blocked();
+	for (int feed = 0; feed < FEEDS; feed++) {
+		for (int number = 1; number <= TABLES; number++) {
+			struct piece *table = piece_of(feed, number);
+			bool is_unscheduled = world.ticdc.feeds[feed].cannot_start || awaits_scan(table->at, feed);
+
+			table->is_held = table->at != NOBODY && (is_unscheduled || cannot_flush(table->at, feed));
+		}
+	}
+}
+
+bool has_overlooked_table(const struct pod *pod, int feed)
+{
+	if (world.ticdc.arch != NATIVE || world.ticdc.target != pod->capture || world.ticdc.feeds[feed].tracked)
+		return false;
+	for (int number = 1; number <= TABLES; number++)
+		if (piece_of(feed, number)->at == pod->capture && !piece_of(feed, number)->is_held)
+			return true;
+	return false;
+}
+
+/* ---- checkpoints ---- */
+
+static bool does_its_work(int feed, int number)
+{
+	int at = piece_of(feed, number)->at;
+
+	if (!capture_runs(at) || (world.capture_pods[at]->cannot_replicate && has_fault(FAULT_NEW_PODS_STALL)))
+		return false;
+	if (number == 0)
+		return !world.ticdc.feeds[feed].is_closing && !world.ticdc.feeds[feed].cannot_start;
+	return !is_sink_stalled(at, feed) && !is_scanning(feed, number);
+}
+
+bool changefeed_advances(int feed)
+{
+	if (has_trouble_at(world.ticdc.coordinator, TROUBLE_RESIGNING) || owner_awaits_slow_exit())
+		return false;
+	/* The classic family has no maintainers. */
+	for (int number = world.ticdc.arch == CLASSIC ? 1 : 0; number <= TABLES; number++)
+		if (!does_its_work(feed, number))
+			return false;
+	return cluster_has_coordinator() && !cluster_has_version_conflict();
+}
+
+void replication_advance(void)
+{
+	int64_t reached_ms = sim_now_ms() - (world.traits.has_long_lag ? LONG_LAG_MS : LAG_MS);
+
+	if (world.traits.has_long_lag && sim_now_ms() % LONG_STEP_MS != 0)
+		return;
+	for (int feed = 0; feed < FEEDS; feed++) {
+		if (world.ticdc.feeds[feed].is_closing && world.traits.has_creeping_checkpoints)
+			world.checkpoint_ms[feed]++;
+		if (changefeed_advances(feed))
+			world.checkpoint_ms[feed] = reached_ms;
+		else if (world.ticdc.feeds[feed].has_redo)
+			continue; /* each table waits for the redo log of all tables */
+		for (int number = 0; number <= TABLES; number++)
+			if (does_its_work(feed, number))
+				piece_checkpoint_ms[feed][number] = reached_ms;
+	}
+}
+
+/* TiCDC takes the minimum of a process's ordinary dispatchers (aggregateDispatcherHeartbeats). */
+int64_t own_checkpoint_ms(int capture, int feed)
+{
+	int64_t oldest_ms = NEVER;
+
+	for (int number = 0; number <= TABLES; number++)
+		if (piece_of(feed, number)->at == capture && !is_redo_piece(&world.ticdc.feeds[feed], number))
+			oldest_ms = td_min_ms(oldest_ms, piece_checkpoint_ms[feed][number]);
+	return is_stuck(feed) && oldest_ms != NEVER ? world.checkpoint_ms[feed] : oldest_ms;
+}
