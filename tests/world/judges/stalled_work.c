@@ -29,6 +29,8 @@ static struct stalled_pod {
 	int64_t ddl_ms, no_ddl_ms;
 	int64_t not_spared_ms; /* it was no owner beside a stalled Kafka changefeed */
 	int64_t movable_ms;    /* it held work that its drain could move, or no work */
+	int64_t filled_ms;     /* its metrics showed more tables than a second before. Those get their 20 s too */
+	int tables;
 	bool has_warning;
 	bool stopped_with[FEEDS];
 } stalled_pods[PODS_MAX];
@@ -77,12 +79,15 @@ static int64_t table_left_ms(const struct pod *pod, int feed)
 }
 
 /* True if the pod's tables of the changefeed cannot leave, for a fault that need not end by itself. A blocked control
- * queue differs from slow scans only in that no table has left. */
+ * queue differs from slow scans only in that no table has left, so the sidecar must have seen the whole drain. */
 static bool is_blocked_in(const struct pod *pod, int feed)
 {
+	const struct truth *truth = truth_of(pod);
+	bool is_untouched = table_left_ms(pod, feed) < truth->wanted_ms;
+
 	if (cannot_flush(pod->capture, feed))
 		return true;
-	return world.ticdc.feeds[feed].cannot_start && table_left_ms(pod, feed) < truth_of(pod)->wanted_ms;
+	return world.ticdc.feeds[feed].cannot_start && is_untouched && has_watched(pod, sim_now_ms() - truth->wanted_ms);
 }
 
 static bool is_surely_stalled(const struct pod *pod, int feed)
@@ -127,15 +132,24 @@ static bool is_spared_owner(const struct pod *pod)
 	return pod->capture == world.ticdc.coordinator && is_kafka_visibly_stalled();
 }
 
+static bool has_held_table(const struct pod *pod)
+{
+	for (int i = 0; i < PIECES; i++)
+		if (world.ticdc.pieces[i].at == pod->capture && world.ticdc.pieces[i].is_held)
+			return true;
+	return false;
+}
+
 /* True if the pod's tables of the changefeed stay, whatever its sidecar does. */
 static bool is_unmovable(const struct pod *pod, int feed)
 {
-	bool has_blocked_table = holds_work_of(pod, SICK_FEED) && cannot_flush(pod->capture, SICK_FEED);
-	bool is_count_stuck = has_blocked_table || world.ticdc.feeds[QUEUED_FEED].cannot_start;
+	int64_t changed_ms = later(truth_of(pod)->work_left_ms, world.ticdc.target_ms);
+	bool is_count_stuck = has_held_table(pod) || world.ticdc.feeds[QUEUED_FEED].cannot_start;
 
-	/* The sidecar notices overlooked tables only after a minute, unless TiCDC's count reaches 0. */
+	/* The sidecar notices overlooked tables when TiCDC's count is 0, or has not changed for a minute. A capture that
+	 * leaves can change it. */
 	if (is_count_stuck && has_overlooked_table(pod, feed))
-		return is_recent(later(truth_of(pod)->work_left_ms, world.ticdc.target_ms), OVERLOOKED_MS);
+		return is_recent(changed_ms, OVERLOOKED_MS) || has_capture_just_left();
 	if (world.ticdc.feeds[feed].split_tables && is_spared_owner(pod))
 		return true;
 	for (int number = 1; number <= TABLES; number++) {
@@ -161,6 +175,9 @@ static bool awaits_turn(const struct pod *pod)
 {
 	if (world.ticdc.arch == NATIVE)
 		return !is_draining(pod) || (world.ticdc.target != NOBODY && world.ticdc.target != pod->capture);
+	/* A classic pod waits for half of its time, and then moves its tables singly. */
+	if (!is_recent(truth_of(pod)->wanted_ms, pod->grace_ms * 3 / 8))
+		return false;
 	FOR_EACH_POD (peer)
 		if (!is_draining(pod) && pod_is_terminating(peer) && is_draining(peer))
 			return true;
@@ -241,13 +258,19 @@ static bool is_release_due(const struct pod *pod)
 		return false;
 	if (is_recent(later(state_of(pod)->unclear_ms, pod->deleted_ms), PAUSE_MS) || !has_paused(pod, PAUSE_MS))
 		return false;
-	return holds_only(pod, is_surely_stalled) && !has_classic_capture_just_left();
+	if (is_recent(state_of(pod)->filled_ms, PAUSE_MS) || (world.ticdc.arch == CLASSIC && has_capture_just_left()))
+		return false;
+	return holds_only(pod, is_surely_stalled);
 }
 
 static void observe(const struct pod *pod, struct stalled_pod *state)
 {
+	struct holding holding = ticdc_holding(&world.ticdc, pod->capture);
 	int64_t now_ms = sim_now_ms();
 
+	if (holding.tables + holding.preparing > state->tables)
+		state->filled_ms = now_ms;
+	state->tables = holding.tables + holding.preparing;
 	if (may_stop_now(pod))
 		state->may_stop_ms = now_ms;
 	if (!is_drain_clear(pod))
@@ -375,7 +398,7 @@ void judge_stalled_work(void)
 	}
 }
 
-bool claim_stop_for_stalled_work(const struct pod *pod)
+bool admit_stop_for_stalled_work(const struct pod *pod)
 {
 	struct stalled_pod *state = state_of(pod);
 

@@ -92,6 +92,14 @@ static bool is_held_with_stalled_work(const struct pod *pod, int feed)
 	return feed == SICK_FEED && has_trouble(pod, TROUBLE_SINK_HUNG);
 }
 
+/* True if the sidecar cannot tell a blocked control queue from slow scans, because it has missed a part of the drain. */
+static bool has_missed_blocked_queue(const struct pod *pod)
+{
+	if (!pod->daemon || !world.ticdc.feeds[QUEUED_FEED].cannot_start)
+		return false;
+	return later(pod->daemon->started_ms, pod->daemon->frozen_until_ms) > pod->deleted_ms;
+}
+
 /* True if such a pod's drain cannot go on: it lacks its sidecar, its turn, or a destination that stays. Or TiCDC's
  * drain overlooks healthy tables, or may pause for another pod's. */
 static bool waits_with_stalled_work(const struct pod *pod, int feed)
@@ -100,6 +108,8 @@ static bool waits_with_stalled_work(const struct pod *pod, int feed)
 
 	if (!is_held_with_stalled_work(pod, feed))
 		return false;
+	if (is_sidecar_down(pod) || has_missed_blocked_queue(pod))
+		return true;
 	for (int other_feed = 0; other_feed < FEEDS; other_feed++)
 		if (has_overlooked_table(pod, other_feed))
 			return true;
@@ -108,11 +118,11 @@ static bool waits_with_stalled_work(const struct pod *pod, int feed)
 			return true;
 		has_staying_peer |= !pod_is_terminating(other) && is_up(&world.ticdc, other->capture) && !is_draining(other);
 	}
-	return !has_staying_peer || is_sidecar_down(pod) || has_classic_capture_just_left();
+	return !has_staying_peer || (world.ticdc.arch == CLASSIC && has_capture_just_left());
 }
 
 /* True if a process that has outlived SIGTERM keeps tables of the changefeed, or the place of the only pod that could
- * take them. judges/gate.c says with which tables a pod may stop. */
+ * take them, or keeps a new owner from placing them. judges/gate.c says with which tables a pod may stop. */
 static bool exits_slowly(const struct pod *pod, int feed)
 {
 	if (!has_trouble(pod, TROUBLE_SLOW_EXIT))
@@ -120,7 +130,7 @@ static bool exits_slowly(const struct pod *pod, int feed)
 	for (int number = 1; number <= TABLES; number++)
 		if (piece_of(feed, number)->at == pod->capture)
 			return true;
-	return !has_destination(pod);
+	return !has_destination(pod) || owner_awaits_slow_exit();
 }
 
 static bool is_last_and_draining(const struct pod *pod, int feed)
