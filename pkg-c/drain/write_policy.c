@@ -37,7 +37,13 @@ static bool is_closed(const struct td_write_input *input)
 {
 	const struct td_drainrequest *object = input->object;
 
-	if (!object || !object->is_finished || input->is_outdated)
+	if (!object || !object->is_finished)
+		return false;
+	/* After a forced deletion of the pod, its own sidecar may write only another final status,
+	 * because request_gc.c would overwrite any other. */
+	if (!input->helper && input->is_pod_gone && input->finality != TD_FINAL)
+		return true;
+	if (input->is_outdated)
 		return false;
 	if (!object->report_of[0])
 		/* A user has created this DrainRequest to ask for one drain. Once finished, it
@@ -45,12 +51,9 @@ static bool is_closed(const struct td_write_input *input)
 		return true;
 	if (input->helper)
 		return object->help != TD_HELP_GIVEN || object->has_finished_annotation;
-	if (object->help != TD_HELP_GIVEN && !input->has_written && !input->is_refilled)
-		return true;
 	/* The pod's own sidecar may revise a helper's final status and its own, for example after
-	 * TiCDC has restarted. After a forced deletion of the pod, the new status must be final
-	 * too, because request_gc.c would overwrite any other. */
-	return input->is_pod_gone && input->finality != TD_FINAL;
+	 * TiCDC has restarted. */
+	return object->help != TD_HELP_GIVEN && !input->has_written && !input->is_refilled;
 }
 
 static enum td_write write_as_writer(const struct td_write_input *input)

@@ -109,6 +109,8 @@ static void the_pods_own_sidecar(void **state)
 		{"corrects a closure during its drain", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN, TD_WRITE_STATUS},
 		{"but not after a forced deletion", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN | GONE,
 		 TD_WRITE_NOTHING},
+		{"nor if that report is about another process", BY_OTHER_FINAL, TD_ACCESS_WORKS, OUTDATED | GONE,
+		 TD_WRITE_NOTHING},
 		{"until it is done", BY_SIDECAR_CLOSED, TD_ACCESS_WORKS, HAS_WRITTEN | GONE | FINAL, TD_WRITE_STATUS},
 		{"the same if a helper has closed it", BY_OTHER_FINAL, TD_ACCESS_WORKS, GONE | PROVISIONAL,
 		 TD_WRITE_NOTHING},
