@@ -62,6 +62,9 @@ struct td_probe_scope {
 	const struct td_pod_snapshot *kept;
 };
 
+/* Returns a version from the last survey that lacks the fix for the race between moves, or NULL. */
+const char *td_ticdc_probe_racy_version(const struct td_ticdc_probe *probe);
+
 /* Returns leaderless_ms of struct td_ticdc_snapshot. */
 int64_t td_ticdc_probe_leaderless_ms(const struct td_ticdc_probe *probe);
 

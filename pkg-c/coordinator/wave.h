@@ -1,5 +1,5 @@
-/* A "wave" requests the moves of all tables of some changefeeds at once, at the start of a native
- * drain. moves/wave_plan.h chooses those changefeeds, and TiCDC's drain moves what is left.
+/* A "wave" moves all tables of a changefeed, hundreds at a time, early in a native drain.
+ * moves/wave_plan.h chooses the changefeeds and ends their waves. TiCDC's drain moves what is left.
  *
  * A moved table restarts from a checkpoint that earlier moves have held back. So moves in batches
  * send more rows twice, and delay a redo log for the whole drain. */
@@ -14,8 +14,8 @@ bool td_wave_has_begun(const struct td_core *core);
 /* True if the wave may begin now, or goes on. */
 bool td_wave_is_due(const struct td_core *core);
 
-/* Ends the wave if it has nothing more to request, or its time is up. */
-void td_wave_check_end(struct td_core *core);
+/* True if the wave is due, and TiCDC's versions or the user allow it. */
+bool td_wave_is_wanted(const struct td_core *core);
 
 /* Schedules the wave's next pass. The first call begins the wave. */
 void td_wave_schedule(struct td_core *core);

@@ -6,6 +6,7 @@
 #include "base/date.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "messages/drain_phrases.h"
 #include "messages/message.h"
 
 /* How long a drained pod may run on without a Warning. A rollout or a script deletes it sooner. */
@@ -138,23 +139,24 @@ void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod
 		append_own_command(core, pod, request, message);
 }
 
-void td_marked_pod_describe_kept(const char *pod, int64_t due_wall_ms, bool is_due,
-				 char message[TD_MESSAGE_MAX])
+void td_marked_pod_describe_kept(const struct td_core *core, const char *pod, int64_t due_wall_ms,
+				 struct td_drain_status *status)
 {
 	char time[TD_TIME_TEXT_MAX];
 
 	td_time_format(due_wall_ms, time);
-	if (is_due)
-		td_snprintf_utf8(message, TD_MESSAGE_MAX,
-				 "%s is empty, and its restart is due since %s. " THE_CONTROLLER
-				 "evicts it. " TO_SEE_WHY,
-				 pod, time);
-	else
-		td_snprintf_utf8(
-			message, TD_MESSAGE_MAX,
-			"%s is empty, and is kept until %s. " THE_CONTROLLER
+	set_message(status, "%s is empty, and %s %s", pod,
+		    status->is_kept ? "is kept until" : "its restart is due since", time);
+	td_drain_append_caveats(core, status);
+	if (status->is_kept)
+		set_message(
+			status,
+			"%s. " THE_CONTROLLER
 			"restarts it then, or when you delete this request. " WITHOUT_CONTROLLER,
-			pod, time);
+			status->message);
+	else
+		set_message(status, "%s. " THE_CONTROLLER "evicts it. " TO_SEE_WHY,
+			    status->message);
 }
 
 /* True if the marked capture has kept responding for PATIENCE_MS since its drain, and still does.

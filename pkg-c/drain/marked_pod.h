@@ -46,8 +46,8 @@ void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod
 				     char message[TD_MESSAGE_MAX]);
 
 /* Writes the message of a drained pod that the controller restarts at due_wall_ms. */
-void td_marked_pod_describe_kept(const char *pod, int64_t due_wall_ms, bool is_due,
-				 char message[TD_MESSAGE_MAX]);
+void td_marked_pod_describe_kept(const struct td_core *core, const char *pod, int64_t due_wall_ms,
+				 struct td_drain_status *status);
 
 /* Records the Warning DrainedPodStillRuns if the core's own pod was left behind, or has run on for
  * a minute after its drain. *warned_ms starts at 0, and keeps the time of the last Warning.

@@ -6,6 +6,7 @@
 #include "coordinator/core.h"
 #include "moves/budget.h"
 #include "moves/node_manager.h"
+#include "moves/wave_plan.h"
 #include "api/context.h"
 
 struct td_executor;
@@ -28,6 +29,8 @@ struct td_executor_options {
 	/* Optional. The executor pays for each request from this budget, and sends none that it
 	 * cannot pay for. */
 	struct td_budget *budget;
+	/* Needed only for TD_MOVES_WAVE. The executor keeps its quotas, and tells it each move. */
+	struct td_wave_plan *wave_plan;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);

@@ -1,12 +1,87 @@
 /* Implements wave_plan.h. */
 #include "moves/wave_plan.h"
 
+#include "base/memory.h"
 #include "moves/batch.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A wave looks at least this long for tables that are left. A maintainer that has closed refuses
+ * moves, and the new maintainer lists only some tables while it starts. */
+#define WAVE_MIN_MS 10000
+/* After that time, a wave ends once its passes have moved nothing for this long. */
+#define FUTILE_MS 2000
+/* A wave that waits for the limit ends this long after its last move, because a drain makes no
+ * other moves during a wave. */
+#define STALLED_MS 60000
+
+static_assert(WAVE_MIN_MS < STALLED_MS, "a maintainer that starts is not stalled");
+
+struct td_changefeed_wave {
+	char *changefeed;
+	bool is_limited;
+	/* What the drained capture holds of the changefeed, by its last metrics. */
+	size_t dispatchers;
+	bool has_maintainer;
+
+	/* When the wave began, or 0 if it has not begun. */
+	int64_t begun_ms;
+	/* When the wave began, or TiCDC last accepted a move. */
+	int64_t moved_ms;
+	/* Since when each pass has had a quota and has moved nothing, or 0. */
+	int64_t futile_ms;
+	bool is_over;
+
+	size_t quota;
+	size_t unfinished;
+	/* The moves that were accepted since the last count began, and that it may have missed. */
+	size_t uncounted;
+};
+
+static size_t smaller(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
+static size_t excess(size_t a, size_t b)
+{
+	return a > b ? a - b : 0;
+}
+
+static int compare_with_wave(const void *changefeed, const void *wave)
+{
+	return strcmp(changefeed, ((const struct td_changefeed_wave *)wave)->changefeed);
+}
+
+static int compare_waves(const void *a, const void *b)
+{
+	return compare_with_wave(((const struct td_changefeed_wave *)a)->changefeed, b);
+}
+
+static struct td_changefeed_wave *find(const struct td_wave_plan *plan, const char *changefeed)
+{
+	if (!plan->count)
+		return NULL;
+	return bsearch(changefeed, plan->waves, plan->count, sizeof(*plan->waves),
+		       compare_with_wave);
+}
+
+void td_wave_plan_done(struct td_wave_plan *plan)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		free(plan->waves[i].changefeed);
+	free(plan->waves);
+	*plan = (struct td_wave_plan){0};
+}
+
+/* ---- which changefeeds get a wave ---- */
 
 static bool gets_wave(const struct td_config *config, struct td_dispatcher_counts dispatchers)
 {
 	/* A user who has lowered the batch size wants fewer moves at a time. */
-	if (config->max_batch_size < TD_BATCH_MAX)
+	if (td_config_batch_size(config) < TD_BATCH_MAX)
 		return false;
 	/* TiCDC's own drain moves so few dispatchers at once. */
 	if (dispatchers.all <= TD_BATCH_PART)
@@ -16,26 +91,191 @@ static bool gets_wave(const struct td_config *config, struct td_dispatcher_count
 	return config->all_at_once == TD_CHOICE_TRUE;
 }
 
-void td_wave_plan_choose(struct td_strv *plan, const struct td_config *config,
-			 const struct td_capture_load *load)
+static bool has_maintainer(const struct td_capture_load *load, const char *changefeed)
 {
-	td_strv_done(plan);
-	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++)
-		if (gets_wave(config, load->dispatchers[i]))
-			td_strv_add(plan, &load->changefeeds[TD_WORK_DISPATCHERS][i], 1);
+	return td_strv_contains(load->changefeeds[TD_WORK_MAINTAINERS],
+				load->changefeed_counts[TD_WORK_MAINTAINERS], changefeed);
 }
 
-void td_wave_plan_prune(struct td_strv *plan, const struct td_capture_load *load)
+static void add_new_waves(struct td_wave_plan *plan, const struct td_config *config,
+			  const struct td_capture_load *load)
 {
-	struct td_strv kept = {0};
+	size_t count = plan->count;
+
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++) {
+		const char *name = load->changefeeds[TD_WORK_DISPATCHERS][i];
+
+		if (!gets_wave(config, load->dispatchers[i]) || find(plan, name))
+			continue;
+		plan->waves = td_realloc(plan->waves, (count + 1) * sizeof(*plan->waves));
+		plan->waves[count++] = (struct td_changefeed_wave){
+			.changefeed = td_strdup(name),
+			.is_limited = TD_WAVE_LIMITS_REDO || !load->dispatchers[i].redo};
+	}
+	if (count > plan->count)
+		qsort(plan->waves, count, sizeof(*plan->waves), compare_waves);
+	plan->count = count;
+}
+
+void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *config,
+			  const struct td_capture_load *load)
+{
+	add_new_waves(plan, config, load);
+	for (size_t i = 0; i < plan->count; i++)
+		plan->waves[i].dispatchers = 0;
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++) {
+		const char *name = load->changefeeds[TD_WORK_DISPATCHERS][i];
+		struct td_changefeed_wave *wave = find(plan, name);
+
+		if (wave && (wave->begun_ms || gets_wave(config, load->dispatchers[i]))) {
+			wave->dispatchers = load->dispatchers[i].all;
+			wave->has_maintainer = has_maintainer(load, name);
+		}
+	}
+}
+
+static bool is_due(const struct td_changefeed_wave *wave)
+{
+	/* A maintainer forgets the requested moves when it leaves. */
+	return wave->dispatchers && !wave->has_maintainer && !wave->is_over;
+}
+
+bool td_wave_plan_has_tables(const struct td_wave_plan *plan)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		if (is_due(&plan->waves[i]))
+			return true;
+	return false;
+}
+
+/* ---- the limit ---- */
+
+/* Returns how much of the limit the waves can use if each gets at most `share`. A wave that waits
+ * for its maintainer counts, too, because a stalled wave cannot give moves back. */
+static size_t demand(const struct td_wave_plan *plan, size_t share)
+{
+	size_t sum = 0;
 
 	for (size_t i = 0; i < plan->count; i++) {
-		const char *name = plan->at[i];
+		const struct td_changefeed_wave *wave = &plan->waves[i];
+		size_t waiting = wave->is_over ? 0 : wave->dispatchers;
 
-		if (td_strv_contains(load->changefeeds[TD_WORK_DISPATCHERS],
-				     load->changefeed_counts[TD_WORK_DISPATCHERS], name))
-			td_strv_add(&kept, &name, 1);
+		if (wave->is_limited)
+			sum += wave->unfinished + smaller(waiting, excess(share, wave->unfinished));
 	}
-	td_strv_done(plan);
-	*plan = kept;
+	return sum;
+}
+
+/* Returns the largest equal share that fits the limit. So large waves get what small waves leave.
+ */
+static size_t fair_share(const struct td_wave_plan *plan)
+{
+	size_t share = TD_WAVE_MOVES_MAX;
+
+	while (share && demand(plan, share) > TD_WAVE_MOVES_MAX)
+		share--;
+	return share;
+}
+
+bool td_wave_plan_needs_count(const struct td_wave_plan *plan)
+{
+	return demand(plan, SIZE_MAX) > TD_WAVE_MOVES_MAX;
+}
+
+void td_wave_plan_begin_count(struct td_wave_plan *plan)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		plan->waves[i].uncounted = 0;
+}
+
+/* A count only lowers the wave's number. It includes the moves of TiCDC and of earlier pods, with
+ * which a stalled changefeed could take the whole limit. A missing metric is no zero. */
+static void count_moves(struct td_changefeed_wave *wave, const struct td_capture_load *peer)
+{
+	const char *name = strchr(wave->changefeed, '/') + 1;
+	size_t sum = wave->uncounted;
+	bool has_metric = false;
+
+	for (size_t i = 0; i < peer->move_count; i++) {
+		if (strcmp(peer->moves[i].changefeed, name) != 0)
+			continue;
+		sum += peer->moves[i].unfinished;
+		has_metric = true;
+	}
+	if (has_metric)
+		wave->unfinished = smaller(wave->unfinished, sum);
+}
+
+void td_wave_plan_count(struct td_wave_plan *plan, const struct td_capture_load *peer)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		if (has_maintainer(peer, plan->waves[i].changefeed))
+			count_moves(&plan->waves[i], peer);
+}
+
+/* ---- passes ---- */
+
+static bool is_spent(const struct td_changefeed_wave *wave, int64_t now_ms)
+{
+	if (!wave->dispatchers || now_ms - wave->moved_ms >= STALLED_MS)
+		return true;
+	if (now_ms - wave->begun_ms < WAVE_MIN_MS)
+		return false;
+	return wave->futile_ms && now_ms - wave->futile_ms >= FUTILE_MS;
+}
+
+static void begin_or_end(struct td_changefeed_wave *wave, int64_t now_ms)
+{
+	if (wave->begun_ms) {
+		wave->is_over |= is_spent(wave, now_ms);
+	} else if (is_due(wave)) {
+		wave->begun_ms = now_ms;
+		wave->moved_ms = now_ms;
+	}
+}
+
+static void set_quota(struct td_changefeed_wave *wave, size_t share, int64_t now_ms)
+{
+	size_t room = wave->is_limited ? excess(share, wave->unfinished) : SIZE_MAX;
+
+	wave->quota = is_due(wave) ? smaller(wave->dispatchers, room) : 0;
+	if (!wave->quota)
+		wave->futile_ms = 0;
+	else if (!wave->futile_ms)
+		wave->futile_ms = now_ms;
+}
+
+void td_wave_plan_begin_pass(struct td_wave_plan *plan, int64_t now_ms, struct td_strv *names)
+{
+	size_t share;
+
+	for (size_t i = 0; i < plan->count; i++)
+		begin_or_end(&plan->waves[i], now_ms);
+	share = fair_share(plan);
+	for (size_t i = 0; i < plan->count; i++) {
+		const char *name = plan->waves[i].changefeed;
+
+		set_quota(&plan->waves[i], share, now_ms);
+		if (plan->waves[i].quota)
+			td_strv_add(names, &name, 1);
+	}
+}
+
+size_t td_wave_plan_quota(const struct td_wave_plan *plan, const char *changefeed)
+{
+	const struct td_changefeed_wave *wave = find(plan, changefeed);
+
+	return wave ? wave->quota : 0;
+}
+
+void td_wave_plan_add_move(struct td_wave_plan *plan, const char *changefeed, int64_t now_ms)
+{
+	struct td_changefeed_wave *wave = find(plan, changefeed);
+
+	if (!wave)
+		return;
+	wave->unfinished++;
+	wave->uncounted++;
+	wave->moved_ms = now_ms;
+	wave->futile_ms = 0;
 }

@@ -1,5 +1,10 @@
-/* Chooses the changefeeds of a wave (coordinator/wave.h) from the capture's metrics. A drain
- * without a wave therefore makes no request for it. This module does no I/O. */
+/* Chooses the changefeeds that get a wave (coordinator/wave.h), and how many moves each may request
+ * in a pass. It chooses from the capture's metrics, so a drain without a wave makes no request for
+ * it. This module does no I/O.
+ *
+ * Each changefeed has its own wave, which begins when its maintainer has left the capture. The
+ * waves share a limit on unfinished moves. Their requests do not wait for the moves, so a move
+ * counts as unfinished until its maintainer's metrics say otherwise. */
 #ifndef TD_MOVES_WAVE_PLAN_H
 #define TD_MOVES_WAVE_PLAN_H
 
@@ -7,12 +12,43 @@
 #include "coordinator/types.h"
 #include "settings/config.h"
 
-/* Replaces `plan` with the sorted names of the changefeeds that get a wave. */
-void td_wave_plan_choose(struct td_strv *plan, const struct td_config *config,
-			 const struct td_capture_load *load);
+/* The most unfinished moves of a pod's waves. Each is a table that does not replicate. */
+#define TD_WAVE_MOVES_MAX 500
+/* Whether that limit also applies to a changefeed with a redo log. */
+#define TD_WAVE_LIMITS_REDO true
 
-/* Removes the changefeeds that have left the capture. A wave that has begun keeps the others, also
- * when their redo dispatchers have left, or only a few tables remain. */
-void td_wave_plan_prune(struct td_strv *plan, const struct td_capture_load *load);
+/* Initialize it with {0}. */
+struct td_wave_plan {
+	/* The waves are sorted by their changefeeds. */
+	struct td_changefeed_wave *waves;
+	size_t count;
+};
+
+/* Forgets all waves. The plan can then be used again. */
+void td_wave_plan_done(struct td_wave_plan *plan);
+
+/* Takes in the metrics of the drained capture. A wave that has begun goes on when its redo
+ * dispatchers have left, or only a few tables remain. */
+void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *config,
+			  const struct td_capture_load *load);
+
+/* True if a wave may begin now, or goes on. */
+bool td_wave_plan_has_tables(const struct td_wave_plan *plan);
+
+/* Begins and ends waves, and divides the free moves. Adds the changefeeds that get any to `names`.
+ * The requests of the last pass must have ended. */
+void td_wave_plan_begin_pass(struct td_wave_plan *plan, int64_t now_ms, struct td_strv *names);
+
+/* Returns how many moves the changefeed may request in this pass. */
+size_t td_wave_plan_quota(const struct td_wave_plan *plan, const char *changefeed);
+
+/* Records that TiCDC has accepted a move. */
+void td_wave_plan_add_move(struct td_wave_plan *plan, const char *changefeed, int64_t now_ms);
+
+/* True if tables may have to wait for the limit. The caller then counts the unfinished moves: it
+ * calls the second function, reads the other captures, and passes each result to the third. */
+bool td_wave_plan_needs_count(const struct td_wave_plan *plan);
+void td_wave_plan_begin_count(struct td_wave_plan *plan);
+void td_wave_plan_count(struct td_wave_plan *plan, const struct td_capture_load *peer);
 
 #endif

@@ -53,7 +53,7 @@ static void print_option(FILE *out, const struct td_option *option)
 	if (option->kind == TD_OPTION_NUMBER || option->kind == TD_OPTION_LIMIT)
 		td_snprintf_utf8(note, sizeof(note), "(range: %lld to %lld) (default: %s)",
 				 (long long)option->min, (long long)option->max,
-				 option->default_value[0] ? option->default_value : "no limit");
+				 option->default_value[0] ? option->default_value : "not set");
 	else if (option->variable)
 		td_snprintf_utf8(note, sizeof(note), "(default: $%s)", option->variable);
 	else if (option->default_value[0])

@@ -95,14 +95,17 @@ const struct td_option td_options[] = {
 	LIMIT(DAEMON, "max-drain-seconds", max_drain_seconds, 604800,
 	      "longest time that a terminating pod is held, also with --on-timeout=Hold; 0 lets it "
 	      "stop at once, and DrainRequests and rollouts still drain"),
-	NUMBER(DAEMON, "max-batch-size", max_batch_size, 0, "100", 0, 100,
-	       "most tables that the sidecar moves at a time; 0 switches batches off, and tables "
-	       "that TiCDC will not move still go ten at a time"),
+	LIMIT(DAEMON, "max-batch-size", max_batch_size, TD_OPTION_BATCH_SIZE_MAX,
+	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "
+	      "off, and tables that TiCDC will not move still go ten at a time; any other number "
+	      "risks wrong rows before TiCDC v8.5.8"),
 	SWITCH(DAEMON, "quick-drain", quick_drain, 0,
-	       "move tables in batches in each long drain, not only if it would miss its deadline"),
+	       "move tables in batches in each long drain, not only if it would miss its deadline; "
+	       "risks wrong rows before TiCDC v8.5.8"),
 	CHOICE(DAEMON, "all-at-once", all_at_once, 0,
-	       "begin a drain of TiCDC's new architecture by moving all tables at once: true for "
-	       "all changefeeds, false for none (default: those with a redo log)"),
+	       "begin a drain of TiCDC's new architecture by moving the tables in a wave: true for "
+	       "all changefeeds, which risks wrong rows before TiCDC v8.5.8; false for none "
+	       "(default: those with a redo log, from v8.5.8 on)"),
 	NUMBER(DAEMON, "replication-wait-seconds", replication_wait_seconds, 0, "300", 0, 300,
 	       "longest time that a new pod waits for the changefeeds to catch up before it "
 	       "becomes Ready; 0 means no wait"),

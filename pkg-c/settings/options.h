@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define TD_OPTION_BATCH_SIZE_MAX 100
+
 /* The roles that use an option, in the order of --help. */
 enum td_option_group {
 	/* The option chooses the role. */

@@ -96,6 +96,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 		td_strv_add(&probe->maintained, load->changefeeds[TD_WORK_MAINTAINERS],
 			    load->changefeed_counts[TD_WORK_MAINTAINERS]);
 	}
+	if (load && probe->options.observed)
+		probe->options.observed(load, probe->userdata);
 	handle_status(request, load ? &load->status : NULL, err);
 }
 

@@ -32,6 +32,8 @@ struct td_captures_probe_options {
 	const char *except;
 	/* If true, the probe also reads what work each capture holds. */
 	bool loads;
+	/* Optional. Gets each of those reads as it arrives, and must not cancel the probe. */
+	void (*observed)(const struct td_capture_load *load, void *userdata);
 	/* The time that the captures have to respond, counted from the arrival of the list. */
 	int64_t timeout_ms;
 };

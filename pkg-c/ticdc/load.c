@@ -151,6 +151,8 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 					  &op->load.ddl_count);
 	op->load.ddl_changefeeds = op->ddl_names;
 	op->load.is_classic = is_classic;
+	op->load.moves = (const void *)op->metrics.moves.data;
+	op->load.move_count = op->metrics.moves.len / sizeof(*op->load.moves);
 	sum_dispatchers(op);
 	add_checkpoints(op);
 	op->load.counts.paired = count_pairs(&op->load);

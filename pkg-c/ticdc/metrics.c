@@ -39,6 +39,7 @@ static const struct {
 	{"ticdc_processor_num_of_tables", TD_SERIES_TABLES},
 	{"ticdc_ddl_exec_running", TD_SERIES_DDLS},
 	{"ticdc_dispatchermanager_checkpoint_ts", TD_SERIES_CHECKPOINTS},
+	{"ticdc_maintainer_created_count", TD_SERIES_OPERATORS},
 	{"ticdc_owner_ownership_counter", TD_SERIES_OWNERSHIP},
 	{"ticdc_dispatcher_event_collector_registered_dispatcher_count", TD_SERIES_REGISTERED},
 };
@@ -50,7 +51,7 @@ struct slice {
 };
 
 struct labels {
-	struct slice changefeed, keyspace, status, event_type;
+	struct slice changefeed, keyspace, status, event_type, type;
 };
 
 void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics)
@@ -60,6 +61,7 @@ void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics)
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		td_buf_init(&metrics->names[work], TD_TICDC_NAMES_MAX);
 	td_buf_init(&metrics->dispatchers, TD_TICDC_NAMES_MAX);
+	td_buf_init(&metrics->moves, TD_TICDC_NAMES_MAX);
 	td_buf_init(&metrics->ddl_names, TD_TICDC_NAMES_MAX);
 	td_buf_init(&metrics->checkpoint_names, TD_TICDC_NAMES_MAX);
 	td_buf_init(&metrics->checkpoints, TD_TICDC_NAMES_MAX);
@@ -71,6 +73,7 @@ void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics)
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		td_buf_done(&metrics->names[work]);
 	td_buf_done(&metrics->dispatchers);
+	td_buf_done(&metrics->moves);
 	td_buf_done(&metrics->ddl_names);
 	td_buf_done(&metrics->checkpoint_names);
 	td_buf_done(&metrics->checkpoints);
@@ -111,6 +114,8 @@ static void set_label(struct slice name, struct slice value, struct labels *ret)
 		ret->status = value;
 	else if (equals(name, "event_type"))
 		ret->event_type = value;
+	else if (equals(name, "type"))
+		ret->type = value;
 }
 
 /* Parses {name="value",...}, which starts at line[at]. Returns the offset after the closing
@@ -220,6 +225,22 @@ static void add_checkpoint(struct td_ticdc_metrics *metrics, const struct labels
 		(void)td_buf_append(&metrics->checkpoints, &wall_ms, sizeof(wall_ms));
 }
 
+/* In spite of its name, ticdc_maintainer_created_count falls when a moved table runs again:
+ * claim_a_maintainer_counts_its_unfinished_moves. */
+static void add_moves(struct td_ticdc_metrics *metrics, const struct labels *labels, double value)
+{
+	struct slice name = labels->changefeed;
+	struct td_move_count moves = {0};
+
+	if (!equals(labels->type, "move") || value < 0 || value > UINT32_MAX)
+		return;
+	if (!name.len || name.len >= sizeof(moves.changefeed))
+		return;
+	memcpy(moves.changefeed, name.text, name.len);
+	moves.unfinished = (uint32_t)value;
+	(void)td_buf_append(&metrics->moves, &moves, sizeof(moves));
+}
+
 static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_t len)
 {
 	int index = find_series(line, len);
@@ -238,10 +259,15 @@ static void parse_line(struct td_ticdc_metrics *metrics, const char *line, size_
 	is_broker = known[index].series == TD_SERIES_BROKERS;
 	has_labels = at != 0 && (!is_broker || labels.status.text);
 	is_readable = has_labels && parse_value(line + at, len - at, &value);
-	/* The counts of work stay valid without a checkpoint. */
+	/* The counts of work stay valid without a checkpoint, or a count of moves. */
 	if (known[index].series == TD_SERIES_CHECKPOINTS) {
 		if (is_readable)
 			add_checkpoint(metrics, &labels, value);
+		return;
+	}
+	if (known[index].series == TD_SERIES_OPERATORS) {
+		if (is_readable)
+			add_moves(metrics, &labels, value);
 		return;
 	}
 	if (!is_readable) {

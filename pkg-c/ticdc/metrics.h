@@ -30,6 +30,8 @@ enum td_ticdc_series {
 	TD_SERIES_DDLS,
 	/* The lowest checkpoint of a changefeed's dispatchers in this process, as a TSO. */
 	TD_SERIES_CHECKPOINTS,
+	/* The number of unfinished operations of the maintainers, such as moves. */
+	TD_SERIES_OPERATORS,
 	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
 	TD_SERIES_OWNERSHIP,
 	/* The number of dispatchers (replication tasks) ever registered. TiCDC's new architecture
@@ -60,6 +62,8 @@ struct td_ticdc_metrics {
 	/* Another such list, and an array with a checkpoint for each name, as an int64_t wall time.
 	 */
 	struct td_buf checkpoint_names, checkpoints;
+	/* An array of struct td_move_count. */
+	struct td_buf moves;
 };
 
 void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics);

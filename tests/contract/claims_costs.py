@@ -6,7 +6,7 @@ import resource
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from capture import request
+from capture import request, total
 from registry import holds_for
 from targets import NATIVE, TABLES
 from ticdc import CHANGEFEED, SCOPE
@@ -99,6 +99,24 @@ def claim_a_waiting_move_responds_in_steps_of_two_seconds(ticdc):
     began = time.monotonic()
     move(owner, table, destination, "true")
     expect("it took at least 2 s", time.monotonic() - began >= 2, True)
+
+
+@holds_for(NATIVE)
+def claim_a_maintainer_counts_its_unfinished_moves(ticdc):
+    """A wave keeps its limit by this metric. A table counts until it runs again, not only until it has left."""
+    owner, origin, destination = begin_with_the_maintainer_on_the_owner(ticdc)
+    tables = ticdc.placement()[origin][:3]
+
+    def unfinished():
+        lines = [line for line in owner.metrics().splitlines() if 'type="move"' in line or "type=" not in line]
+        return total("\n".join(lines), ["ticdc_maintainer_created_count"])
+
+    with destination.frozen():
+        for table in tables:
+            move(owner, table, destination, "false")
+        until("the origin has closed these tables", lambda: origin.tables() == 15 - len(tables))
+        stays("the unfinished moves", unfinished, len(tables), 2)
+    until("the moves have ended", lambda: unfinished() == 0)
 
 
 @holds_for(NATIVE)

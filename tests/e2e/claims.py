@@ -10,6 +10,7 @@ from harness import Cluster, wait_for
 
 WORK = ("maintainers", "dispatchers", "triggers", "preparing")
 ALL = (*WORK, "brokers")
+ALL_AT_ONCE = ("--all-at-once",)  # also allows the hand-off, which no undrainable TiCDC gets by default
 QUICK_BALANCE = ("--balance-ms", "2000")  # classic: a restarted capture gets tables soon, not within a minute
 
 

@@ -117,8 +117,7 @@ def delete(cluster, pod, note=""):
     print(f"   {time.monotonic() - began:5.1f} s  may stop: {opened['message']}")
     truth = wait_for("it stops", stop.stop, 10)["truth"]
     if holds(truth):
-        print(f"          by the simulator's count, TiCDC stopped with {amount(truth, cluster.family)}.")
-        print("          The report's count can differ: it is a moment older, and tables still move.", flush=True)
+        print(f"          by the simulator's count, TiCDC stopped with {amount(truth, cluster.family)}.", flush=True)
     else:
         print("          the simulator confirms: when TiCDC was stopped, it held no work any more", flush=True)
     cluster.wait_replaced(pod, stop.uid)

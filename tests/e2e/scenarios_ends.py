@@ -8,7 +8,7 @@ import threading
 import time
 import urllib.request
 
-from claims import Stop, cluster_of, crash_until_backoff, daemon_of, followers, holds, is_moving
+from claims import ALL_AT_ONCE, Stop, cluster_of, crash_until_backoff, daemon_of, followers, holds, is_moving
 from harness import DRAINS, wait_for
 
 SLOW = ("--move-ms", "1500")
@@ -177,7 +177,7 @@ def scenario_old_build_among_them():
 
 def scenario_undrainable_and_its_first_word():
     """Tables move when the hook waits. Until then nothing is over: `kubectl wait --for=condition=Progressing=False` goes by that."""
-    with cluster_of("N0", early_allowed=True) as cluster, Said(cluster) as said:
+    with cluster_of("N0", early_allowed=True, sidecar_args=ALL_AT_ONCE) as cluster, Said(cluster) as said:
         stop = Stop(cluster)
         stop.delete().undrained("Undrainable", "were not moved")
         wait_for("its report is closed", lambda: said.of(stop) and said.of(stop)[-1].get("completionTime"), 20)

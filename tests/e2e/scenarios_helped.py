@@ -6,7 +6,7 @@ import signal
 import tempfile
 import time
 
-from claims import Stop, cluster_of, daemon_of, followers, holds
+from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, followers, holds
 from harness import wait_for
 
 
@@ -149,9 +149,9 @@ def scenario_helped_by_nobody():
         assert "401" in stop.undrained("TimedOut", timeout=60)["message"]
 
 
-def refused_moves(family, reason):
+def refused_moves(family, reason, **options):
     """All passwords are wrong where the sidecars have to move the work. The report says so, and blames no version of TiCDC."""
-    with cluster_of(family, early_allowed=True, grace=60, password="old") as cluster:
+    with cluster_of(family, early_allowed=True, grace=60, password="old", **options) as cluster:
         cluster.fault("auth_401", user="drainer", password="new")
         Stop(cluster).delete().undrained(reason, "401", "200 tables were not moved", timeout=110)
 
@@ -161,7 +161,7 @@ def scenario_refused_moves_managed():
 
 
 def scenario_refused_moves_undrainable():
-    refused_moves("N0", "Undrainable")
+    refused_moves("N0", "Undrainable", sidecar_args=ALL_AT_ONCE)
 
 
 def scenario_refused_and_empty():

@@ -4,7 +4,7 @@ import os
 import signal
 import time
 
-from claims import Stop, cluster_of, daemon_of, is_moving
+from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, is_moving
 from harness import wait_for
 
 BOUND_S = 30
@@ -46,7 +46,7 @@ def scenario_peers_refuse_managed():
 
 
 def scenario_peers_vanish_undrainable():
-    lost_during_the_drain("N0", "vanish")
+    lost_during_the_drain("N0", "vanish", sidecar_args=ALL_AT_ONCE)
 
 
 def scenario_peers_of_the_coordinator_vanish():

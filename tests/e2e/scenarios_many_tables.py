@@ -1,6 +1,6 @@
 """A pod with many tables: the sidecar's own moves, and what they may cost TiCDC."""
 
-from claims import Stop, cluster_of
+from claims import ALL_AT_ONCE, Stop, cluster_of
 from harness import wait_for
 
 SLOW_MOVES = ("--scan-ms", "2400")  # a move takes 3 s, so TiCDC moves 200 tables a minute
@@ -11,14 +11,16 @@ def extra_moves(cluster):
 
 
 def scenario_many_tables_with_tls_are_not_handed_off():
-    with cluster_of("N0", changefeeds=1, tables=1500, tls=True, early_allowed=True) as cluster:
+    with cluster_of("N0", changefeeds=1, tables=1500, tls=True, early_allowed=True,
+                    sidecar_args=ALL_AT_ONCE) as cluster:
         stop = Stop(cluster).delete()
         stop.undrained("Undrainable", "did not move the tables itself", "with TLS")
         assert not stop.moved()
 
 
 def scenario_few_tables_with_tls_are_handed_off():
-    with cluster_of("N0", changefeeds=2, tables=60, tls=True, early_allowed=True) as cluster:
+    with cluster_of("N0", changefeeds=2, tables=60, tls=True, early_allowed=True,
+                    sidecar_args=ALL_AT_ONCE) as cluster:
         stop = Stop(cluster).delete()
         opened = stop.undrained("Undrainable")
         assert "with TLS" not in opened["message"], opened

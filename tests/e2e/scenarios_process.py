@@ -9,7 +9,7 @@ import socket
 import subprocess
 import time
 
-from claims import Stop, cluster_of, daemon_of, holds, is_moving
+from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, holds, is_moving
 from harness import call, wait_for
 
 SLOW = ("--move-ms", "1500")
@@ -68,7 +68,8 @@ def scenario_10000_changefeeds():
 
 def scenario_330000_tables():
     """Each changefeed has so many, and its lists name them all. Those that are here are found among them, and moved."""
-    with cluster_of("N0", mode=NOT_SANITIZED, early_allowed=True, changefeeds=3, tables=60, sim_args=("--move-ms", "100")) as cluster:
+    with cluster_of("N0", mode=NOT_SANITIZED, early_allowed=True, changefeeds=3, tables=60, sim_args=("--move-ms", "100"),
+                    sidecar_args=ALL_AT_ONCE) as cluster:
         cluster.fault("crowd", changefeeds=10000, tables=330000)
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)

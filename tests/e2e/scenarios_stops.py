@@ -5,7 +5,7 @@ import signal
 import time
 from collections import Counter
 
-from claims import QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, daemon_of, followers, is_moving
+from claims import ALL_AT_ONCE, QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, daemon_of, followers, is_moving
 from harness import wait_for
 
 MAY_LINGER_S = 13  # one refresh of the event broker's gauge, half a second, and a machine that is busy
@@ -37,7 +37,8 @@ def scenario_deleted_over_tls_when_its_name_is_gone():
 
 def scenario_deleted_undrainable():
     """Its tables leave right before it stops, its maintainers cannot: by policy, and said."""
-    with cluster_of("N0", early_allowed=True, sim_args=("--move-ms", "100")) as cluster:
+    with cluster_of("N0", early_allowed=True, sim_args=("--move-ms", "100"),
+                    sidecar_args=ALL_AT_ONCE) as cluster:
         stop = Stop(cluster).delete()
         stop.undrained("Undrainable", "10 changefeeds")
         assert len(stop.moved()) >= stop.before["dispatchers"], (stop.moved(), stop.before)
@@ -45,7 +46,8 @@ def scenario_deleted_undrainable():
 
 def scenario_undrainable_moves_a_table_at_most_twice():
     """A round takes several passes here. Meanwhile each maintainer brings tables back on its own timer."""
-    with cluster_of("N0", early_allowed=True, tables=1500, sim_args=("--move-ms", "100")) as cluster:
+    with cluster_of("N0", early_allowed=True, tables=1500, sim_args=("--move-ms", "100"),
+                    sidecar_args=ALL_AT_ONCE) as cluster:
         stop = Stop(cluster).delete()
         stop.undrained("Undrainable", timeout=40)
         timeline = cluster.judge()["timeline"]

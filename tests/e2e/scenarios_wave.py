@@ -1,14 +1,17 @@
-"""A wave moves all tables of its changefeeds at once, and ends. The simulator's record of requests is the judge."""
+"""A wave moves all tables of its changefeed within a limit, and ends. The simulator's record is the judge."""
 
 import os
+import pathlib
+import re
 import signal
 
-from claims import Stop, cluster_of, daemon_of, followers
-from harness import wait_for
+from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, followers
+from harness import ROOT, wait_for
 from scenarios_single_moves import (BUDGET, FIRST, MOVES_AT_A_TIME, SPLIT, events, first_move_requests, listings,
                                     move_requests, moves_until_a_stop, native_cluster, plain_stop)
 
-ALL_AT_ONCE = ("--all-at-once",)
+PLAN_HEADER = pathlib.Path(ROOT, "pkg-c/moves/wave_plan.h").read_text(encoding="utf-8")
+LIMIT = int(re.search(r"#define TD_WAVE_MOVES_MAX (\d+)", PLAN_HEADER)[1])
 LONG_SCANS = ("--scan-ms", "3000")  # all moves of a wave overlap, also on a busy machine
 
 
@@ -88,3 +91,46 @@ def scenario_wave_with_tls_stays_within_the_budget():
         stop.drained()
         requests = len(move_requests(cluster))
         assert requests < BUDGET, requests
+
+
+def scenario_wave_keeps_its_limit_and_goes_on():
+    """Two pods, two changefeeds, and scans of unequal length."""
+    with cluster_of("N1", pods=2, changefeeds=2, tables=2 * 3 * LIMIT, grace=600, sidecar_args=ALL_AT_ONCE,
+                    sim_args=("--scan-ms", "1000,8000")) as cluster:
+        Stop(cluster).delete().drained(90)
+        moving, most = set(), 0
+        for event in events(cluster, "move_start", "move_done", "stop"):
+            if event["event"] == "stop":
+                break
+            (moving.add if event["event"] == "move_start" else moving.discard)(event["name"])
+            most = max(most, len(moving))
+        assert LIMIT // 2 < most <= LIMIT + 3 * MOVES_AT_A_TIME, f"{most} unfinished moves, with those of TiCDC"
+        assert len(events(cluster, "move_request")) > 2 * LIMIT, "the wave has ended early"
+
+
+def scenario_wave_waits_only_for_its_own_maintainer():
+    """Both changefeeds have a redo log. A long DDL keeps the maintainer of one in the pod."""
+    with cluster_of("N1", pods=2, changefeeds=2, tables=2 * 2 * 40, grace=600, sim_args=("--redo", "2")) as cluster:
+        stop, work = Stop(cluster), cluster.sim("GET", "/sim/work")
+        free, held = sorted(work, key=lambda name: work[name]["maintainer"] == stop.id)
+        assert work[held]["maintainer"] == stop.id, work
+
+        def requests(changefeed):
+            return sum(request["changefeed"] == changefeed for request in events(cluster, "move_request"))
+
+        cluster.fault("long_ddl", changefeeds=[held])
+        stop.delete()
+        wait_for("its tables have left", lambda: stop.id not in cluster.sim("GET", "/sim/work")[free]["tables"])
+        assert requests(free) > 40 and not requests(held), (requests(free), requests(held))
+        stop.hold(3)
+        cluster.sim("DELETE", "/sim/fault")
+        stop.drained()
+        assert requests(held) > 20, requests(held)
+
+
+def scenario_wave_with_unfinished_moves_is_reported_until_they_end():
+    with native_cluster(30, "--scan-ms", "25000", sidecar_args=ALL_AT_ONCE) as cluster:
+        cluster.apply("maintenance", podName=plain_stop(cluster).pod, restartAfterSeconds=600)
+        message = cluster.wait_phase("maintenance", "Drained")["message"]
+        assert "still counts 30" in message and "may not run yet" in message, message
+        wait_for("the moves have ended", lambda: "may not run yet" not in cluster.status("maintenance")["message"], 40)

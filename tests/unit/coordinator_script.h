@@ -111,7 +111,7 @@ static inline void script_begin(struct script *s, enum td_family family)
 	*s = (struct script){.now_ms = 1000000,
 			     .status = {.id = "mine"},
 			     .counts = {.maintainers = 1, .dispatchers = 10, .triggers = 1, .brokers = 11},
-			     .others = {.registered = true, .coordinator = "other", .available = 2},
+			     .others = {.registered = true, .coordinator = "other", .available = 2, .have_move_fix = true},
 			     .peers = {.alive = true},
 			     .family = family,
 			     .left = 10,

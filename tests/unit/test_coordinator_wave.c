@@ -25,22 +25,6 @@ static int64_t wait_for_end(struct script *s)
 	return s->now_ms - begin_ms;
 }
 
-static void a_wave_follows_the_drain_request_and_the_maintainers(void **state)
-{
-	struct script s;
-
-	(void)state;
-	prepare(&s, TD_FAMILY_NATIVE);
-	s.counts.maintainers = 1;
-	script_drain(&s);
-	script_pass(&s, 20000);
-	assert_true(s.asked[TD_REQUEST_DRAIN]);
-	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
-	s.counts.maintainers = 0;
-	script_pass(&s, 3000);
-	assert_in_range(s.asked[TD_REQUEST_MOVE], 4, 6);
-}
-
 static void a_queued_drain_has_no_wave_yet(void **state)
 {
 	struct script s;
@@ -53,6 +37,7 @@ static void a_queued_drain_has_no_wave_yet(void **state)
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
 	s.left = 500;
 	script_until(&s, TD_STATE_MOVING, 6000);
+	script_pass(&s, 100);
 	assert_true(is_in_wave(&s));
 }
 
@@ -69,77 +54,24 @@ static void only_a_native_drain_has_a_wave(void **state)
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
 }
 
-static void a_wave_ends_when_its_tables_have_left(void **state)
-{
-	struct script s;
-
-	(void)state;
-	prepare(&s, TD_FAMILY_NATIVE);
-	script_drain(&s);
-	assert_true(is_in_wave(&s));
-	s.has_wave_tables = false;
-	assert_in_range(wait_for_end(&s), 1, 2000);
-	s.has_wave_tables = true;
-	script_pass(&s, 2000);
-	assert_false(is_in_wave(&s));
-}
-
-static void a_wave_that_moves_nothing_ends_after_ten_seconds(void **state)
-{
-	struct script s;
-
-	(void)state;
-	for (int fails = 0; fails <= 1; fails++) {
-		prepare(&s, TD_FAMILY_NATIVE);
-		s.moved = false;
-		s.fails[TD_REQUEST_MOVE] = fails ? "refused" : NULL;
-		script_drain(&s);
-		assert_in_range(wait_for_end(&s), 8500, 9500);
-	}
-}
-
-static void a_long_wave_ends_two_seconds_after_its_last_move(void **state)
-{
-	struct script s;
-
-	(void)state;
-	prepare(&s, TD_FAMILY_NATIVE);
-	script_drain(&s);
-	script_pass(&s, 20000);
-	s.moved = false;
-	assert_in_range(wait_for_end(&s), 1400, 2100);
-}
-
-static void a_wave_ends_after_a_minute_even_in_a_pass(void **state)
-{
-	struct script s;
-
-	(void)state;
-	for (int64_t pass_ms = 10; pass_ms <= 100000; pass_ms *= 10000) {
-		prepare(&s, TD_FAMILY_NATIVE);
-		s.takes_ms[TD_REQUEST_MOVE] = pass_ms;
-		script_drain(&s);
-		assert_in_range(wait_for_end(&s), 58500, 59500);
-	}
-}
-
 static void a_restarted_daemon_makes_a_wave_only_if_none_has_begun(void **state)
 {
 	struct td_core_snapshot snapshot;
 	struct script s;
 
 	(void)state;
-	for (uint32_t maintainers = 0; maintainers <= 1; maintainers++) {
+	for (int has_begun = 0; has_begun <= 1; has_begun++) {
 		prepare(&s, TD_FAMILY_NATIVE);
-		s.counts.maintainers = maintainers;
+		s.has_wave_tables = has_begun;
 		script_drain(&s);
-		s.counts.maintainers = 0;
+		s.has_wave_tables = true;
 		for (int restart = 0; restart < 2; restart++) {
 			td_core_snapshot(&s.core, &snapshot);
 			td_core_init(&s.core, &snapshot, s.now_ms);
 			script_want(&s);
 			script_until(&s, TD_STATE_MOVING, 2000);
-			assert_int_equal(is_in_wave(&s), maintainers && !restart);
+			script_pass(&s, 100);
+			assert_int_equal(is_in_wave(&s), !has_begun && !restart);
 		}
 	}
 }
@@ -160,6 +92,7 @@ static void a_new_container_or_a_helper_makes_a_wave_only_if_the_drain_has_not_b
 			script_pass(&s, 1000);
 			s.status.liveness = TD_DRAINING;
 			script_until(&s, TD_STATE_MOVING, 2000);
+			script_pass(&s, 100);
 			assert_int_equal(is_in_wave(&s), !has_begun);
 		}
 	}
@@ -180,19 +113,56 @@ static void a_wave_is_no_part_of_the_pace(void **state)
 	assert_int_equal(td_core_expected_end_ms(&s.core), 0);
 }
 
+static void another_changefeeds_maintainer_holds_no_wave_back(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_NATIVE);
+	s.counts.maintainers = 1;
+	script_drain(&s);
+	assert_true(s.asked[TD_REQUEST_DRAIN]);
+	assert_in_range(s.asked[TD_REQUEST_MOVE], 2, 3);
+}
+
+static void a_later_wave_follows_a_wave_that_has_ended(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	s.has_wave_tables = false;
+	assert_in_range(wait_for_end(&s), 1, 2000);
+	script_pass(&s, 70000);
+	s.has_wave_tables = true;
+	script_pass(&s, 2000);
+	assert_true(is_in_wave(&s));
+}
+
+static void a_wave_also_ends_while_the_metrics_fail(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	s.fails[TD_REQUEST_COUNTS] = "500";
+	s.has_wave_tables = false;
+	assert_in_range(wait_for_end(&s), 1, 2000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_wave_follows_the_drain_request_and_the_maintainers),
 		cmocka_unit_test(a_queued_drain_has_no_wave_yet),
 		cmocka_unit_test(only_a_native_drain_has_a_wave),
-		cmocka_unit_test(a_wave_ends_when_its_tables_have_left),
-		cmocka_unit_test(a_wave_that_moves_nothing_ends_after_ten_seconds),
-		cmocka_unit_test(a_long_wave_ends_two_seconds_after_its_last_move),
-		cmocka_unit_test(a_wave_ends_after_a_minute_even_in_a_pass),
 		cmocka_unit_test(a_restarted_daemon_makes_a_wave_only_if_none_has_begun),
 		cmocka_unit_test(a_new_container_or_a_helper_makes_a_wave_only_if_the_drain_has_not_begun),
 		cmocka_unit_test(a_wave_is_no_part_of_the_pace),
+		cmocka_unit_test(another_changefeeds_maintainer_holds_no_wave_back),
+		cmocka_unit_test(a_later_wave_follows_a_wave_that_has_ended),
+		cmocka_unit_test(a_wave_also_ends_while_the_metrics_fail),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -48,7 +48,7 @@ static void run_passes(struct peer *peer, struct run *run)
 {
 	const char *changefeed = run->changefeed ? run->changefeed : "default/orders";
 	const struct td_node nodes[] = {{.id = ID}, {.id = "busy"}, {.id = "idle"}};
-	const struct td_config config = {.max_batch_size = run->size_max,
+	const struct td_config config = {.max_batch_size = {true, run->size_max},
 					 .ticdc_password_file = (char *)(run->has_password ? "password" : "")};
 	const struct td_context context = {
 		.config = &config, .loop = peer->loop, .ticdc = peer->client, .process.name = peer->address};

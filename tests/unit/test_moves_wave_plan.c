@@ -1,23 +1,76 @@
-/* Which changefeeds get a wave. */
+/* Which changefeeds get a wave, when it ends, and how the waves share their limit. */
 #include "moves/wave_plan.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <string.h>
+#include "base_test.h"
 
-#include <cmocka.h>
+#define LIMIT TD_WAVE_MOVES_MAX
+#define FEEDS 4
 
-static const char *const names[] = {"default/a", "default/b", "default/c", "default/d"};
-static const struct td_dispatcher_counts dispatchers[] = {{10, 0, 0}, {10, 5, 0}, {11, 0, 0}, {11, 1, 0}};
-static const struct td_capture_load load = {
-	.changefeeds[TD_WORK_DISPATCHERS] = names, .changefeed_counts[TD_WORK_DISPATCHERS] = 4, .dispatchers = dispatchers};
+enum { A, B, C, D };
+static const char *const names[FEEDS] = {"default/a", "default/b", "default/c", "other/d"};
 
-/* `letters` are the last letters of the expected names. */
-static void assert_plan(const struct td_strv *plan, const char *letters)
+struct pod {
+	struct td_wave_plan plan;
+	struct td_config config;
+	struct td_dispatcher_counts dispatchers[FEEDS];
+	bool has_maintainer_of_a;
+	int64_t now_ms;
+};
+
+static struct pod pod_with(uint32_t a, uint32_t b, uint32_t d)
 {
-	assert_int_equal(plan->count, strlen(letters));
-	for (size_t i = 0; letters[i]; i++)
-		assert_string_equal(plan->at[i], names[letters[i] - 'a']);
+	return (struct pod){.config.all_at_once = TD_CHOICE_TRUE, .dispatchers = {[A].all = a, [B].all = b, [D].all = d}};
+}
+
+/* Reads the metrics and begins a pass, a second after the last. */
+static void pass(struct pod *pod)
+{
+	const struct td_capture_load load = {.changefeeds = {names, names},
+					     .changefeed_counts = {pod->has_maintainer_of_a, FEEDS},
+					     .dispatchers = pod->dispatchers};
+	struct td_strv listed = {0};
+
+	pod->now_ms += 1000;
+	td_wave_plan_observe(&pod->plan, &pod->config, &load);
+	td_wave_plan_begin_pass(&pod->plan, pod->now_ms, &listed);
+	td_strv_done(&listed);
+}
+
+/* TiCDC accepts the changefeed's whole quota, which this returns. */
+static size_t move(struct pod *pod, int feed)
+{
+	size_t quota = td_wave_plan_quota(&pod->plan, names[feed]);
+
+	for (size_t i = 0; i < quota; i++)
+		td_wave_plan_add_move(&pod->plan, names[feed], pod->now_ms);
+	pod->dispatchers[feed].all -= (uint32_t)quota;
+	return quota;
+}
+
+/* A capture with all maintainers shows these moves, half of them for the redo log. */
+static void report(struct pod *pod, int feed, uint32_t unfinished)
+{
+	const char letter = (char)('a' + feed);
+	const struct td_move_count moves[] = {{{letter}, unfinished / 2}, {{letter}, unfinished - unfinished / 2}};
+	const struct td_capture_load peer = {
+		.changefeeds = {names}, .changefeed_counts = {FEEDS}, .moves = moves, .move_count = COUNT(moves)};
+
+	td_wave_plan_count(&pod->plan, &peer);
+}
+
+static void count(struct pod *pod, int feed, uint32_t unfinished)
+{
+	td_wave_plan_begin_count(&pod->plan);
+	report(pod, feed, unfinished);
+}
+
+static int seconds_until_the_end(struct pod *pod)
+{
+	int seconds = 0;
+
+	for (; td_wave_plan_has_tables(&pod->plan) && seconds < 100; seconds++)
+		pass(pod);
+	return seconds;
 }
 
 static void the_settings_choose_among_the_changefeeds_with_more_than_ten_dispatchers(void **state)
@@ -26,44 +79,147 @@ static void the_settings_choose_among_the_changefeeds_with_more_than_ten_dispatc
 		struct td_config config;
 		const char *chosen;
 	} cases[] = {
-		{{.all_at_once = TD_CHOICE_UNSET, .max_batch_size = 100}, "d"},
-		{{.all_at_once = TD_CHOICE_UNSET, .max_batch_size = 100, .quick_drain = true}, "d"},
-		{{.all_at_once = TD_CHOICE_TRUE, .max_batch_size = 100}, "cd"},
-		{{.all_at_once = TD_CHOICE_FALSE, .max_batch_size = 100}, ""},
-		{{.all_at_once = TD_CHOICE_TRUE, .max_batch_size = 99}, ""},
-		{{.all_at_once = TD_CHOICE_UNSET, .max_batch_size = 0}, ""},
+		{{.all_at_once = TD_CHOICE_UNSET}, "d"},
+		{{.all_at_once = TD_CHOICE_UNSET, .max_batch_size = {true, 100}, .quick_drain = true}, "d"},
+		{{.all_at_once = TD_CHOICE_TRUE}, "cd"},
+		{{.all_at_once = TD_CHOICE_FALSE}, ""},
+		{{.all_at_once = TD_CHOICE_TRUE, .max_batch_size = {true, 99}}, ""},
+		{{.all_at_once = TD_CHOICE_UNSET, .max_batch_size = {true, 0}}, ""},
 	};
-	struct td_strv plan = {0};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		td_wave_plan_choose(&plan, &cases[i].config, &load);
-		assert_plan(&plan, cases[i].chosen);
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct pod pod = {.config = cases[i].config,
+				  .dispatchers = {{.all = 10, .redo = 0},
+						  {.all = 10, .redo = 5},
+						  {.all = 11, .redo = 0},
+						  {.all = 11, .redo = 1}}};
+
+		pass(&pod);
+		assert_false(td_wave_plan_needs_count(&pod.plan));
+		for (int feed = 0; feed < FEEDS; feed++)
+			assert_int_equal(move(&pod, feed), strchr(cases[i].chosen, 'a' + feed) ? 11 : 0);
+		td_wave_plan_done(&pod.plan);
 	}
-	td_strv_done(&plan);
 }
 
-static void a_changefeed_stays_in_the_wave_until_it_has_left(void **state)
+static void a_changefeed_stays_in_its_only_wave_until_it_has_left(void **state)
 {
-	const struct td_config config = {.all_at_once = TD_CHOICE_TRUE, .max_batch_size = 100};
-	const struct td_dispatcher_counts last[] = {{50, 25, 0}, {50, 25, 0}, {1, 0, 0}};
-	struct td_capture_load later = load;
-	struct td_strv plan = {0};
+	struct pod pod = {.dispatchers = {{.all = 50, .redo = 25}}};
 
 	(void)state;
-	td_wave_plan_choose(&plan, &config, &load);
-	later.changefeed_counts[TD_WORK_DISPATCHERS] = 3;
-	later.dispatchers = last;
-	td_wave_plan_prune(&plan, &later);
-	assert_plan(&plan, "c");
-	td_strv_done(&plan);
+	pass(&pod);
+	pod.dispatchers[A] = (struct td_dispatcher_counts){.all = 1, .redo = 0};
+	pass(&pod);
+	assert_int_equal(move(&pod, A), 1);
+	assert_int_equal(seconds_until_the_end(&pod), 1);
+	pod.dispatchers[A] = (struct td_dispatcher_counts){.all = 50, .redo = 25};
+	pass(&pod);
+	assert_int_equal(move(&pod, A), 0);
+	td_wave_plan_done(&pod.plan);
+}
+
+static void a_wave_waits_for_its_own_maintainer_and_keeps_its_share(void **state)
+{
+	struct pod pod = pod_with(LIMIT, LIMIT, 0);
+
+	(void)state;
+	pod.has_maintainer_of_a = true;
+	pass(&pod);
+	assert_int_equal(move(&pod, A), 0);
+	assert_int_equal(move(&pod, B), LIMIT / 2);
+	assert_int_equal(seconds_until_the_end(&pod), 60);
+	pod.has_maintainer_of_a = false;
+	pass(&pod);
+	assert_int_equal(move(&pod, A), LIMIT / 2);
+	td_wave_plan_done(&pod.plan);
+}
+
+static void a_wave_that_moves_nothing_ends_after_ten_seconds(void **state)
+{
+	struct pod pod = pod_with(50, 0, 0);
+
+	(void)state;
+	pass(&pod);
+	assert_int_equal(seconds_until_the_end(&pod), 10);
+	td_wave_plan_done(&pod.plan);
+}
+
+static void moves_follow_for_as_long_as_earlier_moves_end(void **state)
+{
+	struct pod pod = pod_with(0, 0, 10 * LIMIT);
+
+	(void)state;
+	pass(&pod);
+	assert_int_equal(move(&pod, D), LIMIT);
+	for (int second = 1; second <= 200; second++) {
+		uint32_t finished = second % 20 ? 0 : 7;
+
+		assert_true(td_wave_plan_needs_count(&pod.plan));
+		count(&pod, D, LIMIT - finished);
+		pass(&pod);
+		assert_int_equal(move(&pod, D), finished);
+	}
+	count(&pod, D, 0);
+	pass(&pod); /* from now on, TiCDC accepts no move */
+	assert_int_equal(seconds_until_the_end(&pod), 2);
+	td_wave_plan_done(&pod.plan);
+}
+
+static void an_old_or_missing_count_frees_no_move(void **state)
+{
+	struct pod pod = pod_with(10 * LIMIT, 0, 0);
+
+	(void)state;
+	pass(&pod);
+	td_wave_plan_begin_count(&pod.plan);
+	assert_int_equal(move(&pod, A), LIMIT);
+	report(&pod, A, 0);
+	count(&pod, B, 0);
+	pass(&pod);
+	assert_int_equal(move(&pod, A), 0);
+	td_wave_plan_done(&pod.plan);
+}
+
+static void a_stalled_changefeed_keeps_only_its_share(void **state)
+{
+	struct pod pod = pod_with(10 * LIMIT, 100 * LIMIT, 20);
+
+	(void)state;
+	pass(&pod);
+	assert_int_equal(move(&pod, D), 20);
+	assert_int_equal(move(&pod, A), (LIMIT - 20) / 2);
+	for (int second = 0; second < 100; second++) {
+		assert_int_equal(move(&pod, B), (LIMIT - 20) / 2);
+		count(&pod, A, 2 * LIMIT); /* with the moves of an earlier pod */
+		count(&pod, B, 0);
+		pass(&pod);
+		assert_int_equal(move(&pod, A), 0);
+	}
+	td_wave_plan_done(&pod.plan);
+}
+
+static void a_redo_log_has_the_limit_that_is_chosen_for_it(void **state)
+{
+	struct pod pod = {.dispatchers = {{.all = 2 * LIMIT, .redo = LIMIT}}};
+
+	(void)state;
+	pass(&pod);
+	assert_int_equal(move(&pod, A), TD_WAVE_LIMITS_REDO ? LIMIT : 2 * LIMIT);
+	td_wave_plan_done(&pod.plan);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_settings_choose_among_the_changefeeds_with_more_than_ten_dispatchers),
-		cmocka_unit_test(a_changefeed_stays_in_the_wave_until_it_has_left),
+		cmocka_unit_test(a_changefeed_stays_in_its_only_wave_until_it_has_left),
+		cmocka_unit_test(a_wave_waits_for_its_own_maintainer_and_keeps_its_share),
+		cmocka_unit_test(a_wave_that_moves_nothing_ends_after_ten_seconds),
+		cmocka_unit_test(moves_follow_for_as_long_as_earlier_moves_end),
+		cmocka_unit_test(an_old_or_missing_count_frees_no_move),
+		cmocka_unit_test(a_stalled_changefeed_keeps_only_its_share),
+		cmocka_unit_test(a_redo_log_has_the_limit_that_is_chosen_for_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

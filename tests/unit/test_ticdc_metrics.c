@@ -228,6 +228,28 @@ static void metrics_need_bounded_memory(void **state)
 	td_ticdc_metrics_done(&metrics);
 }
 
+static void only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape(void **state)
+{
+	static const char text[] = "ticdc_maintainer_created_count{changefeed=\"a\",mode=\"default\",type=\"add\"} 9\n"
+				   "ticdc_maintainer_created_count{changefeed=\"a\",mode=\"redo\",type=\"move\"} 7\n"
+				   "ticdc_maintainer_created_count{changefeed=\"b\",type=\"move\"} -1\n"
+				   "ticdc_maintainer_created_count{changefeed=\"c\",type=\"move\"} NaN\n"
+				   "ticdc_maintainer_created_count{changefeed=\"d\",type=\"move\"} 0\n"
+				   "ticdc_maintainer_created_count{type=\"move\"} 3\n" SENTINELS;
+	struct td_ticdc_metrics metrics;
+	const struct td_move_count *moves;
+
+	(void)state;
+	assert_string_equal(read_text(text, false), "0 0 0 0");
+	td_ticdc_metrics_init(&metrics);
+	td_ticdc_metrics_feed(&metrics, text, strlen(text));
+	moves = (const void *)metrics.moves.data;
+	assert_int_equal(metrics.moves.len, 2 * sizeof(*moves));
+	assert_int_equal(moves[0].unfinished, 7);
+	assert_string_equal(moves[1].changefeed, "d");
+	td_ticdc_metrics_done(&metrics);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -237,6 +259,7 @@ int main(void)
 		cmocka_unit_test(metrics_skip_long_lines_unless_they_matter),
 		cmocka_unit_test(metrics_of_the_classic_family_count_tables),
 		cmocka_unit_test(metrics_need_bounded_memory),
+		cmocka_unit_test(only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Which versions make a classic owner stop. */
+/* Which versions make a classic owner stop, and which have the fix for the race between moves. */
 #include "ticdc/versions.h"
 
 #include "base_test.h"
@@ -46,10 +46,46 @@ static void the_rule_is_that_of_the_owners_version(void **state)
 	}
 }
 
+static void only_known_versions_have_the_fix_for_moves(void **state)
+{
+	static const char *const fixed[] = {"v8.5.8",  "8.5.8",		  "v8.5.8-fips", "v8.5.8-12-g3f1c2ab",
+					    "v8.5.10", "v8.5.9-release.1"};
+	static const char *const others[] = {"v8.5.7",
+					     "v8.5.7-99-g3f1c2ab",
+					     "v8.5.8-release.1",
+					     "v8.5.8-20260728-c8d4d68",
+					     "v9.0.0-beta.2",
+					     "v26.3.4",
+					     "v8.5",
+					     "None",
+					     ""};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(fixed); i++)
+		assert_true(td_version_has_move_fix(fixed[i]));
+	for (size_t i = 0; i < COUNT(others); i++)
+		assert_false(td_version_has_move_fix(others[i]));
+}
+
+static void every_capture_needs_the_fix_for_moves(void **state)
+{
+	const struct td_probed_capture probed[] = {
+		{.status.version = "v8.5.8"}, {.status.version = "v8.5.9-; rm"}, {.status.version = "v8.5.7"}};
+	char lacking[TD_VERSION_MAX];
+
+	(void)state;
+	for (size_t count = 0; count <= COUNT(probed); count++) {
+		assert_int_equal(td_versions_have_move_fix(probed, count, lacking), count == 1);
+		assert_string_equal(lacking, count == 3 ? "v8.5.7" : "");
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_rule_is_that_of_the_owners_version),
+		cmocka_unit_test(only_known_versions_have_the_fix_for_moves),
+		cmocka_unit_test(every_capture_needs_the_fix_for_moves),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

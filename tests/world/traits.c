@@ -94,6 +94,7 @@ void traits_trace(void)
 	TRACE_TRAIT(has_quick_drain);
 	TRACE_TRAIT(has_all_at_once);
 	TRACE_TRAIT(has_waves_off);
+	TRACE_TRAIT(racy_pods);
 	TRACE_TRAIT(ddls);
 	TRACE_TRAIT(stuck_maintainers);
 	TRACE_TRAIT(hangs_stop_table_0);

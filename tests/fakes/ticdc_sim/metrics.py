@@ -14,6 +14,7 @@ _OLD_NAMES = {
 }
 _EVENT_TYPES = ("eventDispatcher", "redoDispatcher")  # by mode
 _NO_CHECKPOINT = 2.0 ** 64  # the minimum over no dispatchers
+_MODES = ("default", "redo")
 _BUCKETS = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10)
 
 
@@ -22,6 +23,7 @@ def render(cluster, capture):
         families = list(_process(capture)) + list(_classic(cluster, capture))
     else:
         families = list(_process(capture)) + list(_dispatchers(cluster, capture)) + list(_broker(cluster, capture))
+        families += _moves(cluster, capture)
     if capture.coordinator and not cluster.family.classic:
         families += _coordinator(cluster)
     families += _noise(cluster, capture)
@@ -100,6 +102,14 @@ def _dispatchers(cluster, capture):
            _by_type([k for k in kinds if k[0] in capture.maintainer_labels] + [k for k in triggers if k not in kinds], triggers))
     yield ("ticdc_dispatcher_event_collector_registered_dispatcher_count", "gauge",
            "The number of registered dispatchers in event collector", [("", {}, capture.dispatchers_ever)])
+
+
+def _moves(cluster, capture):
+    """claim_a_maintainer_counts_its_unfinished_moves. TiCDC exports a series only from its first move on."""
+    moves = _counts([op.span.key for op in cluster.span_operators.values() if op.kind == "move"], 2)
+    yield ("ticdc_maintainer_created_count", "gauge", "number of created operators",
+           [("", {**labels(cf.id), "mode": _MODES[mode], "type": "move"}, moves.get((cf.id, mode), 0))
+            for cf in cluster.changefeeds.values() if cf.id in capture.maintainers for mode in cf.modes])
 
 
 def _counts(keys, mode_at):

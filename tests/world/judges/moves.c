@@ -4,26 +4,30 @@
  *  - A table that TiCDC's drain is going to move gets a request only in a wave, in a batch, or beside forgotten
  *    tables after a minute in which no move has ended.
  *  - A batch needs a deadline or the quick drain, and takes redo dispatchers first.
- *  - A wave needs its setting or a redo log, and more than ten dispatchers. It follows the maintainers, takes redo
+ *  - A wave needs its setting or a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
  *    dispatchers first, and ends within a minute. Only its moves are exempt from the limits.
+ *  - While a capture has the race between moves, a wave, a batch or a hand-off needs a setting that asks for it.
  *  - No move of a split table is requested where it cannot gain.
  *
  * A hand-off may burst. A daemon that restarts or takes over does not know the moves before it, so the limits are judged
  * only in lives with long scans, which have no such faults. */
 #include "truth.h"
 
+#include "moves/wave_plan.h"
+
 #define OWN_PACE 10 /* of TiCDC's drain: tables of a changefeed */
 #define BATCH_MAX 100
 #define STANDSTILL_MS SECONDS(60)
 #define SPLIT_MS SECONDS(120)
 #define WAVE_MS SECONDS(60)
-#define LIST_AGE_MS SECONDS(6) /* the sidecar uses a list of tables for at most this long */
+#define FITS_ONE_WAVE (PIECES / 2 <= TD_WAVE_MOVES_MAX) /* otherwise a pod's tables may follow earlier moves */
+#define FIXED_RELEASE 8					/* v8.5.8 has no race between moves */
+#define LIST_AGE_MS SECONDS(6)				/* the sidecar uses a list of tables for at most this long */
 
 static int64_t requested_ms[FEEDS][1 + TABLES]; /* of the last request, or 0 */
 static bool is_in_wave[FEEDS][1 + TABLES];
-/* When a capture's first request of a wave was sent, or 0, and which changefeeds that wave has included. */
-static int64_t wave_ms[CAPTURES_MAX];
-static bool has_wave[CAPTURES_MAX][FEEDS];
+/* When the first request of a changefeed's wave off a capture was sent, or 0. */
+static int64_t wave_ms[CAPTURES_MAX][FEEDS];
 
 static const struct piece *pieces_of(int feed)
 {
@@ -67,6 +71,14 @@ static int count_single_moves(int feed, int source)
 	return count;
 }
 
+static bool has_racy_capture(void)
+{
+	for (int c = 0; c < world.ticdc.capture_count; c++)
+		if (world.ticdc.captures[c].listed && release_of(world.capture_pods[c]) < FIXED_RELEASE)
+			return true;
+	return false;
+}
+
 static bool may_have_batches(const struct pod *pod)
 {
 	const struct traits *traits = &world.traits;
@@ -74,6 +86,8 @@ static bool may_have_batches(const struct pod *pod)
 	bool may_be_late = (int64_t)PIECES / OWN_PACE * traits->scan_ms > pod->grace_ms / 2;
 
 	if (traits->arch != NATIVE || traits->has_batches_off)
+		return false;
+	if (has_racy_capture() && !traits->has_quick_drain && !traits->has_small_batches)
 		return false;
 	return traits->has_quick_drain || (pod_is_terminating(pod) && may_be_late);
 }
@@ -177,9 +191,9 @@ static bool may_have_wave(const struct pod *pod, int feed)
 
 	if (traits_max_batch_size() < BATCH_MAX || traits->has_waves_off)
 		return false;
-	if (!traits->has_all_at_once && !world.ticdc.feeds[feed].has_redo)
+	if (!traits->has_all_at_once && (!world.ticdc.feeds[feed].has_redo || has_racy_capture()))
 		return false;
-	return has_wave[pod->capture][feed] || count_recent_dispatchers(feed, pod->capture) > OWN_PACE;
+	return wave_ms[pod->capture][feed] || count_recent_dispatchers(feed, pod->capture) > OWN_PACE;
 }
 
 static void judge_wave(const struct pod *pod, int feed, int number)
@@ -187,10 +201,9 @@ static void judge_wave(const struct pod *pod, int feed, int number)
 	sim_count("moves: a table was moved in a wave");
 	if (!may_have_wave(pod, feed))
 		sim_fail("%s moves %s in a wave, which it must not get", pod->name, changefeed_names[feed]);
-	has_wave[pod->capture][feed] = true;
-	if (!wave_ms[pod->capture])
-		wave_ms[pod->capture] = sim_now_ms();
-	if (!is_recent(wave_ms[pod->capture], WAVE_MS))
+	if (!wave_ms[pod->capture][feed])
+		wave_ms[pod->capture][feed] = sim_now_ms();
+	if (FITS_ONE_WAVE && !is_recent(wave_ms[pod->capture][feed], WAVE_MS))
 		sim_fail("the wave of %s does not end", pod->name);
 	if (world.ticdc.captures[pod->capture].liveness == 0 && world.ticdc.target != pod->capture)
 		sim_fail("the wave of %s comes before its drain", pod->name);
@@ -208,6 +221,8 @@ void judge_single_move(int feed, int number, bool waits)
 	requested_ms[feed][number] = sim_now_ms();
 	if (is_split_piece(&ticdc->feeds[feed], number) && (ticdc->arch != CLASSIC || !is_wanted))
 		sim_fail("the move of a split table of %s cannot gain", changefeed_names[feed]);
+	if (ticdc->arch == UNDRAINABLE && !world.traits.has_all_at_once)
+		sim_fail("a table of %s is handed off, although no setting allows that", changefeed_names[feed]);
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)
 		return;
 	/* In a drain of the new architecture, nothing limits the moves whose requests do not wait. */

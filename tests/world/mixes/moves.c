@@ -1,7 +1,8 @@
 /* simulate-moves [--first S] [--seeds N] [--all-failures] | --seed S
  *
  * One life for each seed: pods with hundreds of tables are drained. The changefeeds have split tables or a redo log,
- * or TiCDC's drain forgets them, and a scan can take more than a minute. Nothing else goes wrong. */
+ * or TiCDC's drain forgets them, and a scan can take more than a minute. Some pods run v8.5.7.
+ * Nothing else goes wrong. */
 #include "../world.h"
 
 #define FIRST_MS SECONDS(40)
@@ -41,6 +42,8 @@ static void live(void)
 		draw_changefeed(&traits->feeds[i], traits->arch);
 	traits->has_all_at_once = sim_chance(200);
 	traits->has_waves_off = !traits->has_all_at_once && sim_chance(500);
+	if (traits->arch == NATIVE && sim_chance(300))
+		traits->racy_pods = (int)sim_range(1, world.owners[0].replicas);
 	world.mishap_until_ms[MISHAP_MOVES] = NEVER; /* a drain may outlast the grace period */
 	incidents_add((struct incident){.kind = first, .at_ms = FIRST_MS, .span_ms = REQUEST_SPAN_MS});
 	if (traits->arch == CLASSIC)

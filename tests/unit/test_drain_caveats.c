@@ -1,0 +1,174 @@
+/* Which moves a TiCDC with the race between moves gets, and what a report says of withheld and unfinished moves. */
+#include "coordinator_script.h"
+
+#include "base/text.h"
+#include "messages/drain_status.h"
+
+static void set_racy_version(struct script *s, const char *version)
+{
+	s->others.have_move_fix = false;
+	(void)td_strlcpy_utf8(s->others.racy_version, TD_VERSION_MAX, version);
+}
+
+static void prepare(struct script *s, enum td_family family)
+{
+	script_begin(s, family);
+	s->counts = (struct td_work_counts){.dispatchers = 1000};
+	s->left = 1000;
+	s->goal.allows_batches = true;
+}
+
+static bool says(const struct script *s, const char *words)
+{
+	struct td_drain_status status;
+
+	td_drain_status_compute(&s->core, "ticdc-1", (const char *const[]){NULL}, s->now_ms, &status);
+	return strstr(status.message, words) != NULL;
+}
+
+/* Plays a drain that such moves would help. */
+static void need_moves(struct script *s, enum td_move_kind kind)
+{
+	if (kind == TD_MOVES_HAND_OFF) {
+		s->family = TD_FAMILY_UNDRAINABLE;
+		script_delete(s);
+		script_pass(s, 500);
+		return;
+	}
+	s->has_wave_tables = kind == TD_MOVES_WAVE;
+	s->goal.deadline_ms = kind == TD_MOVES_BATCH ? s->now_ms + 40000 : 0;
+	script_drain(s);
+	for (int step = 0; step < 15; step++) {
+		s->counts.dispatchers -= 10;
+		s->left -= 10;
+		script_pass(s, 2000);
+	}
+}
+
+static void each_kind_needs_the_fix_or_its_own_value(void **state)
+{
+	static const enum td_move_kind kinds[] = {TD_MOVES_WAVE, TD_MOVES_BATCH, TD_MOVES_HAND_OFF};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		for (int is_allowed = 0; is_allowed <= 1; is_allowed++) {
+			prepare(&s, TD_FAMILY_NATIVE);
+			set_racy_version(&s, "v8.5.7");
+			s.goal.opted_in_moves = is_allowed ? kinds[i] : ~(unsigned)kinds[i];
+			need_moves(&s, kinds[i]);
+			assert_int_equal(s.asked[TD_REQUEST_MOVE] > 0, is_allowed);
+			script_pass(&s, 11000); /* only the wave's drain has not ended by then */
+			assert_int_equal(says(&s, "in TiCDC v8.5.7"), !is_allowed);
+			assert_int_equal(says(&s, kinds[i] == TD_MOVES_BATCH ? "maxBatchSize=100" : "allAtOnce=true"),
+					 !is_allowed);
+		}
+	}
+}
+
+static void a_pod_does_not_wait_for_a_withheld_hand_off(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_UNDRAINABLE);
+	set_racy_version(&s, "v8.5.6");
+	need_moves(&s, TD_MOVES_HAND_OFF);
+	assert_int_equal(s.core.ending, TD_ENDING_HAND_OFF_OVER);
+}
+
+static void a_wave_follows_the_versions_as_they_change(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_NATIVE);
+	set_racy_version(&s, "");
+	need_moves(&s, TD_MOVES_WAVE);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+	assert_true(says(&s, "version could not be read"));
+	s.others.have_move_fix = true;
+	script_pass(&s, 2100);
+	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_WAVE);
+	assert_false(says(&s, "wrong rows"));
+	set_racy_version(&s, "v8.5.7");
+	script_pass(&s, 5100);
+	assert_int_equal(td_core_wanted_moves(&s.core), 0);
+}
+
+static void an_older_capture_that_joins_just_before_the_drain_counts(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_NATIVE);
+	s.has_wave_tables = true;
+	script_delete(&s);
+	script_until(&s, TD_STATE_ASKING, 1000);
+	set_racy_version(&s, "v8.5.7");
+	script_pass(&s, 3000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+}
+
+static void overlooked_tables_move_in_any_version(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_NATIVE);
+	set_racy_version(&s, "v8.5.7");
+	need_moves(&s, TD_MOVES_WAVE);
+	s.left = 0;
+	script_pass(&s, 7000);
+	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_STEADY);
+}
+
+static void a_drain_that_needs_no_moves_does_not_name_the_version(void **state)
+{
+	struct script s;
+
+	(void)state;
+	prepare(&s, TD_FAMILY_NATIVE);
+	set_racy_version(&s, "v8.5.7");
+	script_drain(&s);
+	script_leave_nothing(&s);
+	script_until(&s, TD_STATE_EMPTY, 20000);
+	assert_false(says(&s, "v8.5"));
+}
+
+static void an_empty_pod_names_the_moves_that_ticdc_still_counts(void **state)
+{
+	static const struct {
+		int64_t left;
+		enum td_liveness liveness;
+		bool is_named;
+	} cases[] = {{200, TD_DRAINING, true}, {1, TD_DRAINING, true}, {1, TD_STOPPING, false}, {0, TD_STOPPING, false}};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		prepare(&s, TD_FAMILY_NATIVE);
+		script_drain(&s);
+		script_leave_nothing(&s);
+		s.left = cases[i].left;
+		s.status.liveness = (int)cases[i].liveness;
+		script_until(&s, TD_STATE_EMPTY, 20000);
+		assert_int_equal(says(&s, "may not run yet"), cases[i].is_named);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_kind_needs_the_fix_or_its_own_value),
+		cmocka_unit_test(a_pod_does_not_wait_for_a_withheld_hand_off),
+		cmocka_unit_test(a_wave_follows_the_versions_as_they_change),
+		cmocka_unit_test(an_older_capture_that_joins_just_before_the_drain_counts),
+		cmocka_unit_test(overlooked_tables_move_in_any_version),
+		cmocka_unit_test(a_drain_that_needs_no_moves_does_not_name_the_version),
+		cmocka_unit_test(an_empty_pod_names_the_moves_that_ticdc_still_counts),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
