@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from harness import PODS, Cluster, wait_for  # noqa: E402
 from picture import Bars, draw  # noqa: E402
-from troubles import TROUBLES  # noqa: E402
+from troubles import MEASURED_TIMES, TROUBLES  # noqa: E402
 
 CURL_LOOP = pathlib.Path(__file__).resolve().with_name("curl_loop.sh")
 COLORS = {"no hook": "#cf222e", "curl loop": "#57606a", "ticdc-drain": "#0969da"}
@@ -58,8 +58,9 @@ class Hooked(Cluster):
 
 
 def start_cluster(way, trouble, seed):
+    times = () if trouble.family == "C" else MEASURED_TIMES  # classic moves were not measured
     options = {"pods": trouble.pods, "changefeeds": trouble.changefeeds, "tables": trouble.tables, "tls": trouble.tls,
-               "grace": trouble.grace_s, "sim_args": ("--seed", str(seed), *trouble.sim_args)}
+               "grace": trouble.grace_s, "sim_args": ("--seed", str(seed), *times, *trouble.sim_args)}
     hooks = {"no hook": ["true"], "curl loop": ["sh", str(CURL_LOOP), str(trouble.grace_s - trouble.reserve_s)]}
     if way in hooks:
         return Hooked(hooks[way], trouble.family, **options)

@@ -7,6 +7,8 @@ from collections.abc import Callable
 from claims import Stop, followers, holds, is_moving
 from harness import NAMESPACE, Cluster, wait_for
 
+# The times of the new architecture on a real TiKV (docs/benchmarks.md). The tests keep the simulator's shorter times.
+MEASURED_TIMES = ("--move-ms", "1500", "--maintainer-move-ms", "2000", "--scan-ms", "5", "--stop-ms", "100")
 ERRORS_S = 10
 DEATH_AFTER_S = 0.5  # a drain has begun by then, and has not ended
 
@@ -99,7 +101,7 @@ TROUBLES = {
     "all": Trouble("all 3 pods at once", delete_all),
     "peer": Trouble("the only other pod is lost in the drain", delete_and_lose_peer, pods=2),
     "classic": Trouble("2 of 4 classic pods at once", delete_two_followers, family="C", pods=4),
-    "slow": Trouble("each move takes 5 s", delete_follower, sim_args=("--scan-ms", "4400")),
+    "slow": Trouble("each move takes 5 s", delete_follower, sim_args=("--scan-ms", "3500")),
     "errors": Trouble(f"TiCDC's API fails for {ERRORS_S} s", delete_during_errors),
     "death": Trouble("the coordinator dies in the drain", delete_and_kill_coordinator),
     "undrainable": Trouble("a TiCDC that cannot be drained", delete_undrainable, family="N0"),

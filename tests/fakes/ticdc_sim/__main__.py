@@ -38,6 +38,7 @@ def _arguments():
     cluster.add_argument("--captures", type=int, default=0, help="start so many captures inside this process")
     cluster.add_argument("--expect", type=int, help="place the work when so many captures are registered (default 3)")
     cluster.add_argument("--move-ms", type=int, default=Durations.move_ms)
+    cluster.add_argument("--maintainer-move-ms", type=int, default=0, help="default: as --move-ms")
     cluster.add_argument("--scan-ms", type=_numbers, default=[0], help="a,b,...: a table's scan adds one of these to its move")
     cluster.add_argument("--scan-slots", type=int, default=0, help="scans at a time, in the whole cluster; default: no limit")
     cluster.add_argument("--ttl-ms", type=int, default=Durations.ttl_ms)
@@ -62,7 +63,7 @@ def _run_cluster(args):
     from .scans import Scans
 
     durations = Durations(move_ms=args.move_ms, ttl_ms=args.ttl_ms, stop_ms=args.stop_ms, bootstrap_ms=args.bootstrap_ms,
-                          register_ms=args.register_ms, balance_ms=args.balance_ms)
+                          register_ms=args.register_ms, balance_ms=args.balance_ms, maintainer_move_ms=args.maintainer_move_ms)
     cluster = Cluster(FAMILIES[args.family], durations, args.expect or args.captures or 3, args.seed)
     keyspaces = (args.keyspaces or "default").split(",")
     if args.keyspaces and not cluster.family.classic:

@@ -31,6 +31,7 @@ class Durations:
     """All in milliseconds. Phases of a move are shares of move_ms, so that a move takes move_ms whatever the tick."""
 
     move_ms: int = 600
+    maintainer_move_ms: int = 0  # 0: as move_ms
     ttl_ms: int = 10000
     stop_ms: int = 300
     silence_ms: int = 300  # of a new process: its port is open, and nothing responds

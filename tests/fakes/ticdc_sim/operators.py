@@ -98,7 +98,7 @@ class MaintainerOperator:
             changefeed.maintainer = self.destination
 
     def _plan_from(self, now):
-        move_ms = self.cluster.durations.move_ms
+        move_ms = self.cluster.durations.maintainer_move_ms or self.cluster.durations.move_ms
         self._stop_ms = now + move_ms * 0.4
         slow = self.cluster.faults.find("slow_maintainer") or {}
         self._create_ms = self._stop_ms + slow.get("closed_ms", move_ms * 0.2)
