@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 
-/* The cure for a TiCDC that cannot be drained. */
-#define TD_UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
+/* The cure for a TiCDC that cannot be drained. For v26.3, that is no upgrade. */
+#define TD_UPGRADE_TICDC "Use a version of TiCDC that can be drained, such as v8.5.8"
 
 struct td_advice {
 	/* What is wrong, as a clause that can begin a message. It has no full stop. */

@@ -13,23 +13,23 @@
 #define WAVE_MIN_MS 10000
 /* After that time, a wave ends once its passes have moved nothing for this long. */
 #define FUTILE_MS 2000
-/* A wave that waits for the limit ends this long after its last move, because a drain makes no
- * other moves during a wave. */
-#define STALLED_MS 60000
+/* A wave ends after this time in any case, because a drain makes no other moves during a wave. */
+#define WAVE_MAX_MS 60000
+/* Among more waves, a share of the limit is no more than TiCDC's own drain moves at a time. */
+#define LIMITED_WAVES_MAX (TD_WAVE_MOVES_MAX / (TD_BATCH_PART + 1))
 
-static_assert(WAVE_MIN_MS < STALLED_MS, "a maintainer that starts is not stalled");
+static_assert(WAVE_MIN_MS < WAVE_MAX_MS, "a wave outlasts the start of its maintainer");
 
 struct td_changefeed_wave {
 	char *changefeed;
 	bool is_limited;
-	/* What the drained capture holds of the changefeed, by its last metrics. */
+	/* What the drained capture holds of the changefeed, by its last metrics. The dispatchers
+	 * are 0 while the changefeed is left to TiCDC's own drain. */
 	size_t dispatchers;
 	bool has_maintainer;
 
 	/* When the wave began, or 0 if it has not begun. */
 	int64_t begun_ms;
-	/* When the wave began, or TiCDC last accepted a move. */
-	int64_t moved_ms;
 	/* Since when each pass has had a quota and has moved nothing, or 0. */
 	int64_t futile_ms;
 	bool is_over;
@@ -38,6 +38,7 @@ struct td_changefeed_wave {
 	size_t unfinished;
 	/* The moves that were accepted since the last count began, and that it may have missed. */
 	size_t uncounted;
+	bool awaits_count;
 };
 
 static size_t smaller(size_t a, size_t b)
@@ -109,12 +110,29 @@ static void add_new_waves(struct td_wave_plan *plan, const struct td_config *con
 			continue;
 		plan->waves = td_realloc(plan->waves, (count + 1) * sizeof(*plan->waves));
 		plan->waves[count++] = (struct td_changefeed_wave){
-			.changefeed = td_strdup(name),
-			.is_limited = TD_WAVE_LIMITS_REDO || !load->dispatchers[i].redo};
+			.changefeed = td_strdup(name), .is_limited = !load->dispatchers[i].redo};
 	}
 	if (count > plan->count)
 		qsort(plan->waves, count, sizeof(*plan->waves), compare_waves);
 	plan->count = count;
+}
+
+/* Leaves the tables of the limited waves to TiCDC's own drain while there are too many such waves.
+ * They would get no quota, and would only keep the drain from its other moves. */
+static void skip_crowded_waves(struct td_wave_plan *plan)
+{
+	size_t sharing = 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct td_changefeed_wave *wave = &plan->waves[i];
+
+		sharing += wave->is_limited && wave->dispatchers && !wave->is_over;
+	}
+	if (sharing <= LIMITED_WAVES_MAX)
+		return;
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->waves[i].is_limited)
+			plan->waves[i].dispatchers = 0;
 }
 
 void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *config,
@@ -132,6 +150,7 @@ void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *con
 			wave->has_maintainer = has_maintainer(load, name);
 		}
 	}
+	skip_crowded_waves(plan);
 }
 
 static bool is_due(const struct td_changefeed_wave *wave)
@@ -184,8 +203,20 @@ bool td_wave_plan_needs_count(const struct td_wave_plan *plan)
 
 void td_wave_plan_begin_count(struct td_wave_plan *plan)
 {
+	for (size_t i = 0; i < plan->count; i++) {
+		struct td_changefeed_wave *wave = &plan->waves[i];
+
+		wave->uncounted = 0;
+		wave->awaits_count = wave->is_limited && wave->unfinished;
+	}
+}
+
+bool td_wave_plan_awaits_count(const struct td_wave_plan *plan)
+{
 	for (size_t i = 0; i < plan->count; i++)
-		plan->waves[i].uncounted = 0;
+		if (plan->waves[i].awaits_count)
+			return true;
+	return false;
 }
 
 /* A count only lowers the wave's number. It includes the moves of TiCDC and of earlier pods, with
@@ -204,6 +235,7 @@ static void count_moves(struct td_changefeed_wave *wave, const struct td_capture
 	}
 	if (has_metric)
 		wave->unfinished = smaller(wave->unfinished, sum);
+	wave->awaits_count = false;
 }
 
 void td_wave_plan_count(struct td_wave_plan *plan, const struct td_capture_load *peer)
@@ -217,7 +249,7 @@ void td_wave_plan_count(struct td_wave_plan *plan, const struct td_capture_load 
 
 static bool is_spent(const struct td_changefeed_wave *wave, int64_t now_ms)
 {
-	if (!wave->dispatchers || now_ms - wave->moved_ms >= STALLED_MS)
+	if (!wave->dispatchers || now_ms - wave->begun_ms >= WAVE_MAX_MS)
 		return true;
 	if (now_ms - wave->begun_ms < WAVE_MIN_MS)
 		return false;
@@ -226,12 +258,10 @@ static bool is_spent(const struct td_changefeed_wave *wave, int64_t now_ms)
 
 static void begin_or_end(struct td_changefeed_wave *wave, int64_t now_ms)
 {
-	if (wave->begun_ms) {
+	if (wave->begun_ms)
 		wave->is_over |= is_spent(wave, now_ms);
-	} else if (is_due(wave)) {
+	else if (is_due(wave))
 		wave->begun_ms = now_ms;
-		wave->moved_ms = now_ms;
-	}
 }
 
 static void set_quota(struct td_changefeed_wave *wave, size_t share, int64_t now_ms)
@@ -268,7 +298,7 @@ size_t td_wave_plan_quota(const struct td_wave_plan *plan, const char *changefee
 	return wave ? wave->quota : 0;
 }
 
-void td_wave_plan_add_move(struct td_wave_plan *plan, const char *changefeed, int64_t now_ms)
+void td_wave_plan_add_move(struct td_wave_plan *plan, const char *changefeed)
 {
 	struct td_changefeed_wave *wave = find(plan, changefeed);
 
@@ -276,6 +306,5 @@ void td_wave_plan_add_move(struct td_wave_plan *plan, const char *changefeed, in
 		return;
 	wave->unfinished++;
 	wave->uncounted++;
-	wave->moved_ms = now_ms;
 	wave->futile_ms = 0;
 }

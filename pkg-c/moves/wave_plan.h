@@ -12,10 +12,9 @@
 #include "coordinator/types.h"
 #include "settings/config.h"
 
-/* The most unfinished moves of a pod's waves. Each is a table that does not replicate. */
+/* The most unfinished moves of a pod's waves. Each is a table that does not replicate. A changefeed
+ * with a redo log is exempt: all of its rows wait for the last move, so parts delay them more. */
 #define TD_WAVE_MOVES_MAX 500
-/* Whether that limit also applies to a changefeed with a redo log. */
-#define TD_WAVE_LIMITS_REDO true
 
 /* Initialize it with {0}. */
 struct td_wave_plan {
@@ -43,12 +42,15 @@ void td_wave_plan_begin_pass(struct td_wave_plan *plan, int64_t now_ms, struct t
 size_t td_wave_plan_quota(const struct td_wave_plan *plan, const char *changefeed);
 
 /* Records that TiCDC has accepted a move. */
-void td_wave_plan_add_move(struct td_wave_plan *plan, const char *changefeed, int64_t now_ms);
+void td_wave_plan_add_move(struct td_wave_plan *plan, const char *changefeed);
 
 /* True if tables may have to wait for the limit. The caller then counts the unfinished moves: it
  * calls the second function, reads the other captures, and passes each result to the third. */
 bool td_wave_plan_needs_count(const struct td_wave_plan *plan);
 void td_wave_plan_begin_count(struct td_wave_plan *plan);
 void td_wave_plan_count(struct td_wave_plan *plan, const struct td_capture_load *peer);
+
+/* True if the count still lacks the metrics of a maintainer that had unfinished moves. */
+bool td_wave_plan_awaits_count(const struct td_wave_plan *plan);
 
 #endif

@@ -165,9 +165,10 @@ def scenario_sidecar_dies_and_the_coordinator_leaves_too():
 
 def scenario_old_build_among_them():
     """TiCDC drains nothing then: each table moves once, and the pod stops before TiCDC's balance brings them back."""
-    with cluster_of("N1", early_allowed=True, grace=90) as cluster:
+    with cluster_of("N1", early_allowed=True, grace=90, sidecar_args=ALL_AT_ONCE) as cluster:
         stop, other = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.fault("legacy_peer", capture=other.address)
+        cluster.fault("version", capture=other.address, version="v8.5.6")
         cluster.fault("balance_together", ms=10**9)  # no balance comes: on a busy machine it would win the race
         stop.delete().undrained("Undrainable", " 0 tables were not moved", timeout=40)
         moves = [e["name"] for e in cluster.judge()["timeline"] if e["event"] == "move_start" and e["origin"] == stop.id]

@@ -1,6 +1,6 @@
 """Before v8.5.8, a move by the sidecar can race with TiCDC's own. So no default makes a wave, a batch or a hand-off."""
 
-from claims import ALL_AT_ONCE, Stop, cluster_of
+from claims import ALL_AT_ONCE, Stop, cluster_of, followers
 from harness import wait_for
 from rollout import BUDGETS, condition
 from scenarios_rollout import is_complete, rollout_of
@@ -64,6 +64,16 @@ def scenario_race_is_avoided_and_named_by_the_controller():
 def scenario_race_leaves_an_undrainable_pod_without_a_hand_off():
     with cluster_of("N0", early_allowed=True, changefeeds=1, tables=60, sidecar_args=QUICK) as cluster:
         Stop(cluster).delete().undrained("Undrainable", "20 tables were not moved", "v8.5.6", "allAtOnce=true")
+        assert not move_requests(cluster)
+
+
+def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
+    """TiCDC drains nothing while a capture lacks the drain protocol."""
+    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60, grace=90) as cluster:
+        stop, old = (Stop(cluster, pod) for pod in followers(cluster))
+        cluster.fault("legacy_peer", capture=old.address)
+        set_version(cluster, "v8.5.6", [old.pod])
+        stop.delete().undrained("Undrainable", "20 tables were not moved", "v8.5.6", "allAtOnce=true", timeout=40)
         assert not move_requests(cluster)
 
 

@@ -19,6 +19,10 @@ def most_moves(cluster):
     return max(move["running"] for move in moves_until_a_stop(cluster))
 
 
+def metric_reads(cluster, address):
+    return cluster.judge()["requests"]["captures"].get(address, {}).get("GET /metrics", 0)
+
+
 def scenario_wave_is_the_default_only_for_a_changefeed_with_a_redo_log():
     with cluster_of("N1", changefeeds=2, tables=2 * 3 * 40, grace=600, sim_args=("--redo", "1")) as cluster:
         stop = plain_stop(cluster).delete()
@@ -84,9 +88,13 @@ def scenario_wave_leaves_split_tables_to_ticdc():
 def scenario_wave_with_tls_stays_within_the_budget():
     with cluster_of("N1", changefeeds=1, tables=3 * 450, grace=600, tls=True, sidecar_args=ALL_AT_ONCE) as cluster:
         cluster.fault("freeze", work="dispatchers")  # on a busy machine, TiCDC's own drain would take the wave's tables
+        peer = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
+        earlier_reads = metric_reads(cluster, peer)
         stop = plain_stop(cluster).delete()
         wait_for("the wave spends its budget", lambda: len(move_requests(cluster)) > BUDGET * 3 // 4, 60, 1)
         stop.hold(5)
+        assert metric_reads(cluster, stop.address), "the simulator counts no reads, so this proves nothing"
+        assert metric_reads(cluster, peer) == earlier_reads, "the wave has counted its unfinished moves"
         cluster.sim("DELETE", "/sim/fault")
         stop.drained()
         requests = len(move_requests(cluster))

@@ -59,7 +59,7 @@ static void each_kind_needs_the_fix_or_its_own_value(void **state)
 			need_moves(&s, kinds[i]);
 			assert_int_equal(s.asked[TD_REQUEST_MOVE] > 0, is_allowed);
 			script_pass(&s, 11000); /* only the wave's drain has not ended by then */
-			assert_int_equal(says(&s, "in TiCDC v8.5.7"), !is_allowed);
+			assert_int_equal(says(&s, "not known to be in v8.5.7"), !is_allowed);
 			assert_int_equal(says(&s, kinds[i] == TD_MOVES_BATCH ? "maxBatchSize=100" : "allAtOnce=true"),
 					 !is_allowed);
 		}

@@ -3,6 +3,8 @@
 
 #include "base_test.h"
 
+#include <stdio.h>
+
 #define LIMIT TD_WAVE_MOVES_MAX
 #define FEEDS 4
 
@@ -42,7 +44,7 @@ static size_t move(struct pod *pod, int feed)
 	size_t quota = td_wave_plan_quota(&pod->plan, names[feed]);
 
 	for (size_t i = 0; i < quota; i++)
-		td_wave_plan_add_move(&pod->plan, names[feed], pod->now_ms);
+		td_wave_plan_add_move(&pod->plan, names[feed]);
 	pod->dispatchers[feed].all -= (uint32_t)quota;
 	return quota;
 }
@@ -145,14 +147,14 @@ static void a_wave_that_moves_nothing_ends_after_ten_seconds(void **state)
 	td_wave_plan_done(&pod.plan);
 }
 
-static void moves_follow_for_as_long_as_earlier_moves_end(void **state)
+static void moves_follow_as_earlier_moves_end(void **state)
 {
 	struct pod pod = pod_with(0, 0, 10 * LIMIT);
 
 	(void)state;
 	pass(&pod);
 	assert_int_equal(move(&pod, D), LIMIT);
-	for (int second = 1; second <= 200; second++) {
+	for (int second = 1; second <= 40; second++) {
 		uint32_t finished = second % 20 ? 0 : 7;
 
 		assert_true(td_wave_plan_needs_count(&pod.plan));
@@ -189,7 +191,7 @@ static void a_stalled_changefeed_keeps_only_its_share(void **state)
 	pass(&pod);
 	assert_int_equal(move(&pod, D), 20);
 	assert_int_equal(move(&pod, A), (LIMIT - 20) / 2);
-	for (int second = 0; second < 100; second++) {
+	for (int second = 0; second < 50; second++) {
 		assert_int_equal(move(&pod, B), (LIMIT - 20) / 2);
 		count(&pod, A, 2 * LIMIT); /* with the moves of an earlier pod */
 		count(&pod, B, 0);
@@ -199,13 +201,71 @@ static void a_stalled_changefeed_keeps_only_its_share(void **state)
 	td_wave_plan_done(&pod.plan);
 }
 
-static void a_redo_log_has_the_limit_that_is_chosen_for_it(void **state)
+static void a_wave_with_a_redo_log_stays_whole_and_takes_no_share(void **state)
 {
-	struct pod pod = {.dispatchers = {{.all = 2 * LIMIT, .redo = LIMIT}}};
+	struct pod pod = pod_with(2 * LIMIT, 2 * LIMIT, 0);
+
+	(void)state;
+	pod.dispatchers[A].redo = LIMIT;
+	pass(&pod);
+	assert_int_equal(move(&pod, A), 2 * LIMIT);
+	assert_int_equal(move(&pod, B), LIMIT);
+	td_wave_plan_done(&pod.plan);
+}
+
+static void a_wave_that_trickles_ends_after_a_minute(void **state)
+{
+	struct pod pod = pod_with(10 * LIMIT, 0, 0);
 
 	(void)state;
 	pass(&pod);
-	assert_int_equal(move(&pod, A), TD_WAVE_LIMITS_REDO ? LIMIT : 2 * LIMIT);
+	assert_int_equal(move(&pod, A), LIMIT);
+	for (int second = 1; second <= 60; second++) {
+		count(&pod, A, LIMIT - 1);
+		pass(&pod);
+		assert_int_equal(move(&pod, A), second < 60);
+	}
+	assert_false(td_wave_plan_has_tables(&pod.plan));
+	td_wave_plan_done(&pod.plan);
+}
+
+static void no_wave_is_due_while_its_share_would_be_ten_or_less(void **state)
+{
+	enum { MANY = LIMIT + 1 };
+	static char texts[MANY][32];
+	static const char *feeds[MANY];
+	static struct td_dispatcher_counts dispatchers[MANY];
+	struct td_capture_load load = {.changefeeds = {feeds, feeds}, .dispatchers = dispatchers};
+	struct pod pod = pod_with(0, 0, 0);
+
+	(void)state;
+	for (int i = 0; i < MANY; i++) {
+		(void)snprintf(texts[i], sizeof(texts[i]), "default/%04d", i);
+		feeds[i] = texts[i];
+		dispatchers[i].all = 100;
+	}
+	for (size_t left = MANY; left; left--) {
+		load.changefeed_counts[TD_WORK_DISPATCHERS] = left;
+		td_wave_plan_observe(&pod.plan, &pod.config, &load);
+		assert_int_equal(td_wave_plan_has_tables(&pod.plan), LIMIT / left > 10);
+	}
+	td_wave_plan_done(&pod.plan);
+}
+
+static void a_count_waits_only_for_the_maintainers_of_unfinished_moves(void **state)
+{
+	const struct td_capture_load without_maintainers = {.changefeeds = {names}};
+	const struct td_capture_load with_that_of_a = {.changefeeds = {names}, .changefeed_counts = {1}};
+	struct pod pod = pod_with(LIMIT, LIMIT, 0);
+
+	(void)state;
+	pass(&pod);
+	assert_int_equal(move(&pod, A), LIMIT / 2);
+	td_wave_plan_begin_count(&pod.plan);
+	td_wave_plan_count(&pod.plan, &without_maintainers);
+	assert_true(td_wave_plan_awaits_count(&pod.plan));
+	td_wave_plan_count(&pod.plan, &with_that_of_a);
+	assert_false(td_wave_plan_awaits_count(&pod.plan));
 	td_wave_plan_done(&pod.plan);
 }
 
@@ -216,10 +276,13 @@ int main(void)
 		cmocka_unit_test(a_changefeed_stays_in_its_only_wave_until_it_has_left),
 		cmocka_unit_test(a_wave_waits_for_its_own_maintainer_and_keeps_its_share),
 		cmocka_unit_test(a_wave_that_moves_nothing_ends_after_ten_seconds),
-		cmocka_unit_test(moves_follow_for_as_long_as_earlier_moves_end),
+		cmocka_unit_test(moves_follow_as_earlier_moves_end),
 		cmocka_unit_test(an_old_or_missing_count_frees_no_move),
 		cmocka_unit_test(a_stalled_changefeed_keeps_only_its_share),
-		cmocka_unit_test(a_redo_log_has_the_limit_that_is_chosen_for_it),
+		cmocka_unit_test(a_wave_with_a_redo_log_stays_whole_and_takes_no_share),
+		cmocka_unit_test(a_wave_that_trickles_ends_after_a_minute),
+		cmocka_unit_test(no_wave_is_due_while_its_share_would_be_ten_or_less),
+		cmocka_unit_test(a_count_waits_only_for_the_maintainers_of_unfinished_moves),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

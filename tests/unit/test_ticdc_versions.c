@@ -48,11 +48,20 @@ static void the_rule_is_that_of_the_owners_version(void **state)
 
 static void only_known_versions_have_the_fix_for_moves(void **state)
 {
-	static const char *const fixed[] = {"v8.5.8",  "8.5.8",		  "v8.5.8-fips", "v8.5.8-12-g3f1c2ab",
-					    "v8.5.10", "v8.5.9-release.1"};
+	static const char *const fixed[] = {"v8.5.8",
+					    "8.5.8",
+					    "v8.5.8-fips",
+					    "v8.5.8-12-g3f1c2ab",
+					    "v8.5.10",
+					    "v8.5.9-release.1",
+					    "v8.5.9-20260728-c8d4d68"};
 	static const char *const others[] = {"v8.5.7",
 					     "v8.5.7-99-g3f1c2ab",
 					     "v8.5.8-release.1",
+					     "v8.5.8-gamma",
+					     "v8.5.8--g3f1c2ab",
+					     "v8.5.8-1-gamma",
+					     "v8.5.8-",
 					     "v8.5.8-20260728-c8d4d68",
 					     "v9.0.0-beta.2",
 					     "v26.3.4",
@@ -80,12 +89,25 @@ static void every_capture_needs_the_fix_for_moves(void **state)
 	}
 }
 
+static void a_capture_that_is_down_needs_no_fix(void **state)
+{
+	const struct td_probed_capture probed[] = {{.reachability = TD_PROBED_DOWN},
+						   {.reachability = TD_PROBED_ALIVE, .status.version = "v8.5.8"},
+						   {.reachability = TD_PROBED_SILENT}};
+	char lacking[TD_VERSION_MAX];
+
+	(void)state;
+	for (size_t count = 1; count <= COUNT(probed); count++)
+		assert_int_equal(td_versions_have_move_fix(probed, count, lacking), count == 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_rule_is_that_of_the_owners_version),
 		cmocka_unit_test(only_known_versions_have_the_fix_for_moves),
 		cmocka_unit_test(every_capture_needs_the_fix_for_moves),
+		cmocka_unit_test(a_capture_that_is_down_needs_no_fix),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,23 +6,20 @@
  *  - A batch needs a deadline or the quick drain, and takes redo dispatchers first.
  *  - A wave needs its setting or a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
  *    dispatchers first, and ends within a minute. Only its moves are exempt from the limits.
- *  - While a capture has the race between moves, a wave, a batch or a hand-off needs a setting that asks for it.
+ *  - While a running capture has the race between moves, a wave, a batch or a hand-off needs a setting that asks for it.
  *  - No move of a split table is requested where it cannot gain.
  *
  * A hand-off may burst. A daemon that restarts or takes over does not know the moves before it, so the limits are judged
  * only in lives with long scans, which have no such faults. */
 #include "truth.h"
 
-#include "moves/wave_plan.h"
-
 #define OWN_PACE 10 /* of TiCDC's drain: tables of a changefeed */
 #define BATCH_MAX 100
 #define STANDSTILL_MS SECONDS(60)
 #define SPLIT_MS SECONDS(120)
 #define WAVE_MS SECONDS(60)
-#define FITS_ONE_WAVE (PIECES / 2 <= TD_WAVE_MOVES_MAX) /* otherwise a pod's tables may follow earlier moves */
-#define FIXED_RELEASE 8					/* v8.5.8 has no race between moves */
-#define LIST_AGE_MS SECONDS(6)				/* the sidecar uses a list of tables for at most this long */
+#define FIXED_RELEASE 8	       /* v8.5.8 has no race between moves */
+#define LIST_AGE_MS SECONDS(6) /* the sidecar uses a list of tables for at most this long */
 
 static int64_t requested_ms[FEEDS][1 + TABLES]; /* of the last request, or 0 */
 static bool is_in_wave[FEEDS][1 + TABLES];
@@ -73,9 +70,12 @@ static int count_single_moves(int feed, int source)
 
 static bool has_racy_capture(void)
 {
-	for (int c = 0; c < world.ticdc.capture_count; c++)
-		if (world.ticdc.captures[c].listed && release_of(world.capture_pods[c]) < FIXED_RELEASE)
+	for (int c = 0; c < world.ticdc.capture_count; c++) {
+		const struct capture *capture = &world.ticdc.captures[c];
+
+		if (capture->listed && capture->runs && release_of(world.capture_pods[c]) < FIXED_RELEASE)
 			return true;
+	}
 	return false;
 }
 
@@ -203,7 +203,7 @@ static void judge_wave(const struct pod *pod, int feed, int number)
 		sim_fail("%s moves %s in a wave, which it must not get", pod->name, changefeed_names[feed]);
 	if (!wave_ms[pod->capture][feed])
 		wave_ms[pod->capture][feed] = sim_now_ms();
-	if (FITS_ONE_WAVE && !is_recent(wave_ms[pod->capture][feed], WAVE_MS))
+	if (!is_recent(wave_ms[pod->capture][feed], WAVE_MS))
 		sim_fail("the wave of %s does not end", pod->name);
 	if (world.ticdc.captures[pod->capture].liveness == 0 && world.ticdc.target != pod->capture)
 		sim_fail("the wave of %s comes before its drain", pod->name);
