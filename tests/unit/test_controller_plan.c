@@ -122,6 +122,8 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		pod->process = TD_PROCESS_ABSENT;
 	if (has(words, "unreachable"))
 		pod->process = TD_PROCESS_UNREACHABLE;
+	if (has(words, "not-asked"))
+		pod->process = TD_PROCESS_NOT_ASKED;
 	if (has(words, "due"))
 		pod->restart = TD_RESTART_DUE;
 	if (has(words, "awaits-successor"))
@@ -673,6 +675,46 @@ static void a_budget_keeps_no_pod_that_replication_needs_restarted(void **state)
 	assert_examples(examples, COUNT(examples));
 }
 
+static void a_failed_drain_is_repeated_while_its_pod_cannot_be_replaced(void **state)
+{
+	/* clang-format off */
+	static const struct example examples[] = {
+		{"behind a budget", ALL, "unready | bare marked failed retry-due", "budget", "Draining", DELETE, "is tried again"},
+		{"or a quota", ALL, "- | bare marked failed retry-due", "quota", "Draining", DELETE, ""},
+		{"after the rollout was stopped", LOOK, "unready | bare marked failed retry-due", "budget", "Draining", DELETE, ""},
+		{"for a user's restart", NEW, "unready | marked failed retry-due due", "budget", "Draining", DELETE, ""},
+		{"not before its time", ALL, "unready | bare marked failed", "budget", "Refused!", WAIT, ""},
+		{"not without the checks", ALL, "- | bare marked failed retry-due", "budget unchecked", "Refused!", WAIT, ""},
+		{"not if TiCDC has not begun it", ALL, "- | bare failed retry-due", "budget", "Refused!", WAIT, ""},
+		{"not for a stuck maintainer", ALL, "unready | old marked failed retry-due stuck", "budget", "Refused!", WAIT, "stalls"},
+		{"unless the coordinator is new", ALL, "unready | old marked failed retry-due stuck elected", "budget", "Draining", DELETE, ""},
+	};
+	/* clang-format on */
+
+	(void)state;
+	assert_examples(examples, COUNT(examples));
+}
+
+static void a_silent_pod_is_no_destination(void **state)
+{
+	/* clang-format off */
+	static const struct example examples[] = {
+		{"although it is Ready", NEW, KEPT "empty due | terminating with-work | unreachable", "budget", "Replacing", BYPASS, ""},
+		{"beside a rollout", ALL, "unreachable | terminating with-work | old marked drained empty", "budget", "Replacing", BYPASS, ""},
+		{"beside a capture that TiCDC has not marked", ALL, "unreachable | terminating with-work | old drained empty", "budget", "Replacing", BYPASS, ""},
+		{"nor for the work of a stuck pod", ALL, "unreachable | old marked failed stuck", "budget", "Refused!", WAIT, ""},
+		{"which a third pod can take", ALL, "- | unreachable | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
+		{"or a capture outside of the pods", ALL, "old marked failed stuck", "budget", "Replacing", BYPASS, ""},
+		{"a fourth pod responds", NEW, KEPT "empty due | terminating with-work | unreachable | -", "budget", "Refused!", WAIT, ""},
+		{"the pod was not asked", NEW, KEPT "empty due | terminating with-work | not-asked", "budget", "Refused!", WAIT, ""},
+		{"all pods are silent", NEW, KEPT "unreachable unreadable due | terminating with-work | unreachable", "budget", "Refused!", WAIT, ""},
+	};
+	/* clang-format on */
+
+	(void)state;
+	assert_examples(examples, COUNT(examples));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -690,6 +732,8 @@ int main(void)
 		cmocka_unit_test(every_situation_has_a_reason_and_a_message_with_known_placeholders),
 		cmocka_unit_test(a_pod_with_a_stuck_maintainer_is_replaced_with_its_work),
 		cmocka_unit_test(a_budget_keeps_no_pod_that_replication_needs_restarted),
+		cmocka_unit_test(a_failed_drain_is_repeated_while_its_pod_cannot_be_replaced),
+		cmocka_unit_test(a_silent_pod_is_no_destination),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

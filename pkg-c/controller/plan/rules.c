@@ -213,12 +213,19 @@ bool td_has_stuck_maintainer(const struct td_pod_snapshot *pod)
 	return pod->maintainers == TD_MAINTAINER_STUCK && td_replacement_started(pod);
 }
 
-static bool is_destination(const struct td_pod_snapshot *pod)
+/* True if the pod can take work. Kubernetes shows a pod on a dead node as Ready for a while, so a
+ * silent pod does not count. But silence says nothing if the drained pod is silent too, as behind a
+ * NetworkPolicy. */
+static bool is_destination(const struct td_pod_snapshot *pod, const struct td_pod_snapshot *drained)
 {
-	bool is_silent =
-		pod->process == TD_PROCESS_UNREACHABLE || pod->process == TD_PROCESS_NOT_ASKED;
+	bool reaches_ticdc =
+		drained->process == TD_PROCESS_ALIVE || drained->process == TD_PROCESS_DRAINED;
+	bool is_unknown = pod->process == TD_PROCESS_NOT_ASKED ||
+			  (pod->process == TD_PROCESS_UNREACHABLE && !reaches_ticdc);
 
-	return !pod->terminating && (pod->process == TD_PROCESS_ALIVE || (is_silent && pod->ready));
+	if (pod == drained || pod->terminating)
+		return false;
+	return pod->process == TD_PROCESS_ALIVE || (is_unknown && pod->ready);
 }
 
 /* True if a terminating pod has work that only the replacement of the drained pod could take. */
@@ -232,7 +239,7 @@ static bool strands_terminating_pod(const struct td_snapshot *snapshot,
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 
 		needs_destination |= pod->needs_destination;
-		has_destination |= pod != drained && is_destination(pod);
+		has_destination |= is_destination(pod, drained);
 	}
 	return needs_destination && !has_destination;
 }
@@ -266,13 +273,21 @@ static bool has_held_pod(const struct td_snapshot *snapshot)
 static bool others_can_take_over(const struct td_snapshot *snapshot,
 				 const struct td_pod_snapshot *stuck)
 {
+	bool has_silent_pod = false;
+	bool has_destination = false;
+
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 		bool is_leaving = pod->terminating && !is_held_by_hook(pod);
 
 		if (pod != stuck && (!pod->ready || is_leaving))
 			return false;
+		has_silent_pod |= pod->process == TD_PROCESS_UNREACHABLE;
+		has_destination |= is_destination(pod, stuck);
 	}
+	/* The capture that TiCDC still lists may be that of the silent pod. */
+	if (has_silent_pod && !has_destination)
+		return false;
 	return !td_pod_is_missing(snapshot) && snapshot->ticdc.has_destination;
 }
 

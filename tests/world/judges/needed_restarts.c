@@ -2,7 +2,8 @@
  *
  *  - Such a restart comes soon, whatever a budget says. A terminating pod without a destination waits for it (gate.c).
  *  - In no other case does the controller delete a pod, and never before a budget has refused its eviction.
- *  - A terminating pod with a stuck maintainer is let go. */
+ *  - A terminating pod with a stuck maintainer is let go.
+ *  - Until the restart, the drain is repeated for each new coordinator, which places no maintainer before that. */
 #include "restarts.h"
 #include "rollout.h"
 
@@ -11,13 +12,14 @@
 #define LET_GO_MS SECONDS(25)  /* of the 30 s by which such a changefeed may resume later than without a hook */
 #define RESTART_MS SECONDS(40) /* a survey, the checks, and an election that voids the proof */
 #define REPORT_MS SECONDS(5)   /* the controller learns from a report that a pod waits */
+#define FROZEN_MS SECONDS(60)  /* a drain fails just after the election, and is retried */
 
 static struct need {
 	/* The last time at which each of these was true. */
 	int64_t refused_ms, allowed_ms, awaited_ms, stranded_by_us_ms;
 	/* The last time at which the pod's sidecar could not see a stuck maintainer. */
 	int64_t unseen_ms;
-	struct span unmet;
+	struct span unmet, frozen;
 	bool was_deleted;
 } needs[PODS_MAX];
 
@@ -146,6 +148,27 @@ int64_t stranded_by_us_ms(const struct pod *pod)
 	return need_of(pod)->stranded_by_us_ms;
 }
 
+/* True if a changefeed lacks its maintainer, because the coordinator knows of no drain of this draining pod. */
+static bool freezes_scheduling(const struct pod *pod)
+{
+	bool knows_no_drain = world.ticdc.arch == NATIVE && cluster_has_coordinator() && world.ticdc.target == NOBODY;
+
+	if (!knows_no_drain || !is_draining(pod) || !has_destination(pod))
+		return false;
+	for (int i = 0; i < PIECES; i += 1 + TABLES)
+		if (world.ticdc.pieces[i].at == NOBODY && world.ticdc.pieces[i].to == NOBODY)
+			return true;
+	return false;
+}
+
+static void judge_scheduling(const struct pod *pod)
+{
+	bool is_followed = is_ours_to_restart(pod) && world.release.template && !is_in_listed_gap(pod);
+
+	if (outlasts(&need_of(pod)->frozen, is_followed && freezes_scheduling(pod), FROZEN_MS))
+		sim_fail("rule 2: TiCDC places no maintainer, because the drain of %s is not repeated", pod->name);
+}
+
 void judge_needed_restarts(void)
 {
 	FOR_EACH_REPLICA (pod) {
@@ -156,6 +179,7 @@ void judge_needed_restarts(void)
 		if (has_other_pod(pod, may_wait))
 			need->awaited_ms = sim_now_ms();
 		judge_terminating_pod(pod);
+		judge_scheduling(pod);
 		if (outlasts(&need->unmet, must_restart(pod) && world.release.template && !is_in_listed_gap(pod),
 			     RESTART_MS))
 			sim_fail("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
