@@ -6,6 +6,7 @@
 #include "api/pod.h"
 #include "base/hash.h"
 #include "coordinator/holdup.h"
+#include "drain/full_stop.h"
 
 #include <string.h>
 
@@ -13,6 +14,8 @@
 #define TURN_MS 120000
 /* A restarted pod that has not been replaced this long after its end counts as scaled in. */
 #define REPLACEMENT_MS 420000
+/* A pod that shows signs of a scale-in gets only this long to be replaced. */
+#define SCALE_IN_MS 10000
 /* A wait for the same pod gets a Warning after the first of these times. The Warning is repeated
  * before its Event expires. */
 #define LONG_WAIT_MS 300000
@@ -84,6 +87,39 @@ static bool has_pod_or_replacement(const struct td_context *context,
 	return false;
 }
 
+/* True if a report shows that a later pod of the same name has terminated, too. */
+static bool replacement_has_left(const struct td_context *context,
+				 const struct td_drainrequest *request)
+{
+	const struct td_kube_object *object;
+
+	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
+		const struct td_drainrequest *report = td_drainrequest_of(object);
+		bool is_of_other_pod =
+			report->report_of[0] && strcmp(report->report_of, request->taken_by) != 0;
+		bool is_later = report->created_wall_ms >
+				td_max_ms(request->created_wall_ms, request->began_wall_ms);
+
+		if (is_of_other_pod && is_later && strcmp(report->pod, request->pod) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* True if the request's restart does not explain why its pod is missing, and a scale-in does. A
+ * sidecar may not read the pods' owner, so it cannot be sure. */
+static bool seems_scaled_in(const struct td_context *context, const struct td_drainrequest *request)
+{
+	int64_t age_ms = td_loop_wall_ms(context->loop) - request->finished_wall_ms;
+	int64_t due_wall_ms = request->kept_since_wall_ms + request->restart_s * 1000;
+
+	if (!request->is_finished || age_ms < SCALE_IN_MS)
+		return false;
+	if (td_higher_ordinal_stays(context->pods, request->pod))
+		return false;
+	return request->finished_wall_ms < due_wall_ms || replacement_has_left(context, request);
+}
+
 /* Returns a restarted pod whose replacement has yet to be created, or "". */
 static const char *find_missing_pod(const struct td_context *context)
 {
@@ -92,7 +128,9 @@ static const char *find_missing_pod(const struct td_context *context)
 	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
 		const struct td_drainrequest *request = td_drainrequest_of(object);
 
-		if (is_recent_restart(context, object) && !has_pod_or_replacement(context, request))
+		if (!is_recent_restart(context, object) || has_pod_or_replacement(context, request))
+			continue;
+		if (!seems_scaled_in(context, request))
 			return request->pod;
 	}
 	return "";

@@ -2,7 +2,10 @@
 #include "drain_cluster.h"
 #include "drain_objects.h"
 
+#include "base/date.h"
 #include "drain/restart_queue.h"
+
+#include <time.h>
 
 #define HEALTHY(n) POD(n, "", RUNS, RUNS, READY)
 #define UNREADY(n) POD(n, "", RUNS, DOWN, NOT_READY)
@@ -128,6 +131,49 @@ static void a_queue_that_advances_gets_no_warning(void **state)
 	stop(&test);
 }
 
+#define REPORT_AT(uid, time)                                                                                                \
+	",{'metadata':{'name':'z','uid':'z','creationTimestamp':'2026-01-01T" time ":00Z'},"                                \
+	"'spec':{'podName':'ticdc-1','podUID':'" uid "'}}"
+
+/* In each row, ticdc-1 was kept for a minute, and has just gone. */
+static void a_pod_that_was_scaled_in_is_not_awaited(void **state)
+{
+	static const struct {
+		const char *name, *pods, *report;
+		int hold_s, later_s;
+		bool waits;
+	} rows[] = {
+		{"gone before its restart was due", HEALTHY(0), "", 3600, 12, false},
+		{"its owner has a moment to replace it", HEALTHY(0), "", 3600, 5, true},
+		{"a higher ordinal stays", HEALTHY(0) "," HEALTHY(2), "", 3600, 200, true},
+		{"restarted on time", HEALTHY(0), "", 30, 200, true},
+		{"its replacement has gone, too", HEALTHY(0), REPORT_AT("later", "10:05"), 30, 12, false},
+		{"the pod's own report", HEALTHY(0), REPORT_AT("u-1", "10:05"), 30, 200, true},
+		{"an earlier pod's report", HEALTHY(0), REPORT_AT("earlier", "09:00"), 30, 200, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		char kept[TD_TIME_TEXT_MAX], gone[TD_TIME_TEXT_MAX], drains[1024];
+		struct timespec now;
+		struct test test;
+
+		assert_int_equal(clock_gettime(CLOCK_REALTIME, &now), 0);
+		td_time_format((now.tv_sec - 60) * 1000, kept);
+		td_time_format(now.tv_sec * 1000, gone);
+		td_snprintf_utf8(
+			drains, sizeof(drains),
+			OWN REQUEST_AT(1, 4, "'restartAfterSeconds':%d,",
+				       "'phase':'Drained','selector':'app=ticdc','podUID':'u-1',"
+				       "'startTime':'2026-01-01T10:01:00Z','keptSince':'%s','completionTime':'%s'") "%s",
+			rows[i].hold_s, kept, gone, rows[i].report);
+		start(&test, rows[i].pods, drains);
+		if (strcmp(reconcile_for(&test, rows[i].later_s)->pod_away, rows[i].waits ? "ticdc-1" : "") != 0)
+			fail_msg("%s", rows[i].name);
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -135,6 +181,7 @@ int main(void)
 		cmocka_unit_test(each_unserved_request_loses_its_turn_after_two_minutes),
 		cmocka_unit_test(a_long_wait_for_a_pod_costs_no_turn_and_gets_a_warning),
 		cmocka_unit_test(a_queue_that_advances_gets_no_warning),
+		cmocka_unit_test(a_pod_that_was_scaled_in_is_not_awaited),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
