@@ -234,7 +234,7 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 				"shutdownGracePeriod and the Helm value nodeShutdownSeconds");
 	test.pod.is_grace_cut = true;
 	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, less than in its spec. "
-				"Next time, do not override its grace period");
+				"If that was intended, there is nothing to change");
 	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "were not moved. Create a new DrainRequest with a longer timeoutSeconds");
 }
