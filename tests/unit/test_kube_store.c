@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "api/drainrequest.h"
+#include "api/pod.h"
 #include "base/buf.h"
 #include "kube/store.h"
 
@@ -88,12 +90,34 @@ static void store_keeps_one_object_of_each_name(void **state)
 	assert_int_equal(store.count, 0);
 }
 
+static void assert_objects_fit(size_t count, int name_length, size_t value_size)
+{
+	json_t *json = json_pack("{s:{s:o, s:o, s:s}}", "metadata", "name", json_sprintf("%0*d", name_length, 0), "uid",
+				 json_sprintf("%036d", 0), "resourceVersion", "1234567890");
+	struct td_store store = {0};
+	struct td_error err;
+
+	assert_null(td_store_put(&store, td_kube_object_new(json, value_size, &err)));
+	assert_in_range(count, 1, (18u << 20) / store.bytes);
+	td_store_done(&store);
+	json_decref(json);
+}
+
+/* The figures are those of docs/reference/limits.md. */
+static void the_documented_numbers_of_objects_fit_into_the_cache(void **state)
+{
+	(void)state;
+	assert_objects_fit(33000, 22, sizeof(struct td_pod));
+	assert_objects_fit(17000, 63, sizeof(struct td_drainrequest));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(object_keeps_its_names_and_room_for_a_value),
 		cmocka_unit_test(object_needs_a_name),
 		cmocka_unit_test(store_keeps_one_object_of_each_name),
+		cmocka_unit_test(the_documented_numbers_of_objects_fit_into_the_cache),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
