@@ -1,6 +1,6 @@
 # Three TiCDC captures with the sidecar. docs/sidecar-alone.md has the steps.
 # For your own StatefulSet, copy each entry that has the comment "drain:", with all that is nested in it.
-# To use this file as it is, set the sidecar's image and PD's address.
+# For a new StatefulSet, set the sidecar's image and PD's address, and enable podManagementPolicy.
 apiVersion: v1
 kind: Service
 metadata:
@@ -20,6 +20,8 @@ metadata:
 spec:
   serviceName: ticdc-peer
   replicas: 3
+  # Enable the next line for a new StatefulSet. Kubernetes refuses to change it in an existing one: see docs/tasks.md#make-a-statefulset-parallel.
+  # podManagementPolicy: Parallel
   selector:
     matchLabels:
       app.kubernetes.io/component: ticdc

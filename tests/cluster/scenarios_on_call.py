@@ -19,7 +19,7 @@ def stop_a_running_rollout(world):
              120)
     run(world, "operations.md", "Stop the rollout")
     world.wait_reason("OnlyNewPods", timeout=180)
-    run(world, "operations.md", "Stop the rollout", index=1)
+    run(world, "operations.md", "Make the switches last")
     assert len(world.sidecars()) < world.count
     world.wait_settled()
 
@@ -27,15 +27,10 @@ def stop_a_running_rollout(world):
 def switch_off_and_on(world):
     run(world, "operations.md", "Switch it off", index=1)
     wait_for("a new pod gets no sidecar", lambda: world.would_be() == ["ticdc"], 60)
+    switch_on, = guide.blocks("operations.md")["Switch everything on again"]
+    guide.run(switch_on.replace("MODE=AllPods", "MODE=NewPods"), world.namespace)
     run(world, "tasks.md", "Change a value")
     wait_for("a new pod gets the sidecar again", lambda: "ticdc-drain" in world.would_be(), 60)
-
-
-def stop_without_helm(world):
-    world.kubectl("patch", "sidecartemplate", "ticdc-drain", "--type=merge", "-p", '{"spec":{"rollout":"Look"}}')
-    run(world, "operations.md", "Stop the rollout")
-    assert world.template()["spec"]["rollout"] == "NewPods"
-    run(world, "operations.md", "Stop the rollout", index=1)
 
 
 def drain_by_hand(world):
@@ -79,7 +74,6 @@ def scenario_on_call_guide(name):
         switch_off_and_on(world)
         drain_by_hand(world)
         let_a_drained_pod_stop(world)
-        stop_without_helm(world)
         renew_the_token(world)
         return world.finish()
 
@@ -131,7 +125,7 @@ def scenario_on_call_switches_the_drains_off(name):
         wait_for("the alert has its series", lambda: exports_an_undrained_stop(world), 30)
         world.wait_settled()
 
-        change_settings(world, switch_off.replace("maxDrainSeconds=0", "maxDrainSeconds=null"))
+        change_settings(world, guide.blocks("operations.md")["Switch everything on again"][0])
         pod = world.pod("ticdc-0")
         expect_drained(world, "maxDrainSeconds=null", pod, delete(world, pod))
         assert world.early_releases() == [stop], world.early_releases()

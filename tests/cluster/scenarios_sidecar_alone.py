@@ -14,15 +14,15 @@ from scenarios_rollout import ticdc
 from scenarios_stops import expect_drained
 from scenarios_upgrade import delete_a_pod
 from schedule import OWN_CLUSTER, runs
-from world import ROOT, SIM_IMAGE, SYSTEM, SYSTEM_NAMESPACE, World, kubectl
+from world import ROOT, SIM_IMAGE, SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
 
 EXAMPLE = ROOT / "manifests" / "statefulset.yaml"
 STEPS = guide.blocks("sidecar-alone.md")
 
 
-def example(world):
+def example(world, path=EXAMPLE):
     """The Service and the StatefulSet of the example. Only TiCDC's image and command differ."""
-    parsed = world.kubectl("apply", "-f", str(EXAMPLE), "--dry-run=client", "-o", "json")
+    parsed = world.kubectl("apply", "-f", str(path), "--dry-run=client", "-o", "json")
     service, statefulset = json.loads(parsed)["items"]
     for item in service, statefulset:
         del item["metadata"]["annotations"]  # kubectl's record of this dry run
@@ -103,9 +103,36 @@ def scenario_sidecar_alone(name):
         world.follow("Remove")
         world.wait_settled()
         assert world.early_releases() == undrained, world.early_releases()
-        left = world.kubectl("get", "pods,serviceaccounts,roles,rolebindings,leases,crds", "-o", "json")
+        left = world.kubectl("get", "pods,serviceaccounts,roles,rolebindings,leases,configmaps,crds", "-o", "json")
         assert "ticdc-drain" not in left, left
         return world.rows
+
+
+def policy_of(statefulset):
+    return statefulset["spec"].get("podManagementPolicy")
+
+
+@runs(on=("1.34",), seconds=90)
+def scenario_example_becomes_parallel(name):
+    """The example still fits an OrderedReady StatefulSet. The page's steps change that policy, and restart no pod."""
+    with Alone(name) as world:
+        new_file = FOLDER / f"{name}.yaml"
+        guide.run(STEPS["A new StatefulSet"][0], name, FILE=str(new_file))
+        existing, new = example(world), example(world, new_file)
+        assert (policy_of(existing[1]), policy_of(new[1])) == (None, "Parallel")
+        world.kubectl("apply", "-f", str(ROOT / "manifests" / "rbac.yaml"))
+        world.write(existing)
+        world.follow("Edit your StatefulSet")
+        world.wait_settled()
+
+        before = world.pods()
+        world.run(guide.blocks("tasks.md")["Make a StatefulSet Parallel"][0])
+        assert policy_of(world.statefulset()) == "Parallel"
+        world.write(new)
+        world.follow("Edit your StatefulSet")
+        wait_for("the pods are adopted", lambda: world.statefulset()["status"].get("updatedReplicas") == 3, 60)
+        assert ticdc(world.pods()) == ticdc(before)
+        return world.finish()
 
 
 def apply_as_the_last_release(world):
