@@ -301,22 +301,6 @@ has_labels() {
   done
 }
 
-# Sets api_root, the prefix for `kubectl --raw`. The server's address may have a path, as Rancher's
-# has. Older kubectls drop that path, and would reach another cluster; newer ones keep it.
-find_api_root() {
-  api_root=''
-  server=$(query 'jsonpath=<text>{.clusters[0].cluster.server}<end>' \
-    config view --minify 2>/dev/null)
-  server=${server#*://}
-  server=${server%/}
-  contains "$server" / || return 0
-  if response=$(kube get --raw "/${server#*/}/api" 2>&1); then
-    api_root=/${server#*/}
-  elif ! contains "$response" '(NotFound)' && ! contains "$response" '(Forbidden)'; then
-    die "$response"
-  fi
-}
-
 # Reads the release, its StatefulSets and its pods, for check, rollout and upgrade.
 read_state() {
   find_api_root
@@ -839,6 +823,10 @@ old_check() {
   check_surroundings
   text_image=$new_image
   check_image
+  check_pod_management
+  if check_settings | grep .; then
+    failed=1
+  fi
   if [ "$failed" != 0 ]; then
     say "NEXT   fix what is WRONG, and check again: $plugin check${target:+ $target}"
   elif [ "$old_count/$managed" = 0/yes ]; then

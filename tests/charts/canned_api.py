@@ -38,6 +38,7 @@ class CannedApi(http.server.ThreadingHTTPServer):
         self.webhook, self.mirror, self.prefix, self.written = False, "", "", []
         self.policies, self.adds, self.refuse, self.made, self.broken = False, True, lambda pod: None, [], None
         self.forbidden, self.drained, self.logs, self.asked, self.controller = set(), {}, {}, [], lambda: None
+        self.metrics = {}  # by "scheme:pod:port"
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()  # shutdown waits for that poll
 
     def add(self, plural, name, **parts):
@@ -259,6 +260,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if match["proxy"] and "pods/proxy" in self.server.forbidden:
             refusal = f'pods "{match["name"]}" is forbidden: User "x" cannot get resource "pods/proxy"'
             return 403, {"reason": "Forbidden", "message": refusal}
+        if match["proxy"] == "metrics" and match["name"] in self.server.metrics:
+            return 200, self.server.metrics[match["name"]]
         if match["proxy"]:
             return (200, {"version": "v8.5.7"}) if match["name"] in self.server.answers else (503, {"reason": "ServiceUnavailable", "message": "refused"})
         if match["name"]:

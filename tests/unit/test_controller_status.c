@@ -207,6 +207,38 @@ static void a_pruned_injection_time_is_stored_once_the_crd_has_it(void **state)
 	stop(&test);
 }
 
+static void drains_that_are_off_change_only_the_message(void **state)
+{
+	static const enum td_situation situations[] = {TD_SITUATION_COMPLETE, TD_SITUATION_POD_TERMINATING,
+						       TD_SITUATION_TEMPLATE_OUTDATED};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(situations) / sizeof(situations[0]); i++) {
+		struct td_config config = {.pod_name = (char *)"controller",
+					   .max_drain_seconds = {.is_set = true, .value = 90}};
+		struct td_sidecartemplate before;
+		struct test test = {0};
+
+		start(&test);
+		test.context.config = &config;
+		test.plan.situation = situations[i];
+		td_queue_add(&test.queue);
+		peer_run_for(&test.peer, 10000);
+		assert_null(strstr(td_json_get_string_or(test.stored, "status.message", ""), "maxDrainSeconds"));
+		before = test.cached.template;
+
+		config.max_drain_seconds.value = 0;
+		td_queue_add(&test.queue);
+		peer_run_for(&test.peer, 10000);
+		assert_non_null(strstr(td_json_get_string_or(test.stored, "status.message", ""), "maxDrainSeconds=0"));
+		assert_string_equal(test.cached.template.reason, before.reason);
+		for (int type = 0; type < TD_CONDITION_COUNT; type++)
+			assert_int_equal(test.cached.template.last_transition[type].status,
+					 before.last_transition[type].status);
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -216,6 +248,7 @@ int main(void)
 		cmocka_unit_test(the_refusal_mark_stays_until_admission_is_checked),
 		cmocka_unit_test(a_new_injection_time_is_written_and_restored),
 		cmocka_unit_test(a_pruned_injection_time_is_stored_once_the_crd_has_it),
+		cmocka_unit_test(drains_that_are_off_change_only_the_message),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -196,6 +196,17 @@ static void append_note(const struct td_snapshot *snapshot, const struct td_stor
 				 snapshot->several_clusters->message);
 }
 
+/* Says in every state that the drains are off. This goes first, because a command must end the
+ * message. */
+static void prepend_drains_off(char message[TD_PLAN_MESSAGE_MAX])
+{
+	char rest[TD_PLAN_MESSAGE_MAX];
+
+	(void)td_strlcpy_utf8(rest, sizeof(rest), message);
+	td_snprintf_utf8(message, TD_PLAN_MESSAGE_MAX, "drains are off (maxDrainSeconds=0); %s",
+			 rest);
+}
+
 static struct td_status_summary summarize(const struct td_sidecartemplate_status *status,
 					  const struct td_plan *plan)
 {
@@ -374,6 +385,8 @@ enum td_status_sync td_status_sync(struct td_template_writer *writer,
 	status.namespace_ = writer->queue->context->namespace_;
 	if (td_situation_health(plan->situation) == TD_HEALTH_READY)
 		append_note(report->snapshot, stored, status.namespace_, message);
+	if (td_config_stops_at_once(writer->queue->context->config))
+		prepend_drains_off(message);
 	compose(report, stored, &status);
 	summary = summarize(&status, plan);
 	has_changed = summary.key != writer->written.key ||

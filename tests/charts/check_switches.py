@@ -1,0 +1,100 @@
+"""What the charts and the plugin say about drains that are off, refused settings, and two OrderedReady pods."""
+import unittest
+
+import check_system
+from check_plugin import Managed
+from check_values import notes
+from rendering import CHART, template, values
+
+OFF = "WRONG  the drains are switched off"
+REFUSED = "WRONG  the sidecars of these pods refuse their settings"
+BEFORE, CHANGED, AFTER = (f"2030-01-01T00:0{minute}:00Z" for minute in (1, 2, 3))
+
+
+class SwitchValues(unittest.TestCase):
+    def test_the_notes_warn_only_of_drains_that_are_off(self):
+        for option in "--set", "--set-json":
+            said = notes(CHART, option, "maxDrainSeconds=0")
+            self.assertRegex(said, "WARNING: the drains are switched off(?s:.*) --set maxDrainSeconds=null\n")
+        for limit in "null", "90":
+            self.assertNotIn("switched off", notes(CHART, f"--set=maxDrainSeconds={limit}"))
+
+    def test_an_unknown_value_is_ignored_only_if_it_is_null(self):
+        """Helm stores the null that removes a later version's value, and passes it to the older chart."""
+        for render, usual in (template, []), (check_system.template, [check_system.ISSUER]):
+            names = "later", "image.later", "tag"
+            done = render(*usual, *values(*(f"{name}=null" for name in names)))
+            self.assertEqual((done.returncode, done.stdout), (0, render(*usual).stdout), done.stderr)
+            for name in names:
+                said = render(*usual, *values(f"{name}=false")).stderr
+                self.assertRegex(said, "Unknown Helm value|later.*no such value")
+        self.assertEqual(template("--set=resources.later=null").stdout, template().stdout)
+
+
+class SwitchCheck(Managed):
+    def setUp(self):
+        super().setUp()
+        self.install()
+        self.template = self.bring_template(rollout="AllPods")
+        for pod in self.ticdc_pods():
+            self.api.replace(pod)
+        self.release, = self.api.objects["configmaps"]
+        self.written_by("Update")
+
+    def written_by(self, operation):
+        """Helm 3 updates its objects, and Helm 4 applies them."""
+        self.release["metadata"]["managedFields"] = [
+            {"manager": "helm", "operation": operation, "time": CHANGED, "fieldsV1": {"f:data": {"f:pod.yaml": {}}}}]
+
+    def check(self, settings=""):
+        self.release["data"]["settings.yaml"] = settings
+        done = self.run_plugin("check", way=1)
+        self.assertEqual((done.returncode, done.stderr), (int("WRONG" in done.stdout), ""), done.stdout)
+        return done.stdout
+
+    def warn(self, time, uid="uid-of-ticdc-0-new"):
+        self.api.add("events", time, reason="WrongSettings", lastTimestamp=time, involvedObject={"uid": uid})
+
+    def test_drains_that_are_off_fail_with_the_cure(self):
+        said = self.check("log-level: info\nmax-drain-seconds: 0\n")
+        self.assertRegex(said, f"{OFF}.*\n.*helm upgrade .* --set maxDrainSeconds=null\n")
+        self.assertEqual(self.both_ways("check"), said)
+        self.assertIn("maxDrainSeconds=0", self.both_ways("status"))
+
+    def test_each_spelling_of_the_setting(self):
+        for text in 'max-drain-seconds:  "0" # incident\r\n', '{"log-level": "info", "max-drain-seconds": 0}':
+            self.assertIn(OFF, self.check(text))
+        self.assertIn("PASSED", self.check("# max-drain-seconds: 0\nmax-drain-seconds: 90"))
+        self.assertNotIn("maxDrainSeconds", self.both_ways("status"))
+
+    def test_the_cure_keeps_the_other_switches(self):
+        self.written_by("Apply")
+        cure = "--force-conflicts --set maxDrainSeconds=null,sidecarTemplate.rollout="
+        self.template["spec"]["rollout"] = "NewPods"
+        self.assertIn(f"{cure}NewPods\n", self.check("max-drain-seconds: 0"))
+        self.api.objects["sidecartemplates"].clear()
+        self.assertIn(f"{cure}Look\n", self.check("max-drain-seconds: 0"))
+
+    def test_the_metric_decides_whether_settings_are_refused(self):
+        self.warn(AFTER)
+        self.api.metrics = {f"http:ticdc-{n}:8320": f"ticdc_drain_settings_ok {1 - n}\n" for n in (0, 1)}
+        said = self.check("max-drain-seconds: 90\nmax-drain-seconds: 0")
+        self.assertRegex(said, f"{REFUSED}.*: ticdc-1\n")
+        self.assertNotIn(OFF, said)
+        self.api.metrics["http:ticdc-1:8320"] = "ticdc_drain_settings_ok 1\n"
+        self.assertIn("PASSED", self.check())
+
+    def test_without_the_metric_only_current_events_count(self):
+        self.api.forbidden.add("pods/proxy")
+        self.warn(BEFORE)
+        self.warn(AFTER, uid="of-an-earlier-pod")
+        self.assertIn("PASSED", self.both_ways("check"))
+        self.warn(CHANGED)
+        self.assertRegex(self.both_ways("check"), f"{REFUSED}.*: ticdc-0\n")
+
+    def test_two_ordered_pods_get_a_note(self):
+        for policy, replicas, warns in ("OrderedReady", 2, True), ("OrderedReady", 3, False), ("Parallel", 2, False):
+            self.set["spec"].update(podManagementPolicy=policy, replicas=replicas)
+            said = self.check()
+            self.assertEqual("OrderedReady" in said, warns, said)
+            self.assertIn("PASSED", said)
