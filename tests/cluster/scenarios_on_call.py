@@ -24,13 +24,22 @@ def stop_a_running_rollout(world):
     world.wait_settled()
 
 
+def injects(world):
+    """Tries a real pod that is never scheduled, because in the mode Look a dry run still gets the sidecar."""
+    world.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "trial", "labels": world.labels},
+                 "spec": {**world.bare_pod(), "schedulerName": "none"}})
+    containers = [container["name"] for container in world.pod("trial")["spec"]["containers"]]
+    world.kubectl("delete", "pod", "trial")
+    return "ticdc-drain" in containers
+
+
 def switch_off_and_on(world):
     run(world, "operations.md", "Switch it off", index=1)
-    wait_for("a new pod gets no sidecar", lambda: world.would_be() == ["ticdc"], 60)
+    wait_for("a new pod gets no sidecar", lambda: not injects(world), 60)
     switch_on, = guide.blocks("operations.md")["Switch everything on again"]
     guide.run(switch_on.replace("MODE=AllPods", "MODE=NewPods"), world.namespace)
     run(world, "tasks.md", "Change a value")
-    wait_for("a new pod gets the sidecar again", lambda: "ticdc-drain" in world.would_be(), 60)
+    wait_for("a new pod gets the sidecar again", lambda: injects(world), 60)
 
 
 def drain_by_hand(world):

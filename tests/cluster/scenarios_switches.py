@@ -4,6 +4,7 @@ import re
 
 import guide
 from machine import CACHE, ENVIRONMENT
+from scenarios_on_call import injects
 from scenarios_rollout import CHART, Rollout, ticdc
 from scenarios_upgrade import delete_a_pod
 from schedule import runs
@@ -61,7 +62,7 @@ def stop_a_rollout(world, switches, values):
     world.wait_ready()
     world.wait_settled()
     assert ticdc(world.pods()[:-1]) == untouched
-    assert ("ticdc-drain" in world.would_be()) == (stopped[0] == "NewPods")
+    assert injects(world) == (stopped[0] == "NewPods")
     world.paste(DELIVER)
     assert "the drains are switched off" in world.check()
 
