@@ -87,37 +87,42 @@ static bool has_pod_or_replacement(const struct td_context *context,
 	return false;
 }
 
-/* True if a report shows that a later pod of the same name has terminated, too. */
-static bool replacement_has_left(const struct td_context *context,
-				 const struct td_drainrequest *request)
+/* Returns the newest report of a later pod with the name of the request's pod, or NULL. */
+static const struct td_drainrequest *
+find_report_of_replacement(const struct td_context *context, const struct td_drainrequest *request)
 {
+	int64_t newest_wall_ms = td_max_ms(request->created_wall_ms, request->began_wall_ms);
+	const struct td_drainrequest *newest = NULL;
 	const struct td_kube_object *object;
 
 	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
 		const struct td_drainrequest *report = td_drainrequest_of(object);
 		bool is_of_other_pod =
 			report->report_of[0] && strcmp(report->report_of, request->taken_by) != 0;
-		bool is_later = report->created_wall_ms >
-				td_max_ms(request->created_wall_ms, request->began_wall_ms);
+		bool is_later = report->created_wall_ms > newest_wall_ms;
 
-		if (is_of_other_pod && is_later && strcmp(report->pod, request->pod) == 0)
-			return true;
+		if (is_of_other_pod && is_later && strcmp(report->pod, request->pod) == 0) {
+			newest = report;
+			newest_wall_ms = report->created_wall_ms;
+		}
 	}
-	return false;
+	return newest;
 }
 
 /* True if the request's restart does not explain why its pod is missing, and a scale-in does. A
  * sidecar may not read the pods' owner, so it cannot be sure. */
 static bool seems_scaled_in(const struct td_context *context, const struct td_drainrequest *request)
 {
-	int64_t age_ms = td_loop_wall_ms(context->loop) - request->finished_wall_ms;
+	const struct td_drainrequest *report = find_report_of_replacement(context, request);
+	const struct td_drainrequest *last_drain = report ? report : request;
+	int64_t age_ms = td_loop_wall_ms(context->loop) - last_drain->finished_wall_ms;
 	int64_t due_wall_ms = request->kept_since_wall_ms + request->restart_s * 1000;
 
-	if (!request->is_finished || age_ms < SCALE_IN_MS)
+	if (!request->is_finished || !last_drain->is_finished || age_ms < SCALE_IN_MS)
 		return false;
 	if (td_higher_ordinal_stays(context->pods, request->pod))
 		return false;
-	return request->finished_wall_ms < due_wall_ms || replacement_has_left(context, request);
+	return report || request->finished_wall_ms < due_wall_ms;
 }
 
 /* Returns a restarted pod whose replacement has yet to be created, or "". */

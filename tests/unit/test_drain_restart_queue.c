@@ -131,11 +131,12 @@ static void a_queue_that_advances_gets_no_warning(void **state)
 	stop(&test);
 }
 
+/* The test adds the status. */
 #define REPORT_AT(uid, time)                                                                                                \
-	",{'metadata':{'name':'z','uid':'z','creationTimestamp':'2026-01-01T" time ":00Z'},"                                \
-	"'spec':{'podName':'ticdc-1','podUID':'" uid "'}}"
+	"'metadata':{'name':'z','uid':'z','creationTimestamp':'2026-01-01T" time ":00Z'},"                                  \
+	"'spec':{'podName':'ticdc-1','podUID':'" uid "'}"
 
-/* In each row, ticdc-1 was kept for a minute, and has just gone. */
+/* In each row, ticdc-1 was kept for a minute, and has just gone. A report ends 20 s later. */
 static void a_pod_that_was_scaled_in_is_not_awaited(void **state)
 {
 	static const struct {
@@ -147,7 +148,8 @@ static void a_pod_that_was_scaled_in_is_not_awaited(void **state)
 		{"its owner has a moment to replace it", HEALTHY(0), "", 3600, 5, true},
 		{"a higher ordinal stays", HEALTHY(0) "," HEALTHY(2), "", 3600, 200, true},
 		{"restarted on time", HEALTHY(0), "", 30, 200, true},
-		{"its replacement has gone, too", HEALTHY(0), REPORT_AT("later", "10:05"), 30, 12, false},
+		{"its replacement has gone, too", HEALTHY(0), REPORT_AT("later", "10:05"), 30, 32, false},
+		{"but only a moment ago", HEALTHY(0), REPORT_AT("later", "10:05"), 30, 25, true},
 		{"the pod's own report", HEALTHY(0), REPORT_AT("u-1", "10:05"), 30, 200, true},
 		{"an earlier pod's report", HEALTHY(0), REPORT_AT("earlier", "09:00"), 30, 200, true},
 	};
@@ -155,18 +157,23 @@ static void a_pod_that_was_scaled_in_is_not_awaited(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		char kept[TD_TIME_TEXT_MAX], gone[TD_TIME_TEXT_MAX], drains[1024];
+		char ended[TD_TIME_TEXT_MAX], report[512] = "";
 		struct timespec now;
 		struct test test;
 
 		assert_int_equal(clock_gettime(CLOCK_REALTIME, &now), 0);
 		td_time_format((now.tv_sec - 60) * 1000, kept);
 		td_time_format(now.tv_sec * 1000, gone);
+		td_time_format((now.tv_sec + 20) * 1000, ended);
+		if (rows[i].report[0])
+			td_snprintf_utf8(report, sizeof(report), ",{%s,'status':{'phase':'Drained','completionTime':'%s'}}",
+					 rows[i].report, ended);
 		td_snprintf_utf8(
 			drains, sizeof(drains),
 			OWN REQUEST_AT(1, 4, "'restartAfterSeconds':%d,",
 				       "'phase':'Drained','selector':'app=ticdc','podUID':'u-1',"
 				       "'startTime':'2026-01-01T10:01:00Z','keptSince':'%s','completionTime':'%s'") "%s",
-			rows[i].hold_s, kept, gone, rows[i].report);
+			rows[i].hold_s, kept, gone, report);
 		start(&test, rows[i].pods, drains);
 		if (strcmp(reconcile_for(&test, rows[i].later_s)->pod_away, rows[i].waits ? "ticdc-1" : "") != 0)
 			fail_msg("%s", rows[i].name);
