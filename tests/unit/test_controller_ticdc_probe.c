@@ -21,6 +21,11 @@ static struct {
 	td_ticdc_response_fn done;
 	void *userdata;
 } status;
+/* The userdata of the first status requests since `count` was reset. */
+static struct {
+	void *userdata[4];
+	size_t count;
+} asked;
 
 static const struct td_config config = {
 	.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
@@ -41,6 +46,8 @@ struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const 
 	(void)client, (void)endpoint;
 	status.done = done;
 	status.userdata = userdata;
+	if (asked.count < COUNT(asked.userdata))
+		asked.userdata[asked.count++] = userdata;
 	return NULL;
 }
 
@@ -234,6 +241,54 @@ static void a_slow_list_hides_no_election(void **state)
 	assert_true(finds_coordinator_beside_silence(1500));
 }
 
+/* TiCDC lists the captures of the subject "a" and of the pod "b", and the capture "c" outside of the pods. Only those in
+ * `responding` respond. The second survey is the first that asks "c". */
+static enum td_destination destination_with(const char *responding)
+{
+	static const struct td_capture captures[] = {{.id = "c", .address = "127.0.0.4:8301"},
+						     {.id = "b", .address = "127.0.0.3:8301"},
+						     {.id = "a", .address = SUBJECT_IP ":8301"}};
+	static const char order_of_requests[] = "abc";
+	struct caches caches = {.pod_items = POD("a", SUBJECT_IP) "," POD("b", "127.0.0.3")};
+	const struct td_pod_snapshot pods[] = {{.name = "a", .uid = "a", .ready = true},
+					       {.name = "b", .uid = "b", .ready = true}};
+	const struct td_snapshot snapshot = {.pods = pods, .count = COUNT(pods)};
+	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = pods};
+	struct td_ticdc_snapshot ticdc = {0};
+	enum td_destination destination;
+	struct td_ticdc_probe *probe;
+	struct td_queue queue;
+
+	probe = start_probe(&caches, &queue);
+	for (int survey = 0; survey < 2; survey++) {
+		struct td_clock clock = td_loop_clock(caches.peer.loop);
+
+		asked.count = 0;
+		td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
+		for (size_t i = 0; i < asked.count && i < COUNT(captures); i++) {
+			struct td_response response = {0};
+
+			response.status.id[0] = order_of_requests[i];
+			if (strchr(responding, order_of_requests[i]))
+				status.done(&response, &success, asked.userdata[i]);
+		}
+		captures_list.done(captures, COUNT(captures), &success, captures_list.userdata);
+		peer_run_for(&caches.peer, 10000);
+	}
+	destination = td_ticdc_probe_report(probe, &scope, td_loop_now_ms(caches.peer.loop), &ticdc);
+	stop_probe(probe, &caches, &queue);
+	return destination;
+}
+
+static void beside_a_silent_pod_only_a_responding_capture_is_a_destination(void **state)
+{
+	(void)state;
+	assert_int_equal(destination_with("a"), TD_DESTINATION_UNKNOWN);
+	assert_int_equal(destination_with("ab"), TD_DESTINATION_FOUND);
+	assert_int_equal(destination_with("ac"), TD_DESTINATION_FOUND);
+	assert_int_equal(destination_with(""), TD_DESTINATION_FOUND);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -243,6 +298,7 @@ int main(void)
 		cmocka_unit_test(a_long_gap_between_surveys_may_hide_another_election),
 		cmocka_unit_test(a_repeated_list_that_fails_hides_no_election),
 		cmocka_unit_test(a_slow_list_hides_no_election),
+		cmocka_unit_test(beside_a_silent_pod_only_a_responding_capture_is_a_destination),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -273,21 +273,13 @@ static bool has_held_pod(const struct td_snapshot *snapshot)
 static bool others_can_take_over(const struct td_snapshot *snapshot,
 				 const struct td_pod_snapshot *stuck)
 {
-	bool has_silent_pod = false;
-	bool has_destination = false;
-
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 		bool is_leaving = pod->terminating && !is_held_by_hook(pod);
 
 		if (pod != stuck && (!pod->ready || is_leaving))
 			return false;
-		has_silent_pod |= pod->process == TD_PROCESS_UNREACHABLE;
-		has_destination |= is_destination(pod, stuck);
 	}
-	/* The capture that TiCDC still lists may be that of the silent pod. */
-	if (has_silent_pod && !has_destination)
-		return false;
 	return !td_pod_is_missing(snapshot) && snapshot->ticdc.has_destination;
 }
 
