@@ -824,7 +824,9 @@ old_check() {
   text_image=$new_image
   check_image
   check_pod_management
-  if check_settings | grep .; then
+  settings_findings=$(check_settings)
+  [ -z "$settings_findings" ] || say "$settings_findings"
+  if has_wrong "$settings_findings"; then
     failed=1
   fi
   if [ "$failed" != 0 ]; then

@@ -260,8 +260,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if match["proxy"] and "pods/proxy" in self.server.forbidden:
             refusal = f'pods "{match["name"]}" is forbidden: User "x" cannot get resource "pods/proxy"'
             return 403, {"reason": "Forbidden", "message": refusal}
-        if match["proxy"] == "metrics" and match["name"] in self.server.metrics:
-            return 200, self.server.metrics[match["name"]]
+        if match["proxy"] == "metrics":
+            return 200, self.server.metrics.get(match["name"], "ticdc_drain_settings_ok 1\n")
         if match["proxy"]:
             return (200, {"version": "v8.5.7"}) if match["name"] in self.server.answers else (503, {"reason": "ServiceUnavailable", "message": "refused"})
         if match["name"]:

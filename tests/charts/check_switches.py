@@ -75,6 +75,25 @@ class SwitchCheck(Managed):
         self.api.objects["sidecartemplates"].clear()
         self.assertIn(f"{cure}Look\n", self.check("max-drain-seconds: 0"))
 
+    def test_the_cure_restores_the_former_limit(self):
+        said = self.check("# before the switch: max-drain-seconds: 90\nmax-drain-seconds: 0")
+        self.assertIn("--set maxDrainSeconds=90\n", said)
+
+    def test_the_cure_for_look_depends_on_the_helm_value(self):
+        self.step()
+        self.api.controller = lambda: None
+        self.written_by("Apply")
+        self.template["spec"]["rollout"] = "Look"
+        self.template["status"]["conditions"] = [{
+            "type": "NewPodsProtected", "status": "False", "reason": "Look", "message": "lost",
+            "set": "sidecarTemplate.rollout=AllPods"}]
+        text = self.release["data"]["sidecartemplate.yaml"]
+        cures = {"AllPods": 'kubectl .* patch .*"AllPods"', "NewPods": 'kubectl .* patch .*"NewPods"',
+                 "Look": "helm .* --force-conflicts --set sidecarTemplate.rollout=AllPods"}
+        for value, cure in cures.items():
+            self.release["data"]["sidecartemplate.yaml"] = text.replace("rollout: AllPods", f"rollout: {value}")
+            self.assertRegex(self.check(), f"WRONG  lost. To fix it: {cure}")
+
     def test_the_metric_decides_whether_settings_are_refused(self):
         self.warn(AFTER)
         self.api.metrics = {f"http:ticdc-{n}:8320": f"ticdc_drain_settings_ok {1 - n}\n" for n in (0, 1)}
@@ -88,7 +107,7 @@ class SwitchCheck(Managed):
         self.api.forbidden.add("pods/proxy")
         self.warn(BEFORE)
         self.warn(AFTER, uid="of-an-earlier-pod")
-        self.assertIn("PASSED", self.both_ways("check"))
+        self.assertRegex(self.both_ways("check"), "NOTE   cannot tell .* settings.*: ticdc-0 ticdc-1\n(?s:.*)PASSED")
         self.warn(CHANGED)
         self.assertRegex(self.both_ways("check"), f"{REFUSED}.*: ticdc-0\n")
 

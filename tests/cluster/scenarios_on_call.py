@@ -36,8 +36,8 @@ def injects(world):
 def switch_off_and_on(world):
     run(world, "operations.md", "Switch it off", index=1)
     wait_for("a new pod gets no sidecar", lambda: not injects(world), 60)
-    switch_on, = guide.blocks("operations.md")["Switch everything on again"]
-    guide.run(switch_on.replace("MODE=AllPods", "MODE=NewPods"), world.namespace)
+    switch_on = guide.blocks("operations.md")["Switch everything on again"][0]
+    guide.run(switch_on, world.namespace, FORMER_MODE="NewPods", FORMER_LIMIT="null")
     run(world, "tasks.md", "Change a value")
     wait_for("a new pod gets the sidecar again", lambda: injects(world), 60)
 
@@ -134,7 +134,8 @@ def scenario_on_call_switches_the_drains_off(name):
         wait_for("the alert has its series", lambda: exports_an_undrained_stop(world), 30)
         world.wait_settled()
 
-        change_settings(world, guide.blocks("operations.md")["Switch everything on again"][0])
+        switch_on = guide.blocks("operations.md")["Switch everything on again"][1]
+        change_settings(world, f"FORMER_LIMIT=null\n{switch_on}")
         pod = world.pod("ticdc-0")
         expect_drained(world, "maxDrainSeconds=null", pod, delete(world, pod))
         assert world.early_releases() == [stop], world.early_releases()

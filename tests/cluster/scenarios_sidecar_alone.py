@@ -75,6 +75,17 @@ def switch_the_drains_off_and_on(world):
     return stop
 
 
+def switches_keep_an_applied_configmap(world):
+    """A server-side apply would drop the other fields of an object that was applied on the client's side."""
+    data = {"settings.yaml": "max-drain-seconds: 90", "other": "kept"}
+    metadata = {"name": "ticdc-drain", "labels": {"team": "kept"}}
+    world.write([{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}])
+    world.kubectl("apply", "-f", str(world.file))
+    world.follow("Switch the drains off")
+    found = world.get("configmaps", "ticdc-drain")
+    assert (found["data"], found["metadata"]["labels"]) == (data, metadata["labels"]), found
+
+
 @runs(when=OWN_CLUSTER, seconds=230)
 def scenario_sidecar_alone(name):
     """The restart that adds the sidecar is not drained. Each later stop is, unless the drains are switched off."""
@@ -116,6 +127,8 @@ def policy_of(statefulset):
 def scenario_example_becomes_parallel(name):
     """The example still fits an OrderedReady StatefulSet. The page's steps change that policy, and restart no pod."""
     with Alone(name) as world:
+        switches_keep_an_applied_configmap(world)
+        world.kubectl("delete", "configmap", "ticdc-drain")
         new_file = FOLDER / f"{name}.yaml"
         guide.run(STEPS["A new StatefulSet"][0], name, FILE=str(new_file))
         existing, new = example(world), example(world, new_file)

@@ -8,13 +8,13 @@ from scenarios_on_call import injects
 from scenarios_rollout import CHART, Rollout, ticdc
 from scenarios_upgrade import delete_a_pod
 from schedule import runs
-from world import wait_for
+from world import wait_for, wait_for_value
 
 PAGE = guide.blocks("operations.md")
 STOP_ROLLOUT, = PAGE["Stop the rollout"]
 STOP_DRAINS, STOP_INJECTION, DELIVER = PAGE["Switch it off"]
 MAKE_LAST, = PAGE["Make the switches last"]
-SWITCH_ON, = PAGE["Switch everything on again"]
+SWITCH_ON, _ = PAGE["Switch everything on again"]
 UPGRADE = 'helm upgrade --install ticdc-drain "$CHART" -n "$NS" --reset-then-reuse-values'
 
 
@@ -23,7 +23,7 @@ class OnCall(Rollout):
 
     def __init__(self, name, helm, chart=CHART, **options):
         super().__init__(name, rollout=None, grace=600, **options)
-        self.variables = {"CHART": str(chart)}
+        self.variables = {"CHART": str(chart), "FORMER_MODE": "AllPods", "FORMER_LIMIT": "null"}
         if helm == 3:
             self.variables["PATH"] = f"{CACHE}/helm-3/bin:{ENVIRONMENT['PATH']}"
         assert self.paste("helm version --short").startswith(f"v{helm}.")
@@ -35,7 +35,8 @@ class OnCall(Rollout):
         self.paste(f"{UPGRADE} --skip-crds --set image.pullPolicy=Never,sidecarTemplate.rollout=AllPods,{values}")
 
     def setting_lines(self):
-        return self.get("configmaps", "ticdc-drain")["data"]["settings.yaml"].splitlines()
+        lines = self.get("configmaps", "ticdc-drain")["data"]["settings.yaml"].splitlines()
+        return [line for line in lines if line and not line.startswith("#")]
 
     def switches(self):
         limits = [line.split()[1] for line in self.setting_lines() if line.startswith("max-drain-seconds")]
@@ -87,12 +88,17 @@ def recover_without_making_it_last(world):
     world.paste(STOP_DRAINS + DELIVER)
     world.wait_reason("Complete", "maxDrainSeconds=0")
     world.paste(re.search("To switch them on.*: (helm .*)", world.check())[1])
-    assert world.switches() == ("NewPods",)
+    assert world.switches() == ("NewPods", "90")
     world.paste(DELIVER)
     wait_for("check passes", lambda: "PASSED" in world.check(), 90)
 
     world.paste(SWITCH_ON + STOP_INJECTION + STOP_DRAINS + SWITCH_ON)
     assert world.switches() == ("AllPods",)
+    world.paste(STOP_INJECTION + STOP_DRAINS)
+    cure = wait_for_value(lambda: re.search("is Look.*To fix it: (.*)", world.check()), 90)[1]
+    world.paste(cure)
+    assert world.switches() == ("AllPods", "0")
+    world.paste(SWITCH_ON)
     world.kubectl("delete", "sidecartemplate", "ticdc-drain")
     world.paste(STOP_ROLLOUT + MAKE_LAST)
     assert world.switches() == ("Look",)

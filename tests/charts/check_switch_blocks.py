@@ -1,0 +1,90 @@
+"""What the manual's emergency switches write. Shell functions stand in for kubectl and Helm."""
+import re
+import subprocess
+import unittest
+
+from check_docs import section
+
+# A command that writes prints what it was given. The generated patch is just the text of the settings.
+TOOLS = """
+kubectl() {
+  case "$*" in
+    'get sidecartemplate'*) printf %s "$LIVE_MODE" ;;
+    get*--ignore-not-found*) printf %s "${STORED-}" ;;
+    get*) [ "${STORED+exists}" ] ;;
+    create*--dry-run=client*) printf %s "${6#--from-literal=settings.yaml=}" ;;
+    create*) echo created ;;
+    patch*) shift $(($# - 1)) && printf %s "$1" ;;
+    *) return 1 ;;
+  esac
+}
+helm() {
+  case "$*" in
+    'get manifest'*) printf %s "$RENDERED" ;;
+    upgrade*) echo "$*" ;;
+  esac
+}
+"""
+OFF, LIMIT, OTHER = "max-drain-seconds: 0", "max-drain-seconds: 90", "log-level: debug"
+
+
+def blocks(page, heading):
+    return re.findall(r"(?s)```sh\n(.*?)```", section(page, heading))
+
+
+def paste(block, **variables):
+    env = {"PATH": "/usr/bin:/bin", "NS": "ns", "CHART": "chart", "VERSION": "1", **variables}
+    return subprocess.run(["sh", "-uc", TOOLS + block], env=env, capture_output=True, text=True, check=False)
+
+
+class SwitchBlocks(unittest.TestCase):
+    def setUp(self):
+        self.off, self.on = blocks("sidecar-alone.md", "Switch the drains off")
+
+    def written(self, block, **variables):
+        done = paste(block, **variables)
+        self.assertEqual((done.returncode, done.stderr), (0, ""), variables)
+        return done.stdout
+
+    def assert_stops(self, block, message, **variables):
+        done = paste(block, **variables)
+        self.assertEqual((done.returncode != 0, done.stdout, message in done.stderr), (True, "", True), variables)
+
+    def test_off_and_on_again_keeps_the_settings(self):
+        forms = {
+            "": [], "{}\n": [], OFF: [],
+            f"---\n{OTHER}\n...\n": [OTHER],
+            f"  {OTHER}\n\n  {LIMIT}\n": [OTHER, LIMIT],
+            f"{LIMIT}\r\n{OTHER}\r\n": [OTHER, LIMIT],
+            f"# {OFF}\n{LIMIT} # why": [f"# {OFF}", f"{LIMIT} # why"],
+            f"max-drain-seconds: 60\n{LIMIT}\n{OFF}": [LIMIT],
+            'log-level:\npod-selector:\t"a=b,c=d"': ["log-level:", 'pod-selector:\t"a=b,c=d"'],
+        }
+        for text, lines in forms.items():
+            off = self.written(self.off, STORED=text)
+            others = [line for line in lines if not line.startswith(LIMIT)]
+            self.assertEqual(re.sub("# before the switch: .*\n", "", off).splitlines(), [*others, OFF])
+            self.assertEqual(self.written(self.off, STORED=off), off)
+            self.assertEqual(self.written(self.on, STORED=off).splitlines(), lines)
+
+    def test_a_missing_configmap_is_created(self):
+        self.assertEqual(self.written(self.off), f"created\n{OFF}")
+
+    def test_other_forms_are_left_alone(self):
+        for text in ('{"log-level":"debug"}', "{\n  log-level: debug\n}", "max-drain-seconds:\n  90",
+                     '"max-drain-seconds": 90', "pod-selector: >-\n  a=b", f"\ufeff{LIMIT}", "log-level:debug"):
+            for block in self.off, self.on:
+                self.assert_stops(block, "Nothing was changed", STORED=text)
+
+    def test_the_mode_is_stored_only_in_a_release_that_has_a_mode(self):
+        block, = blocks("operations.md", "Make the switches last")
+        self.assertIn("values --set=maxDrainSeconds=0\n", self.written(block, STORED=OFF, RENDERED="spec:"))
+        for live, stored in ("NewPods", "NewPods"), ("", "Look"):
+            said = self.written(block, RENDERED="spec:\n  rollout: AllPods", LIVE_MODE=live)
+            self.assertIn(f"values --set=sidecarTemplate.rollout={stored}\n", said)
+
+    def test_switching_on_guesses_no_value(self):
+        with_mode, without_mode = blocks("operations.md", "Switch everything on again")
+        self.assert_stops(with_mode, "FORMER_MODE", FORMER_LIMIT="90")
+        self.assert_stops(with_mode, "FORMER_LIMIT", FORMER_MODE="NewPods")
+        self.assertIn("values --set maxDrainSeconds=90\n", self.written(without_mode, FORMER_LIMIT="90"))
