@@ -97,7 +97,8 @@ const struct td_option td_options[] = {
 	      "stop at once, and DrainRequests and rollouts still drain"),
 	LIMIT(DAEMON, "max-batch-size", max_batch_size, TD_OPTION_BATCH_SIZE_MAX,
 	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "
-	      "off, and tables that TiCDC will not move still go ten at a time; any other number "
+	      "off, and tables that TiCDC will not move still go ten at a time; setting any other "
+	      "number, even 100, "
 	      "risks wrong rows before TiCDC v8.5.8"),
 	SWITCH(DAEMON, "quick-drain", quick_drain, 0,
 	       "move tables in batches in each long drain, not only if it would miss its deadline; "
