@@ -162,12 +162,12 @@ void sim_kill(struct td_loop *loop)
 
 void td_loop_run(struct td_loop *loop)
 {
-	sim_fail("%s runs its loop itself", loop->name);
+	sim_abort("%s runs its loop itself", loop->name);
 }
 
 void td_loop_stop(struct td_loop *loop)
 {
-	sim_fail("%s stops its loop", loop->name);
+	sim_abort("%s stops its loop", loop->name);
 }
 
 struct event_base *td_loop_event_base(struct td_loop *loop)
@@ -224,7 +224,7 @@ bool sim_step(int64_t until_ms)
 	struct td_timer *timer = heap_count ? heap[0] : NULL;
 	int64_t frozen_ms;
 
-	if (sim_has_failed())
+	if (sim_is_aborted())
 		return false;
 	if (!timer || timer->due_ms > until_ms) {
 		now_ms = until_ms > now_ms ? until_ms : now_ms;
@@ -234,7 +234,7 @@ bool sim_step(int64_t until_ms)
 	now_ms = timer->due_ms;
 	frozen_ms = timer->loop ? timer->loop->frozen_until_ms - now_ms : 0;
 	if (steps_this_instant > STEPS_PER_INSTANT_MAX)
-		sim_fail("a busy loop in %s", timer->loop ? timer->loop->name : "the world");
+		sim_abort("a busy loop in %s", timer->loop ? timer->loop->name : "the world");
 	else if (timer->loop && timer->loop->frozen_until_ms == INT64_MAX)
 		td_timer_disarm(timer);
 	else if (frozen_ms > 0)

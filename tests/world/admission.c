@@ -314,8 +314,8 @@ json_t *admission_intercept(const struct api_request *request)
 	bool is_pod = is_equal(request->plural, "pods");
 
 	if (!is_authorized(request))
-		sim_fail("rule 7: %s needs a new right for %s/%s", sender_of(request)->name, request->plural,
-			 request->subresource);
+		sim_object("rule 7: %s needs a new right for %s/%s", sender_of(request)->name, request->plural,
+			   request->subresource);
 	if (is_kept_silent(request))
 		return json_incref(api_get(request->plural, request->name));
 	if (is_equal(request->plural, "ticdcgroups") && world.owners[0].kind != OWNER_GROUP)
@@ -327,7 +327,7 @@ json_t *admission_intercept(const struct api_request *request)
 	if (is_pod && request->verb == TD_KUBE_DELETE)
 		return delete_pod(request);
 	if (is_pod && request->verb == TD_KUBE_CREATE && !request->is_dry_run)
-		sim_fail("the controller creates a pod");
+		sim_object("the controller creates a pod");
 	if (is_pod && request->verb == TD_KUBE_CREATE)
 		return admission_admit(json_incref(request->body), true);
 	return is_pod && request->body ? update_pod(request) : NULL;

@@ -187,10 +187,24 @@ bool changefeed_advances(int feed)
 	return cluster_has_coordinator() && !cluster_has_version_conflict();
 }
 
+/* A changefeed stalls while its checkpoint cannot advance. */
+static void note_stalls(void)
+{
+	static int64_t advanced_ms[FEEDS];
+
+	for (int feed = 0; feed < FEEDS; feed++) {
+		if (changefeed_advances(feed))
+			advanced_ms[feed] = sim_now_ms();
+		else if (advanced_ms[feed])
+			sim_note_stall(sim_now_ms() - advanced_ms[feed]);
+	}
+}
+
 void replication_advance(void)
 {
 	int64_t reached_ms = sim_now_ms() - (world.traits.has_long_lag ? LONG_LAG_MS : LAG_MS);
 
+	note_stalls();
 	if (world.traits.has_long_lag && sim_now_ms() % LONG_STEP_MS != 0)
 		return;
 	for (int feed = 0; feed < FEEDS; feed++) {

@@ -40,7 +40,7 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 	struct td_error err;
 
 	if (td_config_load(ret, argc, argv, &show_help, &show_version, &err) != TD_OK)
-		sim_fail("the sidecar's options are refused: %s", err.text);
+		sim_abort("the sidecar's options are refused: %s", err.text);
 	for (int i = 0; i < argc; i++)
 		free(argv[i]);
 }
@@ -71,7 +71,7 @@ static void start_daemon(struct pod *pod)
 	set_environment(pod);
 	start = daemon->options.preflight ? td_controller_start : td_sidecar_start;
 	if (!start(&(struct td_daemon_args){daemon->loop, &daemon->options, "simulated", pod->kept}, &err))
-		sim_fail("a daemon does not start: %s", err.text);
+		sim_abort("a daemon does not start: %s", err.text);
 }
 
 void sidecar_kill_daemon(struct pod *pod)

@@ -43,7 +43,7 @@ static void judge_warning(const json_t *event)
 			continue;
 		records[pod - world.pods].is_warned = true;
 		if (pod_has_sidecar(pod) || !(has_lost_sidecar(pod) || has_any_pod_had_a_sidecar))
-			sim_fail("rule 4: a Warning NoSidecar for %s, which has lost none", pod->name);
+			sim_object("rule 4: a Warning NoSidecar for %s, which has lost none", pod->name);
 	}
 }
 
@@ -71,9 +71,9 @@ static void judge_pod(const struct pod *pod, bool is_named)
 	if (is_named && has_lost_sidecar(pod))
 		sim_count("judge: a lost sidecar was reported");
 	if (outlasts(&record->unnamed, is_named ? !has_lost_sidecar(pod) : is_due && is_confirmed, NOTICE_MS))
-		sim_fail("rule 4: the metric is wrong about whether %s has lost its sidecar", pod->name);
+		sim_object("rule 4: the metric is wrong about whether %s has lost its sidecar", pod->name);
 	if (outlasts(&record->unwarned, is_due && !record->is_warned, EVENT_MS))
-		sim_fail("rule 4: %s has lost its sidecar, and no Event says so", pod->name);
+		sim_object("rule 4: %s has lost its sidecar, and no Event says so", pod->name);
 }
 
 void judge_lost_sidecars_step(void)

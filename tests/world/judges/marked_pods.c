@@ -59,16 +59,16 @@ static void judge_named_pod(const struct pod *pod, const struct pod *sender, con
 
 	(void)snprintf(command, sizeof(command), "delete pod %.*s", NAME_SIZE, pod->name);
 	if (!strstr(message, command))
-		sim_fail("the Warning about %s lacks its cure: %s", pod->name, message);
+		sim_object("the Warning about %s lacks its cure: %s", pod->name, message);
 	if (!has_had_mishap())
-		sim_fail("a Warning, although nothing has gone wrong: %s", message);
+		sim_object("a Warning, although nothing has gone wrong: %s", message);
 	if (!is_recent(marked->stayed_ms, CAUSE_MS) && has_been_sound(sender, CAUSE_MS))
-		sim_fail("a Warning about %s, which does not stay drained", pod->name);
+		sim_object("a Warning about %s, which does not stay drained", pod->name);
 	if (is_kept_as_asked(pod) && has_been_sound(sender, CAUSE_MS))
-		sim_fail("a Warning about %s, which is kept as its user has asked", pod->name);
+		sim_object("a Warning about %s, which is kept as its user has asked", pod->name);
 	/* Without a destination, the drain may have ended for that cause instead. */
 	if (is_taken_out(pod) && has_just_got_stuck && has_destination(pod))
-		sim_fail("a Warning tells the user to delete %s, which the controller restarts", pod->name);
+		sim_object("a Warning tells the user to delete %s, which the controller restarts", pod->name);
 	marked->is_named = true;
 	sim_count("event: a drained pod that stays was named");
 }

@@ -99,10 +99,10 @@ static void judge_limits(const struct pod *pod, int feed)
 	for (int i = 0; i < FEEDS; i++)
 		total += count_single_moves(i, pod->capture);
 	if (total >= OWN_PACE && total >= traits_max_batch_size())
-		sim_fail("%s has %d single moves in progress, and requests another", pod->name, total);
+		sim_object("%s has %d single moves in progress, and requests another", pod->name, total);
 	/* A classic owner keeps to that pace by itself. */
 	if (world.ticdc.arch == NATIVE && count_single_moves(feed, pod->capture) >= OWN_PACE && !may_have_batches(pod))
-		sim_fail("%s outruns TiCDC's pace in %s, without a need", pod->name, changefeed_names[feed]);
+		sim_object("%s outruns TiCDC's pace in %s, without a need", pod->name, changefeed_names[feed]);
 }
 
 static bool has_waiting_redo(int feed, int source)
@@ -145,13 +145,13 @@ static bool may_look_forgotten(const struct pod *pod)
 static void judge_maintainer_first(const struct pod *pod, int feed)
 {
 	if (pieces_of(feed)->at == pod->capture)
-		sim_fail("%s moves a table of %s before its maintainer has left", pod->name, changefeed_names[feed]);
+		sim_object("%s moves a table of %s before its maintainer has left", pod->name, changefeed_names[feed]);
 }
 
 static void judge_redo_first(const struct pod *pod, int feed, int number)
 {
 	if (!is_redo_piece(&world.ticdc.feeds[feed], number) && has_waiting_redo(feed, pod->capture))
-		sim_fail("%s moves an ordinary dispatcher before its redo dispatchers", pod->name);
+		sim_object("%s moves an ordinary dispatcher before its redo dispatchers", pod->name);
 }
 
 static void judge_batch(const struct pod *pod, int feed, int number)
@@ -167,7 +167,7 @@ static void judge_batch(const struct pod *pod, int feed, int number)
 	if (may_look_forgotten(pod))
 		return;
 	if (!may_have_batches(pod))
-		sim_fail("%s moves a table that TiCDC is going to move", pod->name);
+		sim_object("%s moves a table that TiCDC is going to move", pod->name);
 	judge_maintainer_first(pod, feed);
 }
 
@@ -200,13 +200,13 @@ static void judge_wave(const struct pod *pod, int feed, int number)
 {
 	sim_count("moves: a table was moved in a wave");
 	if (!may_have_wave(pod, feed))
-		sim_fail("%s moves %s in a wave, which it must not get", pod->name, changefeed_names[feed]);
+		sim_object("%s moves %s in a wave, which it must not get", pod->name, changefeed_names[feed]);
 	if (!wave_ms[pod->capture][feed])
 		wave_ms[pod->capture][feed] = sim_now_ms();
 	if (!is_recent(wave_ms[pod->capture][feed], WAVE_MS))
-		sim_fail("the wave of %s does not end", pod->name);
+		sim_object("the wave of %s does not end", pod->name);
 	if (world.ticdc.captures[pod->capture].liveness == 0 && world.ticdc.target != pod->capture)
-		sim_fail("the wave of %s comes before its drain", pod->name);
+		sim_object("the wave of %s comes before its drain", pod->name);
 	judge_maintainer_first(pod, feed);
 	judge_redo_first(pod, feed, number);
 }
@@ -220,9 +220,9 @@ void judge_single_move(int feed, int number, bool waits)
 
 	requested_ms[feed][number] = sim_now_ms();
 	if (is_split_piece(&ticdc->feeds[feed], number) && (ticdc->arch != CLASSIC || !is_wanted))
-		sim_fail("the move of a split table of %s cannot gain", changefeed_names[feed]);
+		sim_object("the move of a split table of %s cannot gain", changefeed_names[feed]);
 	if (ticdc->arch == UNDRAINABLE && !world.traits.has_all_at_once)
-		sim_fail("a table of %s is handed off, although no setting allows that", changefeed_names[feed]);
+		sim_object("a table of %s is handed off, although no setting allows that", changefeed_names[feed]);
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)
 		return;
 	/* In a drain of the new architecture, nothing limits the moves whose requests do not wait. */

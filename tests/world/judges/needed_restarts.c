@@ -127,7 +127,7 @@ static void judge_terminating_pod(const struct pod *pod)
 	if (!has_stuck_maintainer(pod) || !is_in_hook || !is_watched || is_recent(truth_of(pod)->headless_ms, SECOND))
 		need->unseen_ms = sim_now_ms();
 	if (!is_recent(need->unseen_ms, LET_GO_MS))
-		sim_fail("%s is still held, although a maintainer is stuck in it", pod->name);
+		sim_object("%s is still held, although a maintainer is stuck in it", pod->name);
 }
 
 /* Notes the pods that lack a destination because of this pod. Its restart must have been possible since their
@@ -166,7 +166,7 @@ static void judge_scheduling(const struct pod *pod)
 	bool is_followed = is_ours_to_restart(pod) && world.release.template && !is_in_listed_gap(pod);
 
 	if (outlasts(&need_of(pod)->frozen, is_followed && freezes_scheduling(pod), FROZEN_MS))
-		sim_fail("rule 2: TiCDC places no maintainer, because the drain of %s is not repeated", pod->name);
+		sim_object("rule 2: TiCDC places no maintainer, because the drain of %s is not repeated", pod->name);
 }
 
 void judge_needed_restarts(void)
@@ -182,7 +182,7 @@ void judge_needed_restarts(void)
 		judge_scheduling(pod);
 		if (outlasts(&need->unmet, must_restart(pod) && world.release.template && !is_in_listed_gap(pod),
 			     RESTART_MS))
-			sim_fail("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
+			sim_object("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
 		note_stranded_pods(pod);
 	}
 }

@@ -166,7 +166,7 @@ void restarts_note_request(const json_t *before, const json_t *after, const stru
 	if (!node_at(request, "spec.restartAfterSeconds"))
 		return;
 	if (!after && cause)
-		sim_fail("restart: the user's request %s is deleted", text_at(request, "metadata.name"));
+		sim_object("restart: the user's request %s is deleted", text_at(request, "metadata.name"));
 	wish = before ? find_wish(request) : add_wish(request);
 	wish->request = request;
 	wish->is_deleted = !after;
@@ -225,9 +225,9 @@ void judge_restart(const struct pod *pod)
 	is_urgent = wish->closed_ms != NEVER || may_be_believed(wish->harmful_ms) || is_taken_out(pod);
 	is_ordinary = !is_urgent && !may_be_believed(wish->hindering_ms);
 	if (is_ordinary && !is_time_up(wish, wish->empty_ms))
-		sim_fail("restart: %s is evicted sooner than its request asks", pod->name);
+		sim_object("restart: %s is evicted sooner than its request asks", pod->name);
 	if (!is_urgent && unsettled_restart_ms != NEVER && !pod_is_broken(pod))
-		sim_fail("restart: %s is evicted before the last replacement pod is Ready", pod->name);
+		sim_object("restart: %s is evicted before the last replacement pod is Ready", pod->name);
 	if (is_ordinary)
 		sim_count("restart: a pod was evicted on time");
 	else
@@ -289,9 +289,9 @@ static void judge_hold(struct wish *wish)
 	note_cost_of_keeping(wish);
 	if (outlasts(&wish->overdue, is_due && is_free_to_go && !wish->is_in_gap,
 		     OVERDUE_MS + SECONDS(world.traits.min_ready_s)))
-		sim_fail("restart: %s stays drained, although its restart is due", pod->name);
+		sim_object("restart: %s stays drained, although its restart is due", pod->name);
 	if (is_kept_as_asked(pod) && is_calm && !wish->harmful_ms && !wish->hindering_ms && !judge.claim.is_ready)
-		sim_fail("restart: %s is kept as asked, and the SidecarTemplate is %s", pod->name, judge.claim.reason);
+		sim_object("restart: %s is kept as asked, and the SidecarTemplate is %s", pod->name, judge.claim.reason);
 }
 
 void judge_restarts_step(void)
@@ -318,6 +318,6 @@ void judge_restarts_end(void)
 		bool ends_well = is_duplicate(wish) || is_equal(reason, "PodGone") || has_come_too_late;
 
 		if (wish->is_fulfilled && !wish->is_deleted && !ends_well)
-			sim_fail("restart: the request for %s ends as %s with %s", wish->pod->name, phase, reason);
+			sim_object("restart: the request for %s ends as %s with %s", wish->pod->name, phase, reason);
 	}
 }

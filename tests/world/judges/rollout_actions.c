@@ -38,7 +38,7 @@ static bool is_flapping(const struct pod *pod)
 static void judge_disruption(const struct pod *target, const char *what, const struct api_request *request)
 {
 	if (!is_fresh(process_of(sender_of(request))->current_ms, request))
-		sim_fail("rule 5: %s %s by a controller of another version", target->name, what);
+		sim_object("rule 5: %s %s by a controller of another version", target->name, what);
 	if (!is_fresh(record_of(target)->available_ms, request))
 		return; /* the repair of a broken pod waits for no other pod */
 	if (is_flapping(target)) {
@@ -47,9 +47,9 @@ static void judge_disruption(const struct pod *target, const char *what, const s
 	}
 	FOR_EACH_REPLICA (pod)
 		if (!has_ended(pod) && !is_fresh(record_of(pod)->available_ms, request))
-			sim_fail("rule 6: %s %s while %s is not available", target->name, what, pod->name);
+			sim_object("rule 6: %s %s while %s is not available", target->name, what, pod->name);
 	if (!is_fresh(judge.no_pod_missing_ms, request))
-		sim_fail("rule 6: %s %s while a pod is missing", target->name, what);
+		sim_object("rule 6: %s %s while a pod is missing", target->name, what);
 }
 
 void judge_image_update(const struct pod *pod, const struct api_request *request)
@@ -74,11 +74,11 @@ static void judge_new_replacement(const struct pod *target, const char *what, co
 		return;
 	}
 	if (!is_fresh(record_of(target)->admissible_ms, request) || !is_fresh(judge.unpaused_ms, request))
-		sim_fail("rule 6: %s %s, but could not be replaced", target->name, what);
+		sim_object("rule 6: %s %s, but could not be replaced", target->name, what);
 	if (!is_fresh(record_of(target)->evictable_ms, request))
-		sim_fail("rule 6: %s %s, but a budget forbids its eviction", target->name, what);
+		sim_object("rule 6: %s %s, but a budget forbids its eviction", target->name, what);
 	if (wants_sidecar && !is_fresh(judge.injected_ms, request))
-		sim_fail("rule 5: %s %s, but its successor would get no sidecar", target->name, what);
+		sim_object("rule 5: %s %s, but its successor would get no sidecar", target->name, what);
 }
 
 void judge_new_drain(const struct pod *target, const struct api_request *request)
@@ -104,9 +104,10 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 		return;
 	FOR_EACH_REPLICA (pod)
 		if (pod != target && is_taken_out(pod))
-			sim_fail("rule 2: %s is drained while the drain of %s is not finished", target->name, pod->name);
+			sim_object("rule 2: %s is drained while the drain of %s is not finished", target->name, pod->name);
 	if (has_stalled_changefeed && world.release.mode != MODE_REMOVE)
-		sim_fail("rule 6: %s is drained, but a changefeed has stood still since the last replacement", target->name);
+		sim_object("rule 6: %s is drained, but a changefeed has stood still since the last replacement",
+			   target->name);
 }
 
 /* ---- rule 1 ---- */
@@ -128,7 +129,7 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 	} else if (is_fresh(record->last_hope_ms, request)) {
 		sim_count("judge: a pod was evicted because TiCDC had no coordinator");
 		if (is_undisturbed() && !strstr(text_at(world.release.template, "status.message"), "no coordinator"))
-			sim_fail("rule 2: %s is evicted with tables, and the status does not say why", pod->name);
+			sim_object("rule 2: %s is evicted with tables, and the status does not say why", pod->name);
 	} else {
 		sim_fail("rule 1: %s is evicted with %d tables", pod->name, work_of(pod));
 	}
@@ -170,7 +171,7 @@ static void judge_proof(const struct pod *pod, const struct api_request *request
 	else if (has_coordinator_returned(pod))
 		sim_count("judge: an election brought the coordinator of the last survey back");
 	else
-		sim_fail("rule 1: %s is evicted on the word of an earlier coordinator", pod->name);
+		sim_object("rule 1: %s is evicted on the word of an earlier coordinator", pod->name);
 }
 
 void judge_eviction(const struct pod *pod, const struct api_request *request)
@@ -196,9 +197,9 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	else
 		sim_count(sight_names[SAW_EVICTION]);
 	if (!is_fresh(record->admissible_ms, request))
-		sim_fail("rule 1: %s is evicted, but its successor would be refused", pod->name);
+		sim_object("rule 1: %s is evicted, but its successor would be refused", pod->name);
 	if (!is_fresh(judge.unpaused_ms, request))
-		sim_fail("rule 1: %s is evicted while its owner is paused", pod->name);
+		sim_object("rule 1: %s is evicted while its owner is paused", pod->name);
 	if (is_restart_wanted(pod)) {
 		judge_restart(pod);
 		return;
@@ -208,7 +209,7 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	if (request->sent_ms < world.release.changed_ms + FRESH_MS)
 		return; /* it may still belong to the previous spec */
 	if (++replica_of(pod)->evictions > REPLACEMENTS_MAX)
-		sim_fail("rule 5: %s is replaced more than %d times in a row for one spec", pod->name, REPLACEMENTS_MAX);
+		sim_object("rule 5: %s is replaced more than %d times in a row for one spec", pod->name, REPLACEMENTS_MAX);
 }
 
 /* ---- rule 2 ---- */
@@ -265,11 +266,11 @@ static void judge_begun_drain(const struct pod *pod)
 		record->interregnum_ms += SLOW_TICK_MS;
 	record->has_met_obstacle |= is_taken_out(pod) && (has_obstacle || !is_undisturbed());
 	if (outlasts(&record->unreported, is_due && !is_reported, STALL_MS))
-		sim_fail("rule 2: %s is drained, and is neither evicted nor is the rollout Stalled", pod->name);
+		sim_object("rule 2: %s is drained, and is neither evicted nor is the rollout Stalled", pod->name);
 	if (outlasts(&record->unfinished, is_due && !has_obstacle, eviction_ms))
-		sim_fail("rule 2: %s is drained, and nothing forbids its eviction", pod->name);
+		sim_object("rule 2: %s is drained, and nothing forbids its eviction", pod->name);
 	if (outlasts(&record->headless, is_last_hope(pod) && !is_excused, HEADLESS_MS))
-		sim_fail("rule 2: TiCDC has no coordinator until %s restarts", pod->name);
+		sim_object("rule 2: TiCDC has no coordinator until %s restarts", pod->name);
 }
 
 void judge_begun_drains(void)

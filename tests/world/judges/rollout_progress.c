@@ -92,6 +92,6 @@ void judge_progress(const char *what, const struct api_request *request)
 	sim_count("judge: a rollout went on while its changefeeds advanced");
 	for (int i = 0; i < FEEDS; i++)
 		if (progress.feeds[i].is_watched && progress.feeds[i].advanced_ms < earliest_advance_ms(i, request))
-			sim_fail("rule 6: %s, but %s has not advanced since %.1f", what, changefeed_names[i],
-				 (double)progress.feeds[i].advanced_ms / SECOND);
+			sim_object("rule 6: %s, but %s has not advanced since %.1f", what, changefeed_names[i],
+				   (double)progress.feeds[i].advanced_ms / SECOND);
 }

@@ -171,7 +171,7 @@ void judge_event(const json_t *event)
 	if (warning)
 		*warning = (struct warning){reason, sim_now_ms()};
 	if (!has_cause(reason, text_at(event, "involvedObject.uid")) && !needs_no_fault && !follows_missed_spec)
-		sim_fail("rule 3: a Warning %s, but nothing of that kind is wrong: %s", reason, text_at(event, "message"));
+		sim_object("rule 3: a Warning %s, but nothing of that kind is wrong: %s", reason, text_at(event, "message"));
 }
 
 /* ---- when the status is written ---- */
@@ -187,33 +187,33 @@ static void judge_first_look(const json_t *template)
 		if (pod->created_ms > 0 || !pod->is_shown_ready || !has_drifted(pod))
 			continue;
 		if (!pod_has_sidecar(pod) && !truth_of(pod)->was_examined && pod->ready_since_ms < world.release.changed_ms)
-			sim_fail("rule 3: Looking, before TiCDC in %s has been examined", pod->name);
+			sim_object("rule 3: Looking, before TiCDC in %s has been examined", pod->name);
 		replaces_pods |= pod->version.text != world.release.version.text;
 	}
 	if (!replaces_pods || has_recent_mishap(OF(POD) | OF(REFUSAL) | OF(INJECTION) | OF(CONTROLLER)) ||
 	    is_injection_hidden())
 		return;
 	if (is_grace_cut && !has_condition(template, "GracePeriodKept", "False"))
-		sim_fail("rule 6: the first look does not show that the grace period is cut");
+		sim_object("rule 6: the first look does not show that the grace period is cut");
 	/* A look examines one pod, and a new pod has the staged TiCDC already. */
 	FOR_EACH_REPLICA (pod)
 		if (pod->created_ms > 0 && has_drifted(pod))
 			return;
 	if (world.traits.has_staged_ticdc && has_pod_template && !has_condition(template, "TiCDCUnchanged", "False"))
-		sim_fail("rule 6: the first look does not show that TiCDC would change");
+		sim_object("rule 6: the first look does not show that TiCDC would change");
 }
 
 static void judge_completion(const struct api_request *request)
 {
 	FOR_EACH_REPLICA (pod)
 		if (record_of(pod)->matching_ms < request->sent_ms - FRESH_MS)
-			sim_fail("rule 3: the status becomes Complete while %s does not match", pod->name);
+			sim_object("rule 3: the status becomes Complete while %s does not match", pod->name);
 	if (judge.missing.ms <= NOTICE_MS || !is_pod_missing())
 		return;
 	if (is_recent(world.scaled_up_ms, OWNERS_MS))
 		sim_count("judge: Complete, before a scale-up was seen");
 	else
-		sim_fail("rule 3: the status becomes Complete while a pod is missing");
+		sim_object("rule 3: the status becomes Complete while a pod is missing");
 }
 
 /* A finished rollout outlasts a pod that is briefly away, but it does not finish beside such a
@@ -223,7 +223,7 @@ static void judge_finish(const struct api_request *request)
 	judge_progress("the rollout becomes Complete", request);
 	FOR_EACH_REPLICA (pod)
 		if (!has_ended(pod) && record_of(pod)->ready_ms < request->sent_ms - FRESH_MS)
-			sim_fail("rule 3: the rollout becomes Complete while %s is not Ready", pod->name);
+			sim_object("rule 3: the rollout becomes Complete while %s is not Ready", pod->name);
 }
 
 static void judge_new_reason(const json_t *template, const struct api_request *request)
@@ -235,10 +235,10 @@ static void judge_new_reason(const json_t *template, const struct api_request *r
 	if (is_equal(reason, "Complete"))
 		judge_completion(request);
 	if (is_equal(reason, "NoProgress") && !strstr(text_at(template, "status.message"), "default/"))
-		sim_fail("rule 6: NoProgress names no changefeed");
+		sim_object("rule 6: NoProgress names no changefeed");
 	if (is_equal(reason, "NoProgress") && world.traits.has_stuck_changefeed &&
 	    strstr(text_at(template, "status.message"), "default/users"))
-		sim_fail("rule 6: the rollout waits for a changefeed that has never replicated");
+		sim_object("rule 6: the rollout waits for a changefeed that has never replicated");
 }
 
 /* A controller announces its stall once. If a second controller overwrites the status, the first
@@ -267,9 +267,9 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 			  claim.is_unprotected ? ", UNPROTECTED" : "", claim.is_marked ? ", MARKED" : "",
 			  text_at(after, "status.reason"), text_at(after, "status.message"));
 	if (number_at(after, "status.observedGeneration") < number_at(before, "status.observedGeneration"))
-		sim_fail("rule 5: the status of an older spec is written over that of a newer spec");
+		sim_object("rule 5: the status of an older spec is written over that of a newer spec");
 	if (claim.is_ready && claim.is_stalled)
-		sim_fail("rule 3: the status is both Ready and Stalled");
+		sim_object("rule 3: the status is both Ready and Stalled");
 	if (!former.is_ready && is_equal(claim.reason, "Complete"))
 		judge_finish(request);
 	if (claim.is_ready)
@@ -285,11 +285,11 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 	if (claim.is_unprotected && !former.is_unprotected)
 		sim_count(sight_names[SAW_LOSS]);
 	if (claim.is_unprotected && mode_injects(world.release.mode) && !judge.sidecar_may_have_been_lost)
-		sim_fail("rule 4: protection is reported as lost, but every new pod would have got its sidecar");
+		sim_object("rule 4: protection is reported as lost, but every new pod would have got its sidecar");
 	if (claim.is_marked && !former.is_marked)
 		sim_count(sight_names[SAW_MARK]);
 	if (claim.is_marked && !judge.sidecar_may_have_been_refused)
-		sim_fail("mark: it is set, but no pod was ever refused for its sidecar");
+		sim_object("mark: it is set, but no pod was ever refused for its sidecar");
 }
 
 /* ---- at every tick ---- */
@@ -300,9 +300,9 @@ static void judge_complete(void)
 
 	FOR_EACH_REPLICA (pod)
 		if (outlasts(&record_of(pod)->drifted, is_complete && prevents_completion(pod), NOTICE_MS))
-			sim_fail("rule 3: Complete, but %s does not match", pod->name);
+			sim_object("rule 3: Complete, but %s does not match", pod->name);
 	if (outlasts(&judge.missing, is_pod_missing(), POLL_MS) && is_complete)
-		sim_fail("rule 3: Complete, but a pod has been missing for two minutes");
+		sim_object("rule 3: Complete, but a pod has been missing for two minutes");
 }
 
 /* True if a pod is to be replaced, nothing else is waited for, and no pod could be replaced. */
@@ -328,9 +328,9 @@ static void judge_stall(void)
 	bool was_undisturbed = judge.undisturbed_from_ms <= judge.stalled_since_ms;
 
 	if (outlasts(&judge.unreported_block, !claim->is_stalled && is_rollout_blocked(), POLL_MS))
-		sim_fail("rule 3: no pod could be replaced, but the status is %s and not Stalled", claim->reason);
+		sim_object("rule 3: no pod could be replaced, but the status is %s and not Stalled", claim->reason);
 	if (is_event_due && was_undisturbed && !has_warning_since(claim->reason, judge.stall_found_ms - REPEAT_MS))
-		sim_fail("rule 3: the stall %s has no Warning Event", claim->reason);
+		sim_object("rule 3: the stall %s has no Warning Event", claim->reason);
 }
 
 static bool is_injecting(void)
@@ -372,14 +372,14 @@ static void judge_protection(void)
 		judge.loss_unreported_ms = sim_now_ms();
 	if (outlasts(&judge.lost, is_lost, POLL_MS)) {
 		if (world.release.template && !judge.claim.is_unprotected)
-			sim_fail("rule 4: a new pod would get no sidecar, and no condition says so");
+			sim_object("rule 4: a new pod would get no sidecar, and no condition says so");
 		if (!is_gauge_set)
-			sim_fail("rule 4: a new pod would get no sidecar, and the metric does not say so");
+			sim_object("rule 4: a new pod would get no sidecar, and the metric does not say so");
 		if (!has_warning_since("ProtectionLost", judge.loss_unreported_ms))
-			sim_fail("rule 4: a new pod would get no sidecar, and no Event says so");
+			sim_object("rule 4: a new pod would get no sidecar, and no Event says so");
 	}
 	if (outlasts(&judge.protected, is_fine, POLL_MS) && (judge.claim.is_unprotected || is_gauge_set))
-		sim_fail("rule 4: protection is reported as lost, but it is not");
+		sim_object("rule 4: protection is reported as lost, but it is not");
 }
 
 static void judge_refusal_mark(void)
@@ -390,9 +390,9 @@ static void judge_refusal_mark(void)
 	bool can_mark = is_injecting() && !world.traits.has_old_crd;
 
 	if (outlasts(&judge.refused, can_mark && is_refused, POLL_MS) && !judge.claim.is_marked)
-		sim_fail("mark: pods are refused for their sidecar, and it is not set");
+		sim_object("mark: pods are refused for their sidecar, and it is not set");
 	if (outlasts(&judge.wrong_mark, judge.claim.is_marked && !may_be_refused, POLL_MS))
-		sim_fail("mark: it is set, but the sidecar is not what is refused");
+		sim_object("mark: it is set, but the sidecar is not what is refused");
 }
 
 void judge_rollout_status(void)

@@ -327,9 +327,9 @@ static void judge_standstill(const struct pod *pod)
 	if (!message)
 		return;
 	if (!has_way_out(pod, message))
-		sim_fail("the drain of %s stands still, and shows no way out: %s", pod->name, message);
+		sim_object("the drain of %s stands still, and shows no way out: %s", pod->name, message);
 	if (is_stalled && !pod_is_terminating(pod) && !state_of(pod)->has_warning)
-		sim_fail("the drain of %s stands still, and no Warning shows a way out", pod->name);
+		sim_object("the drain of %s stands still, and no Warning shows a way out", pod->name);
 	sim_count("stall: a standstill showed its way out");
 }
 
@@ -340,7 +340,7 @@ static void judge_wait_for_ddl(const struct pod *pod)
 	if (!message)
 		return;
 	if (!strstr(message, "DDL") || !has_way_out(pod, message))
-		sim_fail("a DDL holds %s, and its report lacks that or the way out: %s", pod->name, message);
+		sim_object("a DDL holds %s, and its report lacks that or the way out: %s", pod->name, message);
 	sim_count("stall: a report named the DDL that held its pod");
 }
 
@@ -357,8 +357,8 @@ void judge_report_of_stalled_work(const struct pod *pod, const json_t *status)
 		return;
 	/* A message shortens a long list of names. */
 	if (!is_equal(text_at(status, "reason"), "Undrainable") || (named < count && named < 2))
-		sim_fail("%s stopped with stalled work, and its report lacks the reason or a changefeed: %s", pod->name,
-			 message);
+		sim_object("%s stopped with stalled work, and its report lacks the reason or a changefeed: %s", pod->name,
+			   message);
 }
 
 /* ---- the rules ---- */
@@ -377,11 +377,11 @@ static void judge_pod(const struct pod *pod, const struct stalled_pod *state)
 	bool stands_still = is_past(pod, state->movable_ms, WAY_OUT_MS) && has_paused(pod, WAY_OUT_MS);
 
 	if (is_past(pod, later(state->not_due_ms, state->ddl_ms), LET_GO_MS))
-		sim_fail("%s is still held, although only stalled work is left", pod->name);
+		sim_object("%s is still held, although only stalled work is left", pod->name);
 	if (is_past(pod, later(state->not_due_ms, state->no_ddl_ms), LET_GO_MS))
 		judge_wait_for_ddl(pod);
 	if (is_held && is_past(pod, later(state->not_spared_ms, truth_of(pod)->work_ms), EMPTY_MS))
-		sim_fail("%s is an empty owner beside a stalled Kafka changefeed, and is still held", pod->name);
+		sim_object("%s is an empty owner beside a stalled Kafka changefeed, and is still held", pod->name);
 	if (stands_still || is_past(pod, state->not_spared_ms, WAY_OUT_MS))
 		judge_standstill(pod);
 }

@@ -56,11 +56,11 @@ void judge_futile_waits(void)
 		bool has_waited_long = waits_in_hook(pod) && !is_recent(pod->deleted_ms, REFUSED_MS);
 
 		if (has_waited_long && is_ruled_out)
-			sim_fail("%s still waits for a drain that the cluster's versions rule out", pod->name);
+			sim_object("%s still waits for a drain that the cluster's versions rule out", pod->name);
 		else if (has_waited_long && holds_stuck_coordinator(pod))
-			sim_fail("%s is still held, although it is a stuck coordinator", pod->name);
+			sim_object("%s is still held, although it is a stuck coordinator", pod->name);
 		else if (holds_up_restart(pod))
-			sim_fail("%s is empty, and its sidecar still holds up its own restart", pod->name);
+			sim_object("%s is empty, and its sidecar still holds up its own restart", pod->name);
 	}
 }
 
@@ -131,7 +131,7 @@ void judge_full_stop(void)
 		else if (has_misleading_name())
 			sim_count("judge: a full stop was in doubt, for a name that ends with digits");
 		else
-			sim_fail("%s still drains, although all pods stop and no successor comes", pod->name);
+			sim_object("%s still drains, although all pods stop and no successor comes", pod->name);
 	}
 }
 
@@ -173,9 +173,9 @@ void judge_own_resignation(const struct pod *pod)
 
 	/* Such an owner never finishes its resignation, and refuses all requests from then on. */
 	if (cluster_has_version_conflict() && !has_unread_version())
-		sim_fail("%s asks the owner to resign, although the versions conflict", pod->name);
+		sim_object("%s asks the owner to resign, although the versions conflict", pod->name);
 	if (is_kafka_visibly_stalled() && has_watched(pod, READ_MS) && !is_recent(truth_of(pod)->headless_ms, READ_MS))
-		sim_fail("%s asks the owner to resign, although a Kafka sink is blocked", pod->name);
+		sim_object("%s asks the owner to resign, although a Kafka sink is blocked", pod->name);
 	if (pod->capture == world.ticdc.coordinator && !has_heard_peer && !must_free_slot(pod))
-		sim_fail("%s resigns as the coordinator, although no peer responds", pod->name);
+		sim_object("%s resigns as the coordinator, although no peer responds", pod->name);
 }

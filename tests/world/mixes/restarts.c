@@ -198,9 +198,9 @@ static void judge_rolling_restart(void *userdata)
 	elections += elected_ms && world.elected_ms != elected_ms;
 	elected_ms = world.elected_ms;
 	if (in_service < wanted_pod_count() - 1)
-		sim_fail("restart: only %d of %d captures are in service", in_service, wanted_pod_count());
+		sim_object("restart: only %d of %d captures are in service", in_service, wanted_pod_count());
 	if (elections > ELECTIONS_MAX)
-		sim_fail("restart: the requests have cost %d elections", elections);
+		sim_object("restart: the requests have cost %d elections", elections);
 	if (world.costs[COST_STOPS_WITH_WORK])
 		sim_fail("restart: a pod of a rolling restart has stopped with work");
 	sim_after(TICK_MS, judge_rolling_restart, userdata);
@@ -210,7 +210,7 @@ static void judge_rolling_restart(void *userdata)
 
 static void draw_life(void)
 {
-	script = (struct script){.name = "a drawn life", .restarts = -1};
+	script = (struct script){.restarts = -1};
 	script.hold_s = sim_chance(400) ? 0 : (int)sim_range(1, 150);
 	script.timeout_s = sim_chance(250) ? (int)sim_range(1, 30) : 0;
 	script.sequel = sim_chance(600) ? LEAVES_IT : (enum sequel)sim_range(DELETES_IT_AT_ONCE, DELETES_IT_WHEN_DRAINED);
@@ -226,6 +226,7 @@ static void draw_life(void)
 static void follow_script(void)
 {
 	script = scripts[sim_seed() / 3 % SCRIPT_COUNT];
+	sim_follow_script(script.name);
 	world.traits = script.traits;
 	world.traits.slowest_move_ms = SECONDS(2);
 	world.traits.latency_ms = 20;
@@ -247,14 +248,13 @@ static void live(void)
 		follow_script();
 	else
 		draw_life();
-	sim_name_life(script.name);
 	world.busy_until_ms = later(world.busy_until_ms, REQUEST_MS + AWAY_MS);
 	sim_after(REQUEST_MS, begin, NULL);
 	sim_after(REQUEST_MS + AWAY_MS, come_back, NULL);
 	world_live();
 	judge_restarts_end();
 	if (script.restarts >= 0 && count_restarts() != script.restarts)
-		sim_fail("restart: %d pods were evicted for the user, instead of %d", count_restarts(), script.restarts);
+		sim_object("restart: %d pods were evicted for the user, instead of %d", count_restarts(), script.restarts);
 }
 
 int main(int argc, char **argv)

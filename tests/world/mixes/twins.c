@@ -35,7 +35,7 @@ static void play_both(struct twin_run *with, struct twin_run *without)
 	sim_branch(play);
 	run = without;
 	sim_branch(play);
-	if (sim_has_failed())
+	if (sim_is_aborted())
 		return;
 	for (enum group group = 0; group < GROUP_COUNT; group++)
 		sim_trace("twins", "* %s tables stall for %.1f s with ticdc-drain, and %.1f s without", group_name(group),
@@ -90,7 +90,7 @@ static void compare_group(enum group group, const struct stalls *with, int64_t w
 	if (loss_ms > result->loss_ms) {
 		result->loss_ms = loss_ms;
 		result->is_worse = is_worse(with->total_ms, without_ms);
-		result->cause = costliest_exception(with);
+		result->cause = is_worse(unexplained_ms, without_ms) ? EXCEPTION_NONE : costliest_exception(with);
 	}
 }
 
@@ -106,8 +106,6 @@ static void compare(const struct twin_run *with, const struct twin_run *without,
 
 		compare_group(group, &stalls, median_of(without, count, group).total_ms, &result);
 	}
-	if (sim_has_failed())
-		result.cause = EXCEPTION_NONE;
 	summary_add(&result);
 }
 
@@ -130,7 +128,7 @@ static void live(void)
 	count = seems_worse(with, without) ? RUNS : 1;
 	for (size_t i = 1; i < count; i++)
 		play_both(&with[i], &without[i]);
-	if (!sim_has_failed())
+	if (!sim_is_aborted())
 		compare(with, without, count);
 }
 

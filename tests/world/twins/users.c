@@ -11,7 +11,7 @@
 static void continue_after(int64_t delay_ms, td_timer_fn step, void *userdata)
 {
 	if (sim_now_ms() > USERS_DONE_MS)
-		sim_fail("twins: a user still waits after an hour");
+		sim_abort("twins: a user still waits after an hour");
 	world.busy_until_ms = later(world.busy_until_ms, sim_now_ms() + delay_ms + SECOND);
 	sim_after(delay_ms, step, userdata);
 }
