@@ -22,7 +22,9 @@ static_assert(WAVE_MIN_MS < WAVE_MAX_MS, "a wave outlasts the start of its maint
 
 struct td_changefeed_wave {
 	char *changefeed;
-	bool is_limited;
+	/* A wave with a redo log has no limit. This is remembered, because TiCDC's own drain can
+	 * take all redo dispatchers away between two reads of the metrics. */
+	bool has_redo;
 	/* What the drained capture holds of the changefeed, by its last metrics. The dispatchers
 	 * are 0 while the changefeed is left to TiCDC's own drain. */
 	size_t dispatchers;
@@ -79,16 +81,16 @@ void td_wave_plan_done(struct td_wave_plan *plan)
 
 /* ---- which changefeeds get a wave ---- */
 
-static bool gets_wave(const struct td_config *config, struct td_dispatcher_counts dispatchers)
+static bool gets_wave(const struct td_config *config, size_t dispatchers, bool has_redo)
 {
 	/* A user who has lowered the batch size wants fewer moves at a time. */
 	if (td_config_batch_size(config) < TD_BATCH_MAX)
 		return false;
 	/* TiCDC's own drain moves so few dispatchers at once. */
-	if (dispatchers.all <= TD_BATCH_PART)
+	if (dispatchers <= TD_BATCH_PART)
 		return false;
 	if (config->all_at_once == TD_CHOICE_UNSET)
-		return dispatchers.redo > 0;
+		return has_redo;
 	return config->all_at_once == TD_CHOICE_TRUE;
 }
 
@@ -105,12 +107,13 @@ static void add_new_waves(struct td_wave_plan *plan, const struct td_config *con
 
 	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++) {
 		const char *name = load->changefeeds[TD_WORK_DISPATCHERS][i];
+		bool has_redo = load->dispatchers[i].redo > 0;
 
-		if (!gets_wave(config, load->dispatchers[i]) || find(plan, name))
+		if (!gets_wave(config, load->dispatchers[i].all, has_redo) || find(plan, name))
 			continue;
 		plan->waves = td_realloc(plan->waves, (count + 1) * sizeof(*plan->waves));
-		plan->waves[count++] = (struct td_changefeed_wave){
-			.changefeed = td_strdup(name), .is_limited = !load->dispatchers[i].redo};
+		plan->waves[count++] = (struct td_changefeed_wave){.changefeed = td_strdup(name),
+								   .has_redo = has_redo};
 	}
 	if (count > plan->count)
 		qsort(plan->waves, count, sizeof(*plan->waves), compare_waves);
@@ -126,12 +129,12 @@ static void skip_crowded_waves(struct td_wave_plan *plan)
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct td_changefeed_wave *wave = &plan->waves[i];
 
-		sharing += wave->is_limited && wave->dispatchers && !wave->is_over;
+		sharing += !wave->has_redo && wave->dispatchers && !wave->is_over;
 	}
 	if (sharing <= LIMITED_WAVES_MAX)
 		return;
 	for (size_t i = 0; i < plan->count; i++)
-		if (plan->waves[i].is_limited)
+		if (!plan->waves[i].has_redo)
 			plan->waves[i].dispatchers = 0;
 }
 
@@ -144,9 +147,10 @@ void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *con
 	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++) {
 		const char *name = load->changefeeds[TD_WORK_DISPATCHERS][i];
 		struct td_changefeed_wave *wave = find(plan, name);
+		size_t dispatchers = load->dispatchers[i].all;
 
-		if (wave && (wave->begun_ms || gets_wave(config, load->dispatchers[i]))) {
-			wave->dispatchers = load->dispatchers[i].all;
+		if (wave && (wave->begun_ms || gets_wave(config, dispatchers, wave->has_redo))) {
+			wave->dispatchers = dispatchers;
 			wave->has_maintainer = has_maintainer(load, name);
 		}
 	}
@@ -179,7 +183,7 @@ static size_t demand(const struct td_wave_plan *plan, size_t share)
 		const struct td_changefeed_wave *wave = &plan->waves[i];
 		size_t waiting = wave->is_over ? 0 : wave->dispatchers;
 
-		if (wave->is_limited)
+		if (!wave->has_redo)
 			sum += wave->unfinished + smaller(waiting, excess(share, wave->unfinished));
 	}
 	return sum;
@@ -207,7 +211,7 @@ void td_wave_plan_begin_count(struct td_wave_plan *plan)
 		struct td_changefeed_wave *wave = &plan->waves[i];
 
 		wave->uncounted = 0;
-		wave->awaits_count = wave->is_limited && wave->unfinished;
+		wave->awaits_count = !wave->has_redo && wave->unfinished;
 	}
 }
 
@@ -266,7 +270,7 @@ static void begin_or_end(struct td_changefeed_wave *wave, int64_t now_ms)
 
 static void set_quota(struct td_changefeed_wave *wave, size_t share, int64_t now_ms)
 {
-	size_t room = wave->is_limited ? excess(share, wave->unfinished) : SIZE_MAX;
+	size_t room = wave->has_redo ? SIZE_MAX : excess(share, wave->unfinished);
 
 	wave->quota = is_due(wave) ? smaller(wave->dispatchers, room) : 0;
 	if (!wave->quota)

@@ -137,6 +137,19 @@ static void a_wave_waits_for_its_own_maintainer_and_keeps_its_share(void **state
 	td_wave_plan_done(&pod.plan);
 }
 
+static void a_changefeed_keeps_its_wave_if_its_redo_dispatchers_have_left_first(void **state)
+{
+	struct pod pod = {.dispatchers = {{.all = 60, .redo = 30}}, .has_maintainer_of_a = true};
+
+	(void)state;
+	pass(&pod);
+	pod.has_maintainer_of_a = false;
+	pod.dispatchers[A] = (struct td_dispatcher_counts){.all = 30, .redo = 0};
+	pass(&pod);
+	assert_int_equal(move(&pod, A), 30);
+	td_wave_plan_done(&pod.plan);
+}
+
 static void a_wave_that_moves_nothing_ends_after_ten_seconds(void **state)
 {
 	struct pod pod = pod_with(50, 0, 0);
@@ -275,6 +288,7 @@ int main(void)
 		cmocka_unit_test(the_settings_choose_among_the_changefeeds_with_more_than_ten_dispatchers),
 		cmocka_unit_test(a_changefeed_stays_in_its_only_wave_until_it_has_left),
 		cmocka_unit_test(a_wave_waits_for_its_own_maintainer_and_keeps_its_share),
+		cmocka_unit_test(a_changefeed_keeps_its_wave_if_its_redo_dispatchers_have_left_first),
 		cmocka_unit_test(a_wave_that_moves_nothing_ends_after_ten_seconds),
 		cmocka_unit_test(moves_follow_as_earlier_moves_end),
 		cmocka_unit_test(an_old_or_missing_count_frees_no_move),
