@@ -9,7 +9,7 @@
 
 #include "api/pod_endpoint.h"
 #include "daemon/endpoints.h"
-#include "peers/remote_drain.h"
+#include "remote/remote_drain.h"
 #include "drain/termination.h"
 #include "kube/config.h"
 #include "settings/config.h"

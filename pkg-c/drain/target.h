@@ -1,7 +1,7 @@
 /* A "target" is the drain of one pod. It holds the drain's state machine (the "core"), and the
  * DrainRequests that show the drain's status. A sidecar has a target for its own pod. A sidecar or
  * the controller creates a further target when it takes over the drain of another pod
- * (peers/remote_drain.h). */
+ * (remote/remote_drain.h). */
 #ifndef TD_DRAIN_TARGET_H
 #define TD_DRAIN_TARGET_H
 

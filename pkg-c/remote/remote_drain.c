@@ -8,15 +8,15 @@
  *	CLOSED    has nothing left to do
  *
  * The drain is given up if, for example, the pod's DrainRequest, IP or TiCDC process changes. */
-#include "peers/remote_drain.h"
+#include "remote/remote_drain.h"
 
 #include "api/pod_endpoint.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "peers/help_policy.h"
-#include "peers/live_read.h"
+#include "remote/help_policy.h"
+#include "remote/live_read.h"
 #include "drain/target.h"
 #include "kube/reflector.h"
 

@@ -2,8 +2,8 @@
  * has failed. The informer caches are not enough, because a watch can silently be minutes behind.
  *
  * If another pod has already taken over the drain, that pod is read too. */
-#ifndef TD_PEERS_LIVE_READ_H
-#define TD_PEERS_LIVE_READ_H
+#ifndef TD_REMOTE_LIVE_READ_H
+#define TD_REMOTE_LIVE_READ_H
 
 #include "api/context.h"
 

@@ -3,7 +3,7 @@
  * A sidecar that cannot use TiCDC's API, for example because of a wrong password, says so in the
  * DrainRequest's status. A sidecar that writes no status is assumed to be hung, or cut off from the
  * API server. */
-#include "peers/help_policy.h"
+#include "remote/help_policy.h"
 
 static const struct {
 	const char *name;

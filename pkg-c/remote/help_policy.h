@@ -4,12 +4,12 @@
  *
  * The caller asks twice: first with cached objects, and then with objects fresh from the API
  * server, just before it takes over. */
-#ifndef TD_PEERS_HELP_POLICY_H
-#define TD_PEERS_HELP_POLICY_H
+#ifndef TD_REMOTE_HELP_POLICY_H
+#define TD_REMOTE_HELP_POLICY_H
 
 #include "api/drainrequest.h"
 #include "api/pod.h"
-#include "peers/sidecar_probe.h"
+#include "remote/sidecar_probe.h"
 
 enum td_help_cause {
 	TD_HELP_CAUSE_NONE,

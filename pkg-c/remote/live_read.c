@@ -1,6 +1,6 @@
 /* Reads a pod and its DrainRequest from the API server, one GET after the other. The pod is read
  * last, so that its IP is as fresh as possible when the drain connects to it. */
-#include "peers/live_read.h"
+#include "remote/live_read.h"
 
 #include "api/drainrequest.h"
 #include "api/pod.h"

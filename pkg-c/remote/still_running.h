@@ -6,8 +6,8 @@
  * it exits right after the drain, so as not to slow down an ordinary stop. The other sidecars and
  * the controller report it instead. They all give the Event the same name, so it is stored only
  * once. */
-#ifndef TD_PEERS_STILL_RUNNING_H
-#define TD_PEERS_STILL_RUNNING_H
+#ifndef TD_REMOTE_STILL_RUNNING_H
+#define TD_REMOTE_STILL_RUNNING_H
 
 #include "api/context.h"
 

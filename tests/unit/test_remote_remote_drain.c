@@ -3,7 +3,7 @@
 #include "drain_cluster.h"
 #include "drain_objects.h"
 
-#include "peers/remote_drain.h"
+#include "remote/remote_drain.h"
 
 #include <arpa/inet.h>
 #include <unistd.h>

@@ -13,8 +13,8 @@
  * The caches may be stale, so the helper first confirms the failure with a GET of pod A and its
  * DrainRequest. From then on the drain works without the API server. The helper stops when another
  * sidecar or the controller takes over the DrainRequest's status (drain/write_policy.h). */
-#ifndef TD_PEERS_REMOTE_DRAIN_H
-#define TD_PEERS_REMOTE_DRAIN_H
+#ifndef TD_REMOTE_REMOTE_DRAIN_H
+#define TD_REMOTE_REMOTE_DRAIN_H
 
 #include "api/context.h"
 

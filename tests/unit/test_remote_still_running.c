@@ -2,7 +2,7 @@
 #include "drain_cluster.h"
 #include "drain_objects.h"
 
-#include "peers/still_running.h"
+#include "remote/still_running.h"
 
 #include <netinet/in.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* Probes whether the sidecar of a terminating pod still runs, by connecting to its port. The pod's
  * status cannot tell, because the kubelet stops updating it while the pod terminates. */
-#ifndef TD_PEERS_SIDECAR_PROBE_H
-#define TD_PEERS_SIDECAR_PROBE_H
+#ifndef TD_REMOTE_SIDECAR_PROBE_H
+#define TD_REMOTE_SIDECAR_PROBE_H
 
 #include "api/context.h"
 #include "api/pod.h"

@@ -2,7 +2,7 @@
  * been on the list for too long, it gets the Event TiCDCStillRunning. The pod is first read from
  * the API server, because the cache may be stale. Then TiCDC is asked whether it runs: the kubelet
  * does not report that a container of a terminating pod has ended while another one runs. */
-#include "peers/still_running.h"
+#include "remote/still_running.h"
 
 #include "api/drainrequest.h"
 #include "api/pod_endpoint.h"

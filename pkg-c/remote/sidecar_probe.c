@@ -1,6 +1,6 @@
 /* Probes a sidecar's port by sending it TiCDC's status request. The sidecar does not serve that
  * request, but even its error response shows that it is alive. */
-#include "peers/sidecar_probe.h"
+#include "remote/sidecar_probe.h"
 
 #include "api/pod_endpoint.h"
 #include "base/memory.h"
