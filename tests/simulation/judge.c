@@ -1,5 +1,5 @@
 /* What must never be, by what is true and not by what anybody says. */
-#include "world.h"
+#include "core_world.h"
 
 #define SLACK_MS 2200	  /* a proof lasts two seconds; what arrives after it cannot be known */
 #define OLD_NEWS_MS 16000 /* so long an answer may be on its way */
@@ -10,7 +10,7 @@
 #define GAINLESS_MS 55000 /* of the minute for which a pod between two marks tries, by reads that take their time */
 #define ALONE_MS 28000	  /* a pod stops within 30 s of the loss of its peers, and needs 2 s to stop */
 
-static void note(const struct world *w, int64_t *since_ms, bool is_so)
+static void note(const struct core_world *w, int64_t *since_ms, bool is_so)
 {
 	if (!is_so)
 		*since_ms = NEVER;
@@ -18,35 +18,35 @@ static void note(const struct world *w, int64_t *since_ms, bool is_so)
 		*since_ms = w->now_ms;
 }
 
-static bool for_long(const struct world *w, int64_t since_ms, int64_t span_ms)
+static bool for_long(const struct core_world *w, int64_t since_ms, int64_t span_ms)
 {
 	return since_ms != NEVER && w->now_ms - since_ms > span_ms;
 }
 
 /* True if nothing keeps the pod's sidecar from asking its own process. */
-static bool is_well(const struct world *w, const struct pod *pod)
+static bool is_well(const struct core_world *w, const struct pod *pod)
 {
 	static const enum fault_kind faults[] = {FAULT_HANG, FAULT_ERRORS, FAULT_LATE, FAULT_PAUSE};
 
 	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++)
-		if (world_has_fault(w, faults[i], pod))
+		if (core_world_has_fault(w, faults[i], pod))
 			return false;
 	return pod->capture != NOBODY;
 }
 
 /* True if no other capture can take work, and none is worth waiting for. A draining capture cannot
  * coordinate TiCDC, so it does not wait for a pod that is starting. */
-static bool is_alone(const struct world *w, const struct pod *pod)
+static bool is_alone(const struct core_world *w, const struct pod *pod)
 {
 	for (int c = 0; c < w->ticdc.capture_count; c++)
 		if (c != pod->capture && w->ticdc.captures[c].runs && !w->ticdc.captures[c].liveness)
 			return false;
-	if (world_peers(w, pod).alive)
+	if (core_world_peers(w, pod).alive)
 		return false; /* there is no other pod: a successor may still appear */
-	return w->ticdc.captures[pod->capture].liveness || !world_peers(w, pod).starting;
+	return w->ticdc.captures[pod->capture].liveness || !core_world_peers(w, pod).starting;
 }
 
-void judge_full_stop(struct world *w)
+void judge_full_stop(struct core_world *w)
 {
 	note(w, &w->due_ms, w->full_stop.is_replacement_due);
 	if (for_long(w, w->due_ms, OVERDUE_MS - TICK_MS))
@@ -54,12 +54,12 @@ void judge_full_stop(struct world *w)
 }
 
 /* True if a successor is overdue, or was so when a list of the pods that is still recent was made. */
-static bool is_overdue(const struct world *w)
+static bool is_overdue(const struct core_world *w)
 {
 	return w->overdue_ms && !for_long(w, w->overdue_ms, 5500);
 }
 
-static bool has_any_fault(const struct world *w)
+static bool has_any_fault(const struct core_world *w)
 {
 	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
 		if (f->from_ms <= w->now_ms && w->now_ms < f->until_ms + OLD_NEWS_MS)
@@ -68,7 +68,7 @@ static bool has_any_fault(const struct world *w)
 }
 
 /* True if the pod's work could only go to pods that leave, and nothing hides that from its sidecar. */
-static bool is_futile(const struct world *w, const struct pod *pod)
+static bool is_futile(const struct core_world *w, const struct pod *pod)
 {
 	return pod->full_stop.is_replacement_due && pod->core.desired.hook_waits && pod->held && !has_any_fault(w) &&
 	       pod->core.state != TD_STATE_PROVING;
@@ -76,13 +76,13 @@ static bool is_futile(const struct world *w, const struct pod *pod)
 
 /* Only a list of captures shows that no capture elsewhere can take the work. Without a coordinator there is no list, and a
  * pod waits for one election. */
-static int64_t futile_limit_ms(const struct world *w, const struct pod *pod)
+static int64_t futile_limit_ms(const struct core_world *w, const struct pod *pod)
 {
 	return for_long(w, pod->headed_ms, UNHEARD_MS) ? FUTILE_MS : FUTILE_MS + TD_ELECTION_MS;
 }
 
 /* True if all pods were deleted together, nothing is wrong, and yet TiCDC drains another pod before the lowest ordinal. */
-static bool has_overtaken_lowest(const struct world *w, const struct pod *pod)
+static bool has_overtaken_lowest(const struct core_world *w, const struct pod *pod)
 {
 	const struct pod *lowest = w->pods;
 	bool is_calm = !w->fault_count && w->latency_ms <= 50 && !w->has_old_builds;
@@ -94,7 +94,7 @@ static bool has_overtaken_lowest(const struct world *w, const struct pod *pod)
 	       !w->ticdc.captures[lowest->capture].liveness;
 }
 
-static bool has_two_marks(const struct world *w, const struct pod *pod)
+static bool has_two_marks(const struct core_world *w, const struct pod *pod)
 {
 	const struct ticdc *t = &w->ticdc;
 
@@ -107,12 +107,12 @@ static bool has_two_marks(const struct world *w, const struct pod *pod)
 }
 
 /* True if a sidecar has marked a second capture, although it could see all that happened. */
-static bool has_needless_second_mark(const struct world *w, const struct pod *pod)
+static bool has_needless_second_mark(const struct core_world *w, const struct pod *pod)
 {
-	return !w->fault_count && w->latency_ms <= 50 && has_two_marks(w, pod) && world_others(w, pod).has_marked;
+	return !w->fault_count && w->latency_ms <= 50 && has_two_marks(w, pod) && core_world_others(w, pod).has_marked;
 }
 
-static void look_for_gain(const struct world *w, struct pod *pod, int tables)
+static void look_for_gain(const struct core_world *w, struct pod *pod, int tables)
 {
 	bool is_gainless = has_two_marks(w, pod) && tables >= pod->fewest;
 
@@ -121,7 +121,7 @@ static void look_for_gain(const struct world *w, struct pod *pod, int tables)
 		pod->fewest = tables;
 }
 
-static void look(struct world *w, struct pod *pod)
+static void look(struct core_world *w, struct pod *pod)
 {
 	struct holding holding = {0};
 	bool runs = pod->capture != NOBODY, holds, is_used;
@@ -140,13 +140,13 @@ static void look(struct world *w, struct pod *pod)
 	look_for_gain(w, pod, holding.tables + holding.preparing);
 	if (w->now_ms % (10 * TICK_MS))
 		return; /* the rest need not be so exact */
-	others = world_others(w, pod);
+	others = core_world_others(w, pod);
 	note(w, &pod->listed_ms, others.registered);
 	note(w, &pod->headed_ms, w->ticdc.coordinator != NOBODY);
-	note(w, &pod->placed_ms, others.available && world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
-	note(w, &pod->unheard_ms, !world_peers(w, pod).alive);
+	note(w, &pod->placed_ms, others.available && core_world_peers(w, pod).alive && w->ticdc.coordinator != NOBODY);
+	note(w, &pod->unheard_ms, !core_world_peers(w, pod).alive);
 	note(w, &pod->futile_ms, is_futile(w, pod));
-	note(w, &pod->expected_ms, world_peers(w, pod).starting);
+	note(w, &pod->expected_ms, core_world_peers(w, pod).starting);
 	note(w, &pod->alone_ms, pod->core.desired.hook_waits && is_well(w, pod) && is_alone(w, pod));
 	note(w, &pod->nowhere_ms, !for_long(w, pod->placed_ms, OLD_NEWS_MS)); /* a moment may be missed */
 	note(w, &pod->movable_ms, runs && !ticdc_is_stranded(&w->ticdc, pod->capture));
@@ -154,13 +154,13 @@ static void look(struct world *w, struct pod *pod)
 }
 
 /* True if the pod has waited long enough for a capture that starts. A successor's time begins when its predecessor has gone. */
-static bool has_waited_for_newcomer(const struct world *w, const struct pod *pod)
+static bool has_waited_for_newcomer(const struct core_world *w, const struct pod *pod)
 {
 	return for_long(w, pod->nowhere_ms, NEWCOMER_MS) && for_long(w, w->gone_ms, NEWCOMER_MS);
 }
 
 /* Why this end has no reason in the truth; NULL: it has one. */
-static const char *object(const struct world *w, const struct pod *pod)
+static const char *object(const struct core_world *w, const struct pod *pod)
 {
 	enum td_core_state state = pod->core.state;
 	bool is_old = w->ticdc.arch == UNDRAINABLE;
@@ -193,7 +193,7 @@ static const char *object(const struct world *w, const struct pod *pod)
 }
 
 /* The budget: 3.0 s on average, 5.5 s at worst, while nothing is wrong. */
-static void time_proof(struct world *w, const struct pod *pod)
+static void time_proof(struct core_world *w, const struct pod *pod)
 {
 	uint64_t took_ms = (uint64_t)(w->now_ms - pod->clean_ms);
 
@@ -208,7 +208,7 @@ static void time_proof(struct world *w, const struct pod *pod)
 }
 
 /* pod's sidecar asks TiCDC's coordinator to resign. */
-void judge_resignation(struct world *w, struct pod *pod)
+void judge_resignation(struct core_world *w, struct pod *pod)
 {
 	const struct ticdc *t = &w->ticdc;
 	const struct pod *other = w->pods;
@@ -217,7 +217,7 @@ void judge_resignation(struct world *w, struct pod *pod)
 		other++;
 	if (++pod->resigns > 10)
 		w->complaint = "TiCDC's coordinator changes all the time";
-	if (t->coordinator == pod->capture && !world_peers(w, pod).alive &&
+	if (t->coordinator == pod->capture && !core_world_peers(w, pod).alive &&
 	    for_long(w, pod->unheard_ms, UNHEARD_MS + (w->has_old_news ? OLD_NEWS_MS : 0)))
 		w->complaint = "a coordinator resigns although no peer responds";
 	if (t->target != NOBODY && other < w->pods + w->pod_count && other != pod && other->leave_ms < w->now_ms - 4000 &&
@@ -226,7 +226,7 @@ void judge_resignation(struct world *w, struct pod *pod)
 		w->complaint = "a running drain is broken off, or a drained pod may be refilled";
 }
 
-void judge(struct world *w, struct pod *pod)
+void judge(struct core_world *w, struct pod *pod)
 {
 	int64_t slack_ms = w->has_old_news ? OLD_NEWS_MS + SLACK_MS : SLACK_MS;
 

@@ -1,6 +1,6 @@
 /* A life as lines to read:  time  pod  sign  what.  "*" happens in the world, "?" is asked, ":" is answered, "=" is the core's state.
  * A question is shown when it is the first of its kind in this state, an answer when it differs from the one before. */
-#include "world.h"
+#include "core_world.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@ static const char *const names[TD_REQUEST_COUNT] = {"status", "counts",	     "sh
 						    "resign", "drain",	     "move",	"peers",    "network",
 						    "pods",   "changefeeds", "sinks"};
 
-void trace(const struct world *w, const struct pod *pod, const char *format, ...)
+void trace(const struct core_world *w, const struct pod *pod, const char *format, ...)
 {
 	va_list args;
 
@@ -23,14 +23,14 @@ void trace(const struct world *w, const struct pod *pod, const char *format, ...
 	va_end(args);
 }
 
-void trace_state(const struct world *w, struct pod *pod)
+void trace_state(const struct core_world *w, struct pod *pod)
 {
 	if (pod->core.state != pod->shown_state)
 		trace(w, pod, "= %s", td_state_name(pod->core.state));
 	pod->shown_state = pod->core.state;
 }
 
-void trace_question(const struct world *w, struct pod *pod, const struct td_request *question)
+void trace_question(const struct core_world *w, struct pod *pod, const struct td_request *question)
 {
 	trace_state(w, pod);
 	if (pod->shown_event[question->kind] <= pod->core.entered_event)
@@ -74,7 +74,7 @@ static void say(const struct td_response *a, char *into, size_t size)
 							    : "yes");
 }
 
-void trace_answer(const struct world *w, struct pod *pod, const struct td_response *answer)
+void trace_answer(const struct core_world *w, struct pod *pod, const struct td_response *answer)
 {
 	char text[TRACE_MAX];
 

@@ -1,5 +1,5 @@
-/* See world.h. */
-#include "world.h"
+/* See core_world.h. */
+#include "core_world.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -7,12 +7,12 @@
 #define TIMEOUT_MS 5000 /* of the sidecar's HTTP client */
 #define STATUS_MS 1000	/* until the kubelet's word about a container is there */
 
-static int index_of(const struct world *w, const struct pod *pod)
+static int index_of(const struct core_world *w, const struct pod *pod)
 {
 	return (int)(pod - w->pods);
 }
 
-static bool is_on(const struct world *w, enum fault_kind kind, int pod)
+static bool is_on(const struct core_world *w, enum fault_kind kind, int pod)
 {
 	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
 		if (f->kind == kind && f->pod == pod && f->from_ms <= w->now_ms && w->now_ms < f->until_ms)
@@ -20,23 +20,23 @@ static bool is_on(const struct world *w, enum fault_kind kind, int pod)
 	return false;
 }
 
-bool world_has_fault(const struct world *w, enum fault_kind kind, const struct pod *pod)
+bool core_world_has_fault(const struct core_world *w, enum fault_kind kind, const struct pod *pod)
 {
 	return is_on(w, kind, index_of(w, pod));
 }
 
-static bool is_on_dead_node(const struct world *w, const struct pod *pod)
+static bool is_on_dead_node(const struct core_world *w, const struct pod *pod)
 {
 	return pod->exists && pod->lost_ms > w->now_ms;
 }
 
 /* True if the pod's process has opened its port, but does not respond yet. */
-static bool is_in_silent_start(const struct world *w, const struct pod *pod)
+static bool is_in_silent_start(const struct core_world *w, const struct pod *pod)
 {
 	return pod->start_ms != NEVER && pod->open_ms <= w->now_ms;
 }
 
-static const struct pod *pod_of(const struct world *w, int capture)
+static const struct pod *pod_of(const struct core_world *w, int capture)
 {
 	for (const struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++)
 		if (pod->exists && pod->capture == capture)
@@ -51,7 +51,7 @@ static void name(char into[TD_ID_MAX], int capture)
 
 /* ---- Kubernetes ---- */
 
-static bool is_leaving(const struct world *w, const struct pod *pod)
+static bool is_leaving(const struct core_world *w, const struct pod *pod)
 {
 	return pod->exists && pod->leave_ms <= w->now_ms;
 }
@@ -61,20 +61,20 @@ static bool leaves_before(const struct pod *a, const struct pod *b)
 	return a->leave_ms < b->leave_ms || (a->leave_ms == b->leave_ms && a < b);
 }
 
-static bool is_requested(const struct world *w, const struct pod *pod)
+static bool is_requested(const struct core_world *w, const struct pod *pod)
 {
 	return pod->request_ms <= w->now_ms && w->now_ms < pod->withdraw_ms;
 }
 
 /* True if a's turn comes before b's, given that each leaves or has a DrainRequest. */
-static bool comes_before(const struct world *w, const struct pod *a, const struct pod *b)
+static bool comes_before(const struct core_world *w, const struct pod *a, const struct pod *b)
 {
 	if (is_leaving(w, a) != is_leaving(w, b))
 		return is_leaving(w, a);
 	return is_leaving(w, a) ? leaves_before(a, b) : a < b;
 }
 
-static void observe_full_stop(const struct world *w, struct full_stop *stop)
+static void observe_full_stop(const struct core_world *w, struct full_stop *stop)
 {
 	int lowest = NOBODY;
 	bool is_on = true;
@@ -88,7 +88,7 @@ static void observe_full_stop(const struct world *w, struct full_stop *stop)
 	stop->is_replacement_due = is_on && lowest != stop->first;
 }
 
-static struct td_desired goal_of(const struct world *w, const struct pod *mine)
+static struct td_desired goal_of(const struct core_world *w, const struct pod *mine)
 {
 	bool leaves = is_leaving(w, mine), requested = is_requested(w, mine);
 	bool has_ended = mine->died_ms <= w->now_ms - STATUS_MS;
@@ -111,7 +111,7 @@ static struct td_desired goal_of(const struct world *w, const struct pod *mine)
 	return goal;
 }
 
-struct td_peers world_others(const struct world *w, const struct pod *mine)
+struct td_peers core_world_others(const struct core_world *w, const struct pod *mine)
 {
 	const struct ticdc *t = &w->ticdc;
 	struct td_peers others = {.registered = mine->capture != NOBODY && t->captures[mine->capture].listed,
@@ -126,7 +126,8 @@ struct td_peers world_others(const struct world *w, const struct pod *mine)
 
 		if (c == mine->capture || !capture->listed)
 			continue;
-		others.has_unresponsive = others.has_unresponsive || !capture->runs || world_has_fault(w, FAULT_HANG, pod);
+		others.has_unresponsive =
+			others.has_unresponsive || !capture->runs || core_world_has_fault(w, FAULT_HANG, pod);
 		others.has_drained = others.has_drained || (capture->runs && capture->liveness == 2 && leaves);
 		others.has_terminating = others.has_terminating || (capture->runs && leaves);
 		others.has_only_terminating &= leaves || (!capture->runs && !w->is_silent[c]);
@@ -149,7 +150,7 @@ struct td_peers world_others(const struct world *w, const struct pod *mine)
 	return others;
 }
 
-struct td_peer_probe world_peers(const struct world *w, const struct pod *mine)
+struct td_peer_probe core_world_peers(const struct core_world *w, const struct pod *mine)
 {
 	struct td_peer_probe probe = {0};
 	bool is_alone = true, has_drained = false, has_lost = false;
@@ -158,7 +159,7 @@ struct td_peer_probe world_peers(const struct world *w, const struct pod *mine)
 		if (pod == mine || !pod->exists)
 			continue;
 		is_alone = false;
-		if (is_on_dead_node(w, pod) || (pod->capture != NOBODY && world_has_fault(w, FAULT_HANG, pod)))
+		if (is_on_dead_node(w, pod) || (pod->capture != NOBODY && core_world_has_fault(w, FAULT_HANG, pod)))
 			has_lost = true;
 		else if (pod->capture != NOBODY && !w->ticdc.captures[pod->capture].liveness)
 			probe.alive = true;
@@ -172,7 +173,7 @@ struct td_peer_probe world_peers(const struct world *w, const struct pod *mine)
 	return probe;
 }
 
-static void start_pod(struct world *w, struct pod *pod, int64_t start_ms)
+static void start_pod(struct core_world *w, struct pod *pod, int64_t start_ms)
 {
 	struct pod fresh = {.exists = true,
 			    .capture = NOBODY,
@@ -189,13 +190,13 @@ static void start_pod(struct world *w, struct pod *pod, int64_t start_ms)
 }
 
 /* The pod's next process opens its port at open_ms. It responds only when it has reached PD and rebuilt its stores. */
-static void plan_start(struct world *w, struct pod *pod, int64_t open_ms)
+static void plan_start(struct core_world *w, struct pod *pod, int64_t open_ms)
 {
 	pod->open_ms = open_ms;
 	pod->start_ms = open_ms + rng_range(&w->rng, 200, rng_chance(&w->rng, 300) ? 50000 : 4000);
 }
 
-static void end_process(struct world *w, struct pod *pod, bool crash)
+static void end_process(struct core_world *w, struct pod *pod, bool crash)
 {
 	if (pod->capture != NOBODY)
 		ticdc_stop(&w->ticdc, pod->capture, crash);
@@ -205,7 +206,7 @@ static void end_process(struct world *w, struct pod *pod, bool crash)
 }
 
 /* True if a sidecar or a script has drained the pod. An idle sidecar does not notice a script's drain. */
-static bool was_drained(const struct world *w, const struct pod *pod)
+static bool was_drained(const struct core_world *w, const struct pod *pod)
 {
 	if (pod->core.state == TD_STATE_IDLE && w->ticdc.arch == CLASSIC && pod->capture != NOBODY)
 		return w->ticdc.captures[pod->capture].liveness && !pod->held;
@@ -214,7 +215,7 @@ static bool was_drained(const struct world *w, const struct pod *pod)
 
 /* A request that has ended is closed, and people delete a pod that was drained. The kubelet starts again what has crashed; a pod that leaves
  * has a successor. */
-static void run_kubelet(struct world *w, struct pod *pod)
+static void run_kubelet(struct core_world *w, struct pod *pod)
 {
 	if (td_state_is_terminal(pod->core.state) && pod->core.desired.requested)
 		pod->withdraw_ms = w->now_ms;
@@ -244,7 +245,7 @@ static void run_kubelet(struct world *w, struct pod *pod)
 }
 
 /* Creates the successor of a pod that has gone. */
-static void run_statefulset(struct world *w, struct pod *pod)
+static void run_statefulset(struct core_world *w, struct pod *pod)
 {
 	for (const struct pod *lower = w->pods; lower < pod && w->is_ordered; lower++)
 		if (lower->returns && (lower->capture == NOBODY || is_leaving(w, lower)))
@@ -260,7 +261,7 @@ static void run_statefulset(struct world *w, struct pod *pod)
 
 /* ---- the sidecar ---- */
 
-static void release(struct world *w, struct pod *pod, enum td_core_state how)
+static void release(struct core_world *w, struct pod *pod, enum td_core_state how)
 {
 	pod->released = how;
 	pod->stop_ms = w->now_ms + rng_range(&w->rng, 100, 2000);
@@ -270,13 +271,13 @@ static void release(struct world *w, struct pod *pod, enum td_core_state how)
 }
 
 /* True if a sidecar may try this capture for a detour. It cannot know that a node is dead. */
-static bool is_detour(const struct world *w, int capture)
+static bool is_detour(const struct core_world *w, int capture)
 {
 	return w->ticdc.captures[capture].runs || (w->is_silent[capture] && w->now_ms < w->healed_ms);
 }
 
 /* Whom does a question of mine reach? NOBODY: an error; else who does not answer it is in *ret_hangs. */
-static const char *reach(struct world *w, const struct pod *pod, const struct td_request *question, bool *ret_hangs)
+static const char *reach(struct core_world *w, const struct pod *pod, const struct td_request *question, bool *ret_hangs)
 {
 	const struct ticdc *t = &w->ticdc;
 	int through = pod->capture;
@@ -305,7 +306,7 @@ static const char *reach(struct world *w, const struct pod *pod, const struct td
 	return NULL;
 }
 
-static void answer_counts(struct world *w, int capture, struct td_work_counts *ret)
+static void answer_counts(struct core_world *w, int capture, struct td_work_counts *ret)
 {
 	struct holding holding = ticdc_holding(&w->ticdc, capture);
 
@@ -323,7 +324,7 @@ static enum td_family family_of(const struct ticdc *t)
 	return t->arch == NATIVE && t->captures[t->coordinator].is_old ? TD_FAMILY_UNDRAINABLE : families[t->arch];
 }
 
-static void answer_drain(struct world *w, const struct td_request *question, struct td_response *answer)
+static void answer_drain(struct core_world *w, const struct td_request *question, struct td_response *answer)
 {
 	int capture = 0, left = 0;
 
@@ -342,7 +343,7 @@ static void answer_drain(struct world *w, const struct td_request *question, str
 }
 
 /* Where the pod's sidecar sends single tables: to an unmarked capture that stays, or else to one that leaves later. */
-static int pick_destination(const struct world *w, const struct pod *from)
+static int pick_destination(const struct core_world *w, const struct pod *from)
 {
 	int picked = NOBODY;
 
@@ -359,7 +360,7 @@ static int pick_destination(const struct world *w, const struct pod *from)
 	return picked;
 }
 
-static bool can_list_pods(const struct world *w, const struct pod *pod)
+static bool can_list_pods(const struct core_world *w, const struct pod *pod)
 {
 	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++)
 		if (f->kind == FAULT_WATCH && f->question % 2 && f->pod == index_of(w, pod) && is_on(w, FAULT_WATCH, f->pod))
@@ -367,7 +368,7 @@ static bool can_list_pods(const struct world *w, const struct pod *pod)
 	return true;
 }
 
-static void serve(struct world *w, struct pod *pod, struct call *call)
+static void serve(struct core_world *w, struct pod *pod, struct call *call)
 {
 	struct td_response *answer = &call->answer;
 	bool hangs = false;
@@ -379,7 +380,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 		return;
 	}
 	if (call->question.kind == TD_REQUEST_PEERS) {
-		*answer = (struct td_response){.kind = TD_REQUEST_PEERS, .probe = world_peers(w, pod)};
+		*answer = (struct td_response){.kind = TD_REQUEST_PEERS, .probe = core_world_peers(w, pod)};
 		/* The worst case: if no peer is alive, some peer is silent. */
 		if (!answer->probe.alive || call->due_ms > call->asked_ms + TD_PROBE_MS)
 			call->due_ms = call->asked_ms + TD_PROBE_MS;
@@ -418,7 +419,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 		break;
 	case TD_REQUEST_CAPTURES:
 		if (w->ticdc.coordinator != NOBODY)
-			answer->peers = world_others(w, pod);
+			answer->peers = core_world_others(w, pod);
 		break;
 	case TD_REQUEST_FAMILY:
 		answer->family = family_of(&w->ticdc);
@@ -447,7 +448,7 @@ static void serve(struct world *w, struct pod *pod, struct call *call)
 	}
 }
 
-static void ask(struct world *w, struct pod *pod, const struct td_request *question)
+static void ask(struct core_world *w, struct pod *pod, const struct td_request *question)
 {
 	struct call *call = &pod->calls[question->kind];
 	int64_t takes_ms = rng_range(&w->rng, 5, w->latency_ms);
@@ -465,7 +466,7 @@ static void ask(struct world *w, struct pod *pod, const struct td_request *quest
 	trace_question(w, pod, question);
 }
 
-static bool take_answers(struct world *w, struct pod *pod)
+static bool take_answers(struct core_world *w, struct pod *pod)
 {
 	bool any = false;
 
@@ -487,7 +488,7 @@ static bool take_answers(struct world *w, struct pod *pod)
 }
 
 /* It turns when an answer comes, when something else is wanted, and when the core wants to look again. */
-static void run_sidecar(struct world *w, struct pod *pod)
+static void run_sidecar(struct core_world *w, struct pod *pod)
 {
 	struct td_desired goal = goal_of(w, pod);
 	struct td_request question;
@@ -518,7 +519,7 @@ static void run_sidecar(struct world *w, struct pod *pod)
 /* ---- what goes wrong ---- */
 
 /* The pod's sidecar ends with its process, and Kubernetes does not notice. */
-static void kill_node(struct world *w, struct pod *pod, int64_t until_ms)
+static void kill_node(struct core_world *w, struct pod *pod, int64_t until_ms)
 {
 	const struct pod before = *pod;
 
@@ -534,7 +535,7 @@ static void kill_node(struct world *w, struct pod *pod, int64_t until_ms)
 	pod->deadline_ms = before.deadline_ms;
 }
 
-static void crash(struct world *w, struct pod *pod, int64_t until_ms)
+static void crash(struct core_world *w, struct pod *pod, int64_t until_ms)
 {
 	end_process(w, pod, true);
 	pod->died_ms = is_leaving(w, pod) && pod->released == TD_STATE_COUNT ? w->now_ms : NEVER;
@@ -544,7 +545,7 @@ static void crash(struct world *w, struct pod *pod, int64_t until_ms)
 }
 
 /* The fault's question chooses what is lost. */
-static void begin_loss(struct world *w, const struct fault *f)
+static void begin_loss(struct core_world *w, const struct fault *f)
 {
 	enum { OTHER_NODES, OTHER_PROCESSES, OWN_NODE, LOSSES } loss = f->question % LOSSES;
 
@@ -558,7 +559,7 @@ static void begin_loss(struct world *w, const struct fault *f)
 	}
 }
 
-static void begin_fault(struct world *w, const struct fault *f)
+static void begin_fault(struct core_world *w, const struct fault *f)
 {
 	struct pod *pod = &w->pods[f->pod];
 	struct ticdc *t = &w->ticdc;
@@ -566,7 +567,7 @@ static void begin_fault(struct world *w, const struct fault *f)
 	struct td_core_snapshot memory;
 
 	w->tally.met[f->kind]++;
-	trace(w, pod, "* fault: %s for %.1f s", world_fault_name(f->kind), (double)(f->until_ms - f->from_ms) / 1000);
+	trace(w, pod, "* fault: %s for %.1f s", core_world_fault_name(f->kind), (double)(f->until_ms - f->from_ms) / 1000);
 	if (f->kind == FAULT_SIDECAR) {
 		td_core_snapshot(&pod->core, &memory);
 		td_core_init(&pod->core, f->question % 2 ? &memory : NULL,
@@ -600,7 +601,7 @@ static void begin_fault(struct world *w, const struct fault *f)
 	}
 }
 
-const char *world_fault_name(enum fault_kind kind)
+const char *core_world_fault_name(enum fault_kind kind)
 {
 	static const char *const names[FAULT_COUNT] = {"a process hangs",
 						       "a process cannot reach the coordinator",
@@ -621,7 +622,7 @@ const char *world_fault_name(enum fault_kind kind)
 	return names[kind];
 }
 
-void world_step(struct world *w)
+void core_world_step(struct core_world *w)
 {
 	w->now_ms += TICK_MS;
 	for (const struct fault *f = w->faults; f < w->faults + w->fault_count; f++) {
@@ -642,15 +643,15 @@ void world_step(struct world *w)
 	for (struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
 		if (!pod->exists || is_on_dead_node(w, pod))
 			continue;
-		if (!world_has_fault(w, FAULT_WATCH, pod))
+		if (!core_world_has_fault(w, FAULT_WATCH, pod))
 			observe_full_stop(w, &pod->full_stop);
 		run_sidecar(w, pod);
 	}
 }
 
-void world_init(struct world *w, enum arch arch, int pods, uint64_t seed)
+void core_world_init(struct core_world *w, enum arch arch, int pods, uint64_t seed)
 {
-	*w = (struct world){
+	*w = (struct core_world){
 		.rng = {.state = seed}, .pod_count = pods, .latency_ms = 50, .shown_pod = NOBODY, .due_ms = NEVER};
 	ticdc_init(&w->ticdc, arch, &w->rng);
 	for (int i = 0; i < pods; i++)

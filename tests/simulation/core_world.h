@@ -1,7 +1,7 @@
 /* Pods with a TiCDC process and a sidecar each, the kubelet that stops them, and all that goes wrong. Every sidecar runs the core, and asks
  * the one modelled TiCDC. Time is virtual and goes on in steps of TICK_MS. */
-#ifndef TD_SIMULATION_WORLD_H
-#define TD_SIMULATION_WORLD_H
+#ifndef TD_SIMULATION_CORE_WORLD_H
+#define TD_SIMULATION_CORE_WORLD_H
 
 #include "coordinator/core.h"
 #include "costs.h"
@@ -108,7 +108,7 @@ struct tally {
 	uint64_t proof_worst_ms;
 };
 
-struct world {
+struct core_world {
 	struct rng rng;
 	struct ticdc ticdc;
 	int64_t now_ms, healed_ms;
@@ -134,28 +134,28 @@ struct world {
 	struct tally tally;
 };
 
-void world_init(struct world *w, enum arch arch, int pods, uint64_t seed);
-void world_step(struct world *w);
+void core_world_init(struct core_world *w, enum arch arch, int pods, uint64_t seed);
+void core_world_step(struct core_world *w);
 
 /* The others as my sidecar would see them, in truth. */
-struct td_peers world_others(const struct world *w, const struct pod *mine);
+struct td_peers core_world_others(const struct core_world *w, const struct pod *mine);
 
 /* What a direct probe of the other pods finds. */
-struct td_peer_probe world_peers(const struct world *w, const struct pod *mine);
+struct td_peer_probe core_world_peers(const struct core_world *w, const struct pod *mine);
 
-bool world_has_fault(const struct world *w, enum fault_kind kind, const struct pod *pod);
+bool core_world_has_fault(const struct core_world *w, enum fault_kind kind, const struct pod *pod);
 
-const char *world_fault_name(enum fault_kind kind);
+const char *core_world_fault_name(enum fault_kind kind);
 
 /* judge.c: looks at the world, and at one pod, after each step. */
-void judge_full_stop(struct world *w);
-void judge(struct world *w, struct pod *pod);
-void judge_resignation(struct world *w, struct pod *pod);
+void judge_full_stop(struct core_world *w);
+void judge(struct core_world *w, struct pod *pod);
+void judge_resignation(struct core_world *w, struct pod *pod);
 
 /* trace.c: lines for people, when w->verbose. */
-void trace(const struct world *w, const struct pod *pod, const char *format, ...) __attribute__((format(printf, 3, 4)));
-void trace_state(const struct world *w, struct pod *pod);
-void trace_question(const struct world *w, struct pod *pod, const struct td_request *question);
-void trace_answer(const struct world *w, struct pod *pod, const struct td_response *answer);
+void trace(const struct core_world *w, const struct pod *pod, const char *format, ...) __attribute__((format(printf, 3, 4)));
+void trace_state(const struct core_world *w, struct pod *pod);
+void trace_question(const struct core_world *w, struct pod *pod, const struct td_request *question);
+void trace_answer(const struct core_world *w, struct pod *pod, const struct td_response *answer);
 
 #endif
