@@ -93,7 +93,7 @@ static void begin_moves(struct td_idle_schedulers *idle, const struct td_node *f
 						    .capture = from ? from->id : "",
 						    .keep = keep,
 						    .family = TD_FAMILY_MANAGED,
-						    .budget = idle->options->budget,
+						    .connections = idle->options->connections,
 						    .observed = on_load,
 						    .userdata = idle};
 

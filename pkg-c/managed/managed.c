@@ -206,7 +206,7 @@ static void begin_moves(struct td_managed *managed)
 						    .source = &managed->options.context->process,
 						    .capture = managed->capture,
 						    .family = TD_FAMILY_MANAGED,
-						    .budget = managed->options.budget,
+						    .connections = managed->options.connections,
 						    .observed = on_load,
 						    .userdata = managed};
 

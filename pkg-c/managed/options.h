@@ -4,7 +4,7 @@
 
 #include "api/context.h"
 #include "coordinator/core.h"
-#include "moves/budget.h"
+#include "moves/connections.h"
 #include "moves/node_manager.h"
 
 struct td_managed_options {
@@ -14,7 +14,7 @@ struct td_managed_options {
 	/* The captures that TiCDC listed last. */
 	struct td_nodes *nodes;
 	/* NULL if requests about tables cost nothing. */
-	struct td_budget *budget;
+	struct td_connections *connections;
 	/* Requests a list of all captures with their work. Each capture must respond within
 	 * timeout_ms. */
 	void (*request_probe)(int64_t timeout_ms, void *userdata);

@@ -4,7 +4,7 @@
 #define TD_MOVES_EXECUTOR_H
 
 #include "coordinator/core.h"
-#include "moves/budget.h"
+#include "moves/connections.h"
 #include "moves/node_manager.h"
 #include "moves/wave_plan.h"
 #include "api/context.h"
@@ -26,9 +26,9 @@ struct td_executor_options {
 	/* An array, indexed by enum td_work_kind, of how much work stays on the source capture. If
 	 * NULL, all work is moved. */
 	const uint32_t *keep;
-	/* Optional. The executor pays for each request from this budget, and sends none that it
+	/* Optional. The executor pays for each request from this account, and sends none that it
 	 * cannot pay for. */
-	struct td_budget *budget;
+	struct td_connections *connections;
 	/* Needed only for TD_MOVES_WAVE. The executor keeps its quotas, and tells it each move. */
 	struct td_wave_plan *wave_plan;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read

@@ -10,7 +10,8 @@
 
 /* The delay of the first list of tables. Healthy maintainers have left by then. */
 #define FIRST_CHECK_MS 3000
-/* The pause between two lists of tables. With TLS each leaves connections open (moves/budget.h). */
+/* The pause between two lists of tables. With TLS each leaves connections open
+ * (moves/connections.h). */
 #define CHECK_PERIOD_MS 5000
 /* The wait for a maintainer whose table 0 may be writing a sync point, which no metric shows. */
 #define PATIENCE_MS 10000

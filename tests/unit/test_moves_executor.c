@@ -13,7 +13,7 @@ struct run {
 	int64_t size_max;
 	int move_status;
 	int seconds;
-	struct td_budget *budget;
+	struct td_connections *connections;
 	const char *changefeed; /* default/orders, if NULL */
 	const char *maintainer; /* the peer itself, if NULL */
 	const char *config;	/* of the changefeed */
@@ -56,7 +56,7 @@ static void run_passes(struct peer *peer, struct run *run)
 						    .process = &context.process,
 						    .capture = ID,
 						    .family = run->is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
-						    .budget = run->budget,
+						    .connections = run->connections,
 						    .pass_settled = on_settled,
 						    .userdata = run};
 	const struct td_capture_load load = {.changefeeds = {&changefeed, &changefeed},
@@ -164,21 +164,21 @@ static void a_batch_waits_until_the_maintainer_has_left(void **state)
 	assert_int_equal(count_moves(*state, &run), 0);
 }
 
-static void moves_stop_when_the_budget_is_spent(void **state)
+static void moves_stop_when_the_connections_are_spent(void **state)
 {
-	struct td_budget budget = {.share = 12};
+	struct td_connections connections = {.share = 12};
 	struct run run = batch(200, 10);
 
-	run.budget = &budget;
+	run.connections = &connections;
 	assert_int_equal(count_moves(*state, &run), 5);
 }
 
-static void an_unsent_request_costs_neither_budget_nor_size(void **state)
+static void an_unsent_request_costs_neither_connections_nor_size(void **state)
 {
-	struct td_budget budget = {.share = 3 * TD_COST_LISTING + 10 * TD_COST_FORWARDED};
+	struct td_connections connections = {.share = 3 * TD_COST_LISTING + 10 * TD_COST_FORWARDED};
 	struct run run = batch(NO_RESPONSE, 2);
 
-	run.budget = &budget;
+	run.connections = &connections;
 	run.maintainer = "127.0.0.1:1";
 	assert_int_equal(count_moves(*state, &run), 10);
 }
@@ -299,8 +299,8 @@ int main(void)
 		peer_test(instant_responses_do_not_speed_up_the_requests),
 		peer_test(the_setting_limits_the_batch),
 		peer_test(a_batch_waits_until_the_maintainer_has_left),
-		peer_test(moves_stop_when_the_budget_is_spent),
-		peer_test(an_unsent_request_costs_neither_budget_nor_size),
+		peer_test(moves_stop_when_the_connections_are_spent),
+		peer_test(an_unsent_request_costs_neither_connections_nor_size),
 		peer_test(redo_dispatchers_go_first),
 		peer_test(a_split_table_gets_no_request_and_is_named),
 		peer_test(forgotten_tables_go_ten_at_a_time_even_after_a_minute),

@@ -2,7 +2,7 @@
 #include "drain_cluster.h"
 
 #include "base/date.h"
-#include "moves/budget.h"
+#include "moves/connections.h"
 
 #define RUNNING(name) "{'metadata':{'name':'" name "','uid':'u-" name "'}}"
 #define TERMINATING(name, second)                                                                                           \
@@ -27,7 +27,7 @@ static unsigned share_of(const char *pods, const char *pattern, int64_t age_s)
 	cluster_start(&cluster, pods, drains, NULL, NULL);
 	while (!td_informer_at(cluster.context.pods, 0) || (drains[0] && !td_informer_at(cluster.context.drains, 0)))
 		cluster_run(&cluster, 1);
-	share = td_budget_share(&cluster.context);
+	share = td_connections_share(&cluster.context);
 	cluster_stop(&cluster);
 	return share;
 }
@@ -61,17 +61,17 @@ static void only_the_requested_drain_of_another_pod_counts(void **state)
 
 static void a_connection_is_free_again_after_95_s(void **state)
 {
-	struct td_budget budget = {.share = 400};
+	struct td_connections connections = {.share = 400};
 
 	(void)state;
-	td_budget_spend(&budget, 300, 1000);
-	td_budget_spend(&budget, 60, 50000);
-	assert_int_equal(td_budget_left(&budget, 95999), 40);
-	assert_int_equal(td_budget_left(&budget, 96000), 340);
-	td_budget_spend(&budget, 1, 96000);
-	assert_int_equal(td_budget_left(&budget, 96000), 339);
-	budget.share = 33;
-	assert_int_equal(td_budget_left(&budget, 96000), 0);
+	td_connections_spend(&connections, 300, 1000);
+	td_connections_spend(&connections, 60, 50000);
+	assert_int_equal(td_connections_left(&connections, 95999), 40);
+	assert_int_equal(td_connections_left(&connections, 96000), 340);
+	td_connections_spend(&connections, 1, 96000);
+	assert_int_equal(td_connections_left(&connections, 96000), 339);
+	connections.share = 33;
+	assert_int_equal(td_connections_left(&connections, 96000), 0);
 }
 
 int main(void)

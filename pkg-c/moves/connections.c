@@ -1,5 +1,5 @@
-/* Divides the budget among the pods, and keeps the account of a single drain. */
-#include "moves/budget.h"
+/* Divides the connections among the pods, and keeps the account of a single drain. */
+#include "moves/connections.h"
 
 #include "api/drainrequest.h"
 #include "api/pod.h"
@@ -12,7 +12,7 @@
  * flight, for polling, and for other clients. */
 #define CONNECTIONS_MAX 800
 
-bool td_budget_applies(const struct td_context *context, enum td_family family)
+bool td_connections_are_limited(const struct td_context *context, enum td_family family)
 {
 	const char *ca_file = context->config->ticdc_ca;
 
@@ -29,7 +29,7 @@ static bool may_have_spent(const struct td_context *context, const struct td_dra
 	if (drain->dry_run || !td_drainrequest_is_of_cluster(drain, context->config->pod_selector))
 		return false;
 	if (drain->finished_wall_ms)
-		return age_ms < (int64_t)TD_BUDGET_SECONDS * 1000;
+		return age_ms < (int64_t)TD_CONNECTION_SECONDS * 1000;
 	if (drain->report_of[0] || strcmp(drain->pod, context->pod_name) == 0)
 		return false;
 	return drain->is_moving || drain->is_drained;
@@ -59,7 +59,7 @@ static unsigned count_distinct(struct td_strv *names)
 	return count;
 }
 
-unsigned td_budget_share(const struct td_context *context)
+unsigned td_connections_share(const struct td_context *context)
 {
 	const struct td_kube_object *local = td_informer_get(context->pods, context->pod_name);
 	const struct td_kube_object *object;
@@ -80,43 +80,43 @@ unsigned td_budget_share(const struct td_context *context)
 	return CONNECTIONS_MAX / rank / (rank + 1);
 }
 
-unsigned td_budget_left(const struct td_budget *budget, int64_t now_ms)
+unsigned td_connections_left(const struct td_connections *connections, int64_t now_ms)
 {
 	unsigned open = 0;
 
-	for (size_t i = 0; i < TD_BUDGET_SECONDS; i++)
-		if (now_ms / 1000 - budget->spent[i].second < TD_BUDGET_SECONDS)
-			open += budget->spent[i].connections;
-	return budget->share > open ? budget->share - open : 0;
+	for (size_t i = 0; i < TD_CONNECTION_SECONDS; i++)
+		if (now_ms / 1000 - connections->spent[i].second < TD_CONNECTION_SECONDS)
+			open += connections->spent[i].count;
+	return connections->share > open ? connections->share - open : 0;
 }
 
-bool td_budget_covers(const struct td_budget *budget, size_t connections, int64_t now_ms)
+bool td_connections_suffice(const struct td_connections *connections, size_t cost, int64_t now_ms)
 {
-	return !budget || td_budget_left(budget, now_ms) >= connections;
+	return !connections || td_connections_left(connections, now_ms) >= cost;
 }
 
-void td_budget_spend(struct td_budget *budget, unsigned connections, int64_t now_ms)
+void td_connections_spend(struct td_connections *connections, unsigned cost, int64_t now_ms)
 {
 	int64_t second = now_ms / 1000;
 	struct td_spending *spending;
 
-	if (!budget)
+	if (!connections)
 		return;
-	spending = &budget->spent[second % TD_BUDGET_SECONDS];
+	spending = &connections->spent[second % TD_CONNECTION_SECONDS];
 	if (spending->second != second)
 		*spending = (struct td_spending){.second = second};
-	spending->connections += connections;
+	spending->count += cost;
 }
 
-void td_budget_refund(struct td_budget *budget, unsigned connections, int64_t spent_ms)
+void td_connections_refund(struct td_connections *connections, unsigned cost, int64_t spent_ms)
 {
 	int64_t second = spent_ms / 1000;
 
-	if (budget && budget->spent[second % TD_BUDGET_SECONDS].second == second)
-		budget->spent[second % TD_BUDGET_SECONDS].connections -= connections;
+	if (connections && connections->spent[second % TD_CONNECTION_SECONDS].second == second)
+		connections->spent[second % TD_CONNECTION_SECONDS].count -= cost;
 }
 
-void td_budget_exhaust(struct td_budget *budget, int64_t now_ms)
+void td_connections_exhaust(struct td_connections *connections, int64_t now_ms)
 {
-	td_budget_spend(budget, CONNECTIONS_MAX, now_ms);
+	td_connections_spend(connections, CONNECTIONS_MAX, now_ms);
 }
