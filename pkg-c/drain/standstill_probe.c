@@ -78,7 +78,6 @@ void td_standstill_probe_observe(struct td_standstill_probe *probe, const struct
 	else if (!result->since_wall_ms)
 		/* Convert the time only once. Rounding would otherwise change the message. */
 		result->since_wall_ms = core->work_left_ms + to_wall_ms;
-	td_standstill_assess(result, load, &probe->checkpoints,
-			     core->desired.since_ms + to_wall_ms);
-	td_standstill_follow(result, &probe->watch, load, &probe->checkpoints, now_ms);
+	td_standstill_assess(result, &probe->watch, load, &probe->checkpoints,
+			     core->desired.since_ms + to_wall_ms, now_ms);
 }

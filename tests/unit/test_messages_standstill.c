@@ -32,6 +32,17 @@ static void the_core_counts_from_when_work_last_left(void **state)
 	assert_in_range(td_core_standstill_ms(&s.core), 69000, 72000);
 }
 
+/* Assesses a first read of the metrics, with tables of up to four changefeeds. */
+static void assess(struct td_standstill *standstill, struct td_capture_load load, const struct td_checkpoints *checkpoints)
+{
+	static const struct td_dispatcher_counts dispatchers[4];
+	struct td_stall_watch watch = {0};
+
+	load.dispatchers = dispatchers;
+	td_standstill_assess(standstill, &watch, &load, checkpoints, DRAIN_MS, DRAIN_MS + 150000);
+	td_stall_watch_done(&watch);
+}
+
 static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **state)
 {
 	static const char *const with_tables[] = {"healthy", "lagging", "moving", "unlisted"};
@@ -53,16 +64,16 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 
 		td_checkpoints_add_list(&checkpoints, list, 5, at_ms, at_ms);
 	}
-	td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+	assess(&standstill, load, &checkpoints);
 	assert_string_equal(standstill.stuck.text, "lagging, moving");
 	assert_int_equal(standstill.blocked_ms, 0);
 
 	load.changefeed_counts[TD_WORK_MAINTAINERS] = 2;
-	td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+	assess(&standstill, load, &checkpoints);
 	assert_string_equal(standstill.left.text, "healthy, lagging, moving and 2 more");
 	assert_int_equal(standstill.blocked_ms, 70000);
 
-	td_standstill_assess(&standstill, &load, NULL, DRAIN_MS);
+	assess(&standstill, load, NULL);
 	assert_int_equal(standstill.left.count, 5);
 	assert_int_equal(standstill.stuck.count, 0);
 	assert_int_equal(standstill.blocked_ms, 0);
@@ -81,7 +92,7 @@ static int64_t blocked_ms_of_unwatched(int64_t age_ms)
 
 	for (int64_t at_ms = DRAIN_MS + 60000; at_ms <= DRAIN_MS + 150000; at_ms += 5000)
 		td_checkpoints_add_list(&checkpoints, &orders, 1, at_ms, at_ms);
-	td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+	assess(&standstill, load, &checkpoints);
 	td_checkpoints_done(&checkpoints);
 	return standstill.blocked_ms;
 }
