@@ -94,12 +94,6 @@ static bool gets_wave(const struct td_config *config, size_t dispatchers, bool h
 	return config->all_at_once == TD_CHOICE_TRUE;
 }
 
-static bool has_maintainer(const struct td_capture_load *load, const char *changefeed)
-{
-	return td_strv_contains(load->changefeeds[TD_WORK_MAINTAINERS],
-				load->changefeed_counts[TD_WORK_MAINTAINERS], changefeed);
-}
-
 static void add_new_waves(struct td_wave_plan *plan, const struct td_config *config,
 			  const struct td_capture_load *load)
 {
@@ -151,7 +145,7 @@ void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *con
 
 		if (wave && (wave->begun_ms || gets_wave(config, dispatchers, wave->has_redo))) {
 			wave->dispatchers = dispatchers;
-			wave->has_maintainer = has_maintainer(load, name);
+			wave->has_maintainer = td_load_holds(load, TD_WORK_MAINTAINERS, name);
 		}
 	}
 	skip_crowded_waves(plan);
@@ -245,7 +239,7 @@ static void count_moves(struct td_changefeed_wave *wave, const struct td_capture
 void td_wave_plan_count(struct td_wave_plan *plan, const struct td_capture_load *peer)
 {
 	for (size_t i = 0; i < plan->count; i++)
-		if (has_maintainer(peer, plan->waves[i].changefeed))
+		if (td_load_holds(peer, TD_WORK_MAINTAINERS, plan->waves[i].changefeed))
 			count_moves(&plan->waves[i], peer);
 }
 

@@ -2,7 +2,6 @@
 #include "ticdc/stall_watch.h"
 
 #include "base/memory.h"
-#include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,11 +38,6 @@ void td_stall_watch_done(struct td_stall_watch *watch)
 	*watch = (struct td_stall_watch){0};
 }
 
-static bool holds(const struct td_capture_load *load, enum td_work_kind work, const char *name)
-{
-	return td_strv_contains(load->changefeeds[work], load->changefeed_counts[work], name);
-}
-
 /* ---- following the reads ---- */
 
 static int compare_name(const void *name, const void *tables)
@@ -75,7 +69,8 @@ static struct td_watched_tables follow_changefeed(const struct td_stall_watch *w
 	if (known && known->last.checkpoint_wall_ms >= next.last.checkpoint_wall_ms)
 		next.advanced_ms = known->advanced_ms;
 	/* TiCDC's drain moves a changefeed's tables only after its maintainer. */
-	if (load->status.liveness == TD_ALIVE || (!known && holds(load, TD_WORK_MAINTAINERS, name)))
+	if (load->status.liveness == TD_ALIVE ||
+	    (!known && td_load_holds(load, TD_WORK_MAINTAINERS, name)))
 		next.is_untouched = true;
 	return next;
 }
@@ -97,8 +92,8 @@ static bool executes_ddl(const struct td_capture_load *load)
 	for (size_t i = 0; i < load->ddl_count; i++) {
 		const char *name = load->ddl_changefeeds[i];
 
-		if (holds(load, TD_WORK_MAINTAINERS, name) ||
-		    holds(load, TD_WORK_DISPATCHERS, name))
+		if (td_load_holds(load, TD_WORK_MAINTAINERS, name) ||
+		    td_load_holds(load, TD_WORK_DISPATCHERS, name))
 			return true;
 	}
 	return false;

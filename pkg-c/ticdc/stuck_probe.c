@@ -28,12 +28,6 @@ void td_stuck_probe_done(struct td_stuck_probe *probe)
 	*probe = (struct td_stuck_probe){0};
 }
 
-static bool has_maintainer(const struct td_capture_load *load, const char *changefeed)
-{
-	return td_strv_contains(load->changefeeds[TD_WORK_MAINTAINERS],
-				load->changefeed_counts[TD_WORK_MAINTAINERS], changefeed);
-}
-
 /* True if the changefeed's table 0 may be executing a DDL. The metric also counts the DDLs of other
  * tables, so it says nothing once the capture has no table 0. */
 static bool may_run_ddl(const struct td_capture_load *load, const char *changefeed)
@@ -113,7 +107,7 @@ static void follow_load(struct td_stuck_probe *probe, const struct td_capture_lo
 		probe->next_check_ms = now_ms + FIRST_CHECK_MS;
 	}
 	probe->read_ms = now_ms;
-	if (!has_maintainer(load, probe->suspect))
+	if (!td_load_holds(load, TD_WORK_MAINTAINERS, probe->suspect))
 		clear_suspicion(probe);
 }
 
