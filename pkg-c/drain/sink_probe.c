@@ -1,10 +1,9 @@
 /* Only the details of a changefeed name its sink, so a round needs a request for each changefeed
- * that stalls. The probe keeps the checkpoints from round to round, to see them advance. */
+ * that stalls. Each round gets a new list, because a resignation rests on its result. */
 #include "drain/sink_probe.h"
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "ticdc/checkpoints.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,18 +22,16 @@ struct lookup {
 };
 
 struct td_sink_probe {
-	const struct td_context *context;
+	struct td_checkpoint_poll *poll;
 	td_sink_probe_fn done;
 	void *userdata;
 	struct td_timer *timeout;
-	struct td_checkpoints checkpoints;
 	/* The result of the last round that TiCDC has answered, and when that round began. */
 	char blocked[TD_NAME_MAX];
 	int64_t blocked_ms;
 
 	/* The round in progress. */
 	int64_t began_ms, began_wall_ms;
-	struct td_ticdc_call *list_call;
 	struct td_strv stalled;
 	/* The number of those whose sink has been requested, and has been read. */
 	size_t requested, answered;
@@ -44,7 +41,7 @@ struct td_sink_probe {
 static void end_round(struct td_sink_probe *probe)
 {
 	td_timer_disarm(probe->timeout);
-	probe->list_call = td_ticdc_cancel(probe->list_call);
+	td_checkpoint_poll_drop_callback(probe->poll);
 	for (size_t i = 0; i < LOOKUPS_MAX; i++)
 		probe->lookups[i].call = td_ticdc_cancel(probe->lookups[i].call);
 	td_strv_done(&probe->stalled);
@@ -67,7 +64,7 @@ static void on_sink(bool is_kafka, const struct td_error *err, void *userdata);
 
 static void look_up_next(struct td_sink_probe *probe, struct lookup *lookup)
 {
-	const struct td_context *context = probe->context;
+	const struct td_context *context = probe->poll->context;
 
 	if (probe->requested == probe->stalled.count)
 		return;
@@ -96,12 +93,12 @@ static void on_sink(bool is_kafka, const struct td_error *err, void *userdata)
 static void find_stalled(struct td_sink_probe *probe, const struct td_changefeed *changefeeds,
 			 size_t count)
 {
-	td_checkpoints_add_list(&probe->checkpoints, changefeeds, count, probe->began_ms,
-				probe->began_wall_ms);
 	for (size_t i = 0; i < count; i++) {
 		const struct td_checkpoint *checkpoint =
-			td_checkpoints_find(&probe->checkpoints, changefeeds[i].name);
+			td_checkpoints_find(&probe->poll->checkpoints, changefeeds[i].name);
 
+		if (changefeeds[i].lacks_sink)
+			continue;
 		if (!td_checkpoint_replicated_since(checkpoint, probe->began_wall_ms))
 			td_strv_add(&probe->stalled, &changefeeds[i].name, 1);
 	}
@@ -113,7 +110,6 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	struct td_sink_probe *probe = userdata;
 	const struct td_strv *stalled = &probe->stalled;
 
-	probe->list_call = NULL;
 	if (err->code != TD_OK) {
 		finish(probe);
 		return;
@@ -133,25 +129,24 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 
 void td_sink_probe_start(struct td_sink_probe *probe)
 {
-	const struct td_context *context = probe->context;
+	const struct td_context *context = probe->poll->context;
 
 	end_round(probe);
 	probe->began_ms = td_loop_now_ms(context->loop);
 	probe->began_wall_ms = td_loop_wall_ms(context->loop);
-	probe->list_call = td_ticdc_list_running_changefeeds(context->ticdc, &context->process,
-							     on_changefeeds, probe);
+	td_checkpoint_poll_refresh(probe->poll, on_changefeeds, probe);
 	td_timer_arm(probe->timeout, ROUND_MS);
 }
 
-struct td_sink_probe *td_sink_probe_new(const struct td_context *context, td_sink_probe_fn done,
+struct td_sink_probe *td_sink_probe_new(struct td_checkpoint_poll *poll, td_sink_probe_fn done,
 					void *userdata)
 {
 	struct td_sink_probe *probe = td_alloc(sizeof(*probe));
 
-	probe->context = context;
+	probe->poll = poll;
 	probe->done = done;
 	probe->userdata = userdata;
-	probe->timeout = td_timer_new(context->loop, finish, probe);
+	probe->timeout = td_timer_new(poll->context->loop, finish, probe);
 	return probe;
 }
 
@@ -161,7 +156,6 @@ struct td_sink_probe *td_sink_probe_free(struct td_sink_probe *probe)
 		return NULL;
 	end_round(probe);
 	td_timer_free(probe->timeout);
-	td_checkpoints_done(&probe->checkpoints);
 	free(probe);
 	return NULL;
 }

@@ -7,14 +7,15 @@
 #ifndef TD_DRAIN_SINK_PROBE_H
 #define TD_DRAIN_SINK_PROBE_H
 
-#include "api/context.h"
+#include "drain/checkpoint_poll.h"
 
 struct td_sink_probe;
 
 /* `changefeed` is the blocked changefeed, or "". */
 typedef void (*td_sink_probe_fn)(const char *changefeed, void *userdata);
 
-struct td_sink_probe *td_sink_probe_new(const struct td_context *context, td_sink_probe_fn done,
+/* `poll` must outlive the probe. */
+struct td_sink_probe *td_sink_probe_new(struct td_checkpoint_poll *poll, td_sink_probe_fn done,
 					void *userdata);
 /* Accepts NULL, and returns NULL. */
 struct td_sink_probe *td_sink_probe_free(struct td_sink_probe *probe);

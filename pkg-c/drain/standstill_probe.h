@@ -4,21 +4,16 @@
 #ifndef TD_DRAIN_STANDSTILL_PROBE_H
 #define TD_DRAIN_STANDSTILL_PROBE_H
 
-#include "api/context.h"
+#include "drain/checkpoint_poll.h"
 #include "messages/standstill.h"
 #include "ticdc/stall_watch.h"
 
-/* To initialize the struct, set `context`, and zero the rest. */
+/* To initialize the struct, set `poll`, and zero the rest. */
 struct td_standstill_probe {
-	const struct td_context *context;
+	struct td_checkpoint_poll *poll;
 	struct td_standstill result;
 
 	struct td_stall_watch watch;
-	struct td_checkpoints checkpoints;
-	struct td_ticdc_call *call;
-	/* When the list was last requested, or 0 for never. */
-	int64_t sent_ms;
-	int64_t sent_wall_ms;
 };
 
 void td_standstill_probe_done(struct td_standstill_probe *probe);

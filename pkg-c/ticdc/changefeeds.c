@@ -97,6 +97,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 			return "the response has a changefeed without a valid checkpoint_tso";
 		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
 			return "the changefeeds' names are larger than the limit of 4 MiB";
+		op->changefeeds[op->count].lacks_sink = !is_running(state);
 		op->changefeeds[op->count++].checkpoint_wall_ms = (int64_t)(tso / TD_TSO_PER_MS);
 	}
 	name = td_buf_str(&op->names);

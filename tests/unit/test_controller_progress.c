@@ -72,8 +72,9 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 			bool has_stopped = it->stops_s && at_s > it->stops_s && (!it->resumes_s || at_s < it->resumes_s);
 			int64_t done_s = has_stopped ? it->stops_s : at_s;
 			int64_t flushed_s = it->flush_s ? done_s - done_s % it->flush_s : done_s;
-			const struct td_changefeed feeds[] = {{"healthy", at_s * 1000},
-							      {"it", (flushed_s - it->lag_s) * 1000}};
+			const struct td_changefeed feeds[] = {
+				{.name = "healthy", .checkpoint_wall_ms = at_s * 1000},
+				{.name = "it", .checkpoint_wall_ms = (flushed_s - it->lag_s) * 1000}};
 
 			list(&checkpoints, feeds, at_s >= it->created_s ? 2 : 1, at_s);
 		}
@@ -90,18 +91,18 @@ static void an_advance_during_a_long_gap_is_not_recent(void **state)
 	struct td_progress progress;
 
 	(void)state;
-	list(&checkpoints, &(struct td_changefeed){"a", 1000}, 1, 1);
-	list(&checkpoints, &(struct td_changefeed){"a", 2000}, 1, START_S);
+	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 1000}, 1, 1);
+	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 2000}, 1, START_S);
 	assert_int_equal(assess(&checkpoints, 195, &progress), GOES_ON);
-	list(&checkpoints, &(struct td_changefeed){"a", 195000}, 1, 195);
-	list(&checkpoints, &(struct td_changefeed){"a", 200000}, 1, 300);
+	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 195000}, 1, 195);
+	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 200000}, 1, 300);
 	assert_int_equal(assess(&checkpoints, 300, &progress), WAITS);
 	td_checkpoints_done(&checkpoints);
 }
 
 static void only_lasting_empty_lists_show_that_all_changefeeds_are_paused(void **state)
 {
-	const struct td_changefeed stuck = {"a", START_S * 1000};
+	const struct td_changefeed stuck = {.name = "a", .checkpoint_wall_ms = START_S * 1000};
 	struct td_checkpoints checkpoints = {0};
 	struct td_progress progress;
 
@@ -134,7 +135,11 @@ static void a_cluster_without_changefeeds_waits_only_for_a_second_list(void **st
 static void three_changefeeds_are_named_and_the_others_counted(void **state)
 {
 	const int64_t at_ms = START_S * 1000;
-	const struct td_changefeed feeds[] = {{"a", at_ms}, {"b", at_ms}, {"c", at_ms}, {"d", at_ms}, {"e", at_ms}};
+	const struct td_changefeed feeds[] = {{.name = "a", .checkpoint_wall_ms = at_ms},
+					      {.name = "b", .checkpoint_wall_ms = at_ms},
+					      {.name = "c", .checkpoint_wall_ms = at_ms},
+					      {.name = "d", .checkpoint_wall_ms = at_ms},
+					      {.name = "e", .checkpoint_wall_ms = at_ms}};
 	struct td_checkpoints checkpoints = {0};
 	struct td_progress progress;
 

@@ -11,6 +11,7 @@
 struct test {
 	struct peer *peer;
 	struct td_context context;
+	struct td_checkpoint_poll poll;
 	struct td_sink_probe *probe;
 	struct td_buf list;
 	/* The list of changefeeds, the details of "orders", and those of all other changefeeds. */
@@ -34,7 +35,8 @@ static void start_test(struct test *test, struct peer *peer, const char *details
 			  {"GET /api/v2/changefeeds/orders?*", 200, JSON, details},
 			  {"GET /api/v2/changefeeds/*", 200, JSON, MYSQL}},
 	};
-	test->probe = td_sink_probe_new(&test->context, on_done, peer);
+	test->poll.context = &test->context;
+	test->probe = td_sink_probe_new(&test->poll, on_done, peer);
 	td_buf_init(&test->list, 1 << 16);
 	peer->rules = test->rules;
 }
@@ -42,6 +44,7 @@ static void start_test(struct test *test, struct peer *peer, const char *details
 static void stop_test(struct test *test)
 {
 	td_sink_probe_free(test->probe);
+	td_checkpoint_poll_done(&test->poll);
 	td_buf_done(&test->list);
 }
 

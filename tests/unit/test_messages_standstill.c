@@ -56,11 +56,11 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 	(void)state;
 	for (int64_t at_ms = DRAIN_MS - 5000; at_ms <= DRAIN_MS + 65000; at_ms += 5000) {
 		int64_t until_drain_ms = td_min_ms(at_ms, DRAIN_MS);
-		const struct td_changefeed list[] = {{"blocked", DRAIN_MS - 15000},
-						     {"elsewhere", 1000},
-						     {"healthy", at_ms},
-						     {"lagging", until_drain_ms - 50000},
-						     {"moving", until_drain_ms - 2000}};
+		const struct td_changefeed list[] = {{.name = "blocked", .checkpoint_wall_ms = DRAIN_MS - 15000},
+						     {.name = "elsewhere", .checkpoint_wall_ms = 1000},
+						     {.name = "healthy", .checkpoint_wall_ms = at_ms},
+						     {.name = "lagging", .checkpoint_wall_ms = until_drain_ms - 50000},
+						     {.name = "moving", .checkpoint_wall_ms = until_drain_ms - 2000}};
 
 		td_checkpoints_add_list(&checkpoints, list, 5, at_ms, at_ms);
 	}
@@ -86,7 +86,7 @@ static int64_t blocked_ms_of_unwatched(int64_t age_ms)
 	static const char *const names[] = {"orders"};
 	const struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = names,
 					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1};
-	const struct td_changefeed orders = {"orders", DRAIN_MS - age_ms};
+	const struct td_changefeed orders = {.name = "orders", .checkpoint_wall_ms = DRAIN_MS - age_ms};
 	struct td_checkpoints checkpoints = {0};
 	struct td_standstill standstill = {0};
 

@@ -24,8 +24,9 @@ static struct test begin(void)
 /* The checkpoints are seconds, too. */
 static bool is_over(struct test *test, int64_t now_s, int64_t orders_s, int64_t search_s)
 {
-	const struct td_changefeed changefeeds[] = {{"default/orders", (WALL_S + orders_s) * 1000},
-						    {"default/search", (WALL_S + search_s) * 1000}};
+	const struct td_changefeed changefeeds[] = {
+		{.name = "default/orders", .checkpoint_wall_ms = (WALL_S + orders_s) * 1000},
+		{.name = "default/search", .checkpoint_wall_ms = (WALL_S + search_s) * 1000}};
 
 	return td_replication_lag_wait_is_over(&test->catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
 					       (WALL_S + now_s) * 1000, test->text);

@@ -65,7 +65,8 @@ static int first_verdict_s(const struct story *story)
 	int found_s = NEVER;
 
 	for (int at_s = 0; at_s < 300 && found_s == NEVER; at_s++) {
-		const struct td_changefeed list[] = {{"healthy", ms(at_s)}, {"orders", checkpoint_ms(story, at_s)}};
+		const struct td_changefeed list[] = {{.name = "healthy", .checkpoint_wall_ms = ms(at_s)},
+						     {.name = "orders", .checkpoint_wall_ms = checkpoint_ms(story, at_s)}};
 
 		if (!story->unlisted_s || at_s < story->unlisted_s)
 			td_checkpoints_add_list(&checkpoints, list, 2, ms(at_s), ms(at_s));
