@@ -10,7 +10,8 @@
 
 /* A round ends after this time. */
 #define ROUND_MS 3000
-/* A blocked sink stays so for this long while TiCDC does not respond. */
+/* While the lists of changefeeds fail, the probe repeats its last finding of a blocked sink for
+ * this long, so that a brief failure does not let the owner resign. */
 #define BLOCKED_VALID_MS 15000
 /* So many sinks are read at a time. */
 #define LOOKUPS_MAX 16

@@ -1,4 +1,5 @@
-/* Implements shares.h. TiCDC's rule is chooseLeastLoadedNode in maintainer/scheduler/drain.go. */
+/* Counts a changefeed's tables on each capture, to choose where its next table goes. The choice
+ * follows chooseLeastLoadedNode in TiCDC's maintainer/scheduler/drain.go. */
 #include "moves/shares.h"
 
 #include "base/memory.h"

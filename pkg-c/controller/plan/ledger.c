@@ -121,8 +121,9 @@ static const struct td_pod_snapshot *find_replacement(const struct td_ledger *le
 	return newest->created_wall_ms > ledger->target.after_wall_ms ? newest : NULL;
 }
 
-/* True if the rollout leaves this pod alone. A user's request can still restart it, which does not
- * show whether replacing the other pods helps. */
+/* True if the rollout never replaces this pod: spec.rolloutOnly excludes it, or it has opted out
+ * and needs no change. A user's DrainRequest can still restart such a pod. That restart says
+ * nothing about the rollout's success, so it must not change the count of futile replacements. */
 static bool is_outside_rollout(const struct td_pod_snapshot *pod)
 {
 	return pod->excluded || (pod->opted_out && pod->drift == TD_DRIFT_NONE);

@@ -1,4 +1,5 @@
-/* The Event repeats the condition EvictionAllowed, which quotes the API server and gives advice. */
+/* Warns with an Event while disruption budgets block node drains. The Event takes its text from the
+ * SidecarTemplate's condition EvictionAllowed, which has the API server's refusal and the fix. */
 #include "controller/status/budget_warning.h"
 
 #include "base/text.h"
