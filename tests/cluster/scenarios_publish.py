@@ -11,19 +11,23 @@ import time
 import guide
 import registry
 from machine import CACHE, FOLDER
+from pod_maker import PodMaker
 from registry import ROOT
 from schedule import OWN_CLUSTER, runs
-from world import World, wait_for
+from world import PODS, World, wait_for
 
 NEWER = "99.0.0"
-DRY_RUN, ROLLOUT = guide.all_blocks("README.md")[:2]
+DRY_RUN, ROLLOUT, BUDGET, DELETION = guide.all_blocks("README.md")[:4]
 
 
-def run_readme(address, namespace, commands=DRY_RUN + ROLLOUT):
-    """Runs commands of README.md as they are written, outside the checkout."""
+def run_readme(address, namespace, *blocks):
+    """Runs blocks of README.md as they are written, in one shell outside the checkout. Returns what they print."""
+    # The option -e alone would overlook a failure in the middle of a chain of &&.
+    commands = '[ "$?" = 0 ]\n'.join(blocks)
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, capture_output=True, text=True, timeout=400, check=False,
                           env={**registry.ENVIRONMENT, "REGISTRY": address, "NS": namespace})
     assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
 
 
 def expect_release_asks_for_system_chart(address, namespace):
@@ -49,13 +53,31 @@ def wait_for_image(world, image):
 
 
 def expect_dry_run_changes_no_pod(world, address):
-    def is_looking():
-        return "Looking" in world.kubectl("get", "sidecartemplates").split()
-
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
-    run_readme(address, world.namespace, DRY_RUN)
-    wait_for("the state is Looking", is_looking, 120)
+    printed = run_readme(address, world.namespace, DRY_RUN)
+    assert "Looking" in printed.split(), printed
     assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "the dry run has replaced pods"
+
+
+def budgets(world):
+    """{name: the number of evictions that it allows}."""
+    items = json.loads(world.kubectl("get", "pdb", "-o", "json"))["items"]
+    return {item["metadata"]["name"]: item["status"]["disruptionsAllowed"] for item in items}
+
+
+def expect_no_second_budget(world, address):
+    world.kubectl("create", "pdb", "theirs", f"--selector={PODS}", "--max-unavailable=1")
+    printed = run_readme(address, world.namespace, BUDGET)
+    assert "No budget was added. Existing budgets: poddisruptionbudget.policy/theirs." in printed, printed
+    assert list(budgets(world)) == ["theirs"], budgets(world)
+    world.kubectl("delete", "pdb", "theirs")
+
+
+def expect_recommended_state(world):
+    world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=100s")
+    template = world.get("sidecartemplates", "ticdc-drain")
+    assert (template["spec"]["rollout"], template["status"]["reason"]) == ("NewPods", "Complete"), template
+    wait_for("the release's budget allows one eviction", lambda: budgets(world) == {"ticdc-drain": 1}, 60)
 
 
 def install_repeat_upgrade_drain(world):
@@ -68,29 +90,52 @@ def install_repeat_upgrade_drain(world):
     wait_for_image(world, f"{address}/ticdc-drain:{guide.VERSION}")
     assert {status["imageID"] for status in sidecars(world)} == {pushed_image}, sidecars(world)
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
+    expect_no_second_budget(world, address)
+    run_readme(address, world.namespace, BUDGET)
+    expect_recommended_state(world)
 
     template = world.get("sidecartemplates", "ticdc-drain")["spec"]
-    run_readme(address, world.namespace)
+    run_readme(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
     assert world.get("sidecartemplates", "ticdc-drain")["spec"] == template
 
     registry.publish("readme", NEWER)
-    run_readme(address, world.namespace)
+    run_readme(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
     wait_for_image(world, f"{address}/ticdc-drain:{NEWER}")
     assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "a repetition or a new image has replaced pods"
+    expect_recommended_state(world)
 
-    pod = max(world.pods(), key=lambda pod: world.capture(pod)["belief"]["dispatchers"])
+    # The README deletes the first pod, which the rollout has replaced last. It gets work when the other pod drains.
+    pod, other = world.pods()
+    world.kubectl("delete", "pod", other["metadata"]["name"])
+    world.wait_settled()
+    assert world.capture(pod)["truth"]["dispatchers"] > 0
     began = time.time()
-    world.kubectl("delete", "pod", pod["metadata"]["name"], "--wait=false")
+    printed = run_readme(address, world.namespace, BUDGET, DELETION)
+    assert re.search(rf"(?m)^ticdc-0-{pod['metadata']['uid'][:8]} .* Drained ", printed), printed
     world.wait_stopped(pod)
     report = world.row("kubectl delete pod", pod, began, grace=600)
     assert (report["phase"], report["reason"]) == ("Drained", "ProvenEmpty"), report
 
 
-@runs(on=("1.34",), when=OWN_CLUSTER, seconds=120)
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=200)
 def scenario_publish(name):
     """The same commands install, change nothing when they are repeated, and upgrade. No pod stops with work."""
     with World(name, pods=2, install_with=None, start=False) as world:
         install_repeat_upgrade_drain(world)
+        return world.finish()
+
+
+def scenario_readme_with_operator_v2(name):
+    """The README adds no budget, because the chart's default would refuse every eviction of these pods."""
+    with World(name, pods=2, values={"sidecarTemplate.rollout": "Look"}, start=False) as world:
+        maker = PodMaker(world, ["cdc-a", "cdc-b"], world.bare_pod())
+        try:
+            wait_for("all pods ready", world.ready, 120)
+            printed = guide.run(BUDGET, name)
+        finally:
+            maker.close()
+        assert "No budget was added. Existing budgets: none. Owner of the pods: TiCDC." in printed, printed
+        assert not budgets(world)
         return world.finish()
 
 
