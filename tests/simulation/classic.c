@@ -221,7 +221,7 @@ void classic_tick(struct ticdc *t)
  *
  * claim_a_classic_drain_does_not_mark_an_empty_capture
  * claim_a_second_classic_drain_is_not_queued */
-enum verdict classic_drain(struct ticdc *t, int capture, int *ret_left)
+enum drain_verdict classic_drain(struct ticdc *t, int capture, int *ret_left)
 {
 	int others = 0;
 

@@ -454,7 +454,7 @@ static void ask(struct core_world *w, struct pod *pod, const struct td_request *
 	int64_t takes_ms = rng_range(&w->rng, 5, w->latency_ms);
 
 	if (call->under_way && w->now_ms - call->asked_ms < 3000 && pod->anew_ms < call->asked_ms)
-		w->complaint = "two questions of a kind are under way";
+		judge_object(w, "two questions of a kind are under way");
 	if (is_on(w, FAULT_LATE, index_of(w, pod)))
 		takes_ms = rng_range(&w->rng, 5, 9000);
 	if (question->kind == TD_REQUEST_COUNTS && is_on(w, FAULT_SCRAPE, index_of(w, pod)))
@@ -508,7 +508,7 @@ static void run_sidecar(struct core_world *w, struct pod *pod)
 	       ++questions <= 2 * TD_REQUEST_COUNT)
 		ask(w, pod, &question);
 	if (questions > 2 * TD_REQUEST_COUNT || td_core_wake_ms(&pod->core) <= w->now_ms)
-		w->complaint = "a busy loop";
+		judge_fail(w, "a busy loop");
 	trace_state(w, pod);
 	judge(w, pod);
 	pod->state = pod->core.state;
@@ -640,6 +640,7 @@ void core_world_step(struct core_world *w)
 	}
 	observe_full_stop(w, &w->full_stop);
 	judge_full_stop(w);
+	judge_stall(w);
 	for (struct pod *pod = w->pods; pod < w->pods + w->pod_count; pod++) {
 		if (!pod->exists || is_on_dead_node(w, pod))
 			continue;

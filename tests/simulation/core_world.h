@@ -6,6 +6,7 @@
 #include "coordinator/core.h"
 #include "costs.h"
 #include "ticdc.h"
+#include "verdict.h"
 
 #define PODS_MAX 5
 #define FAULTS_MAX 12
@@ -102,7 +103,7 @@ struct pod {
 
 /* What happened, in one life or in many. All of one type, to be added up; but for the last, of which the highest counts. */
 struct tally {
-	uint64_t seeds, failures, releases[TD_STATE_COUNT], met[FAULT_COUNT], costs[COST_COUNT];
+	uint64_t releases[TD_STATE_COUNT], met[FAULT_COUNT], costs[COST_COUNT];
 	uint64_t skips;		   /* drains that were given up because all pods stop for good */
 	uint64_t proofs, proof_ms; /* from truly empty, with a hook that waits, to proven, while nothing is wrong */
 	uint64_t proof_worst_ms;
@@ -127,9 +128,10 @@ struct core_world {
 	int64_t due_ms;	    /* when a successor last became due */
 	int64_t overdue_ms; /* when a successor was last overdue; 0: never */
 	bool verbose;
-	int shown_pod;	       /* NOBODY: all. What happens in the world is shown of all */
-	int64_t origin_ms;     /* times are shown from here */
-	const char *complaint; /* what must not be; NULL: all is well */
+	int shown_pod;	   /* NOBODY: all. What happens in the world is shown of all */
+	int64_t origin_ms; /* times are shown from here */
+	struct findings *findings;
+	int64_t replicated_ms; /* when all work last ran under a coordinator; 0: never */
 
 	struct tally tally;
 };
@@ -148,6 +150,9 @@ bool core_world_has_fault(const struct core_world *w, enum fault_kind kind, cons
 const char *core_world_fault_name(enum fault_kind kind);
 
 /* judge.c: looks at the world, and at one pod, after each step. */
+void judge_object(struct core_world *w, const char *rule); /* the rule has a rate: see verdict.h */
+void judge_fail(struct core_world *w, const char *promise);
+void judge_stall(struct core_world *w);
 void judge_full_stop(struct core_world *w);
 void judge(struct core_world *w, struct pod *pod);
 void judge_resignation(struct core_world *w, struct pod *pod);

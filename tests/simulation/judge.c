@@ -1,5 +1,8 @@
 /* What must never be, by what is true and not by what anybody says. */
 #include "core_world.h"
+#include "model.h"
+
+#include <stdio.h>
 
 #define SLACK_MS 2200	  /* a proof lasts two seconds; what arrives after it cannot be known */
 #define OLD_NEWS_MS 16000 /* so long an answer may be on its way */
@@ -9,6 +12,46 @@
 #define FUTILE_MS 45000	  /* by then the pods have stopped draining into each other */
 #define GAINLESS_MS 55000 /* of the minute for which a pod between two marks tries, by reads that take their time */
 #define ALONE_MS 28000	  /* a pod stops within 30 s of the loss of its peers, and needs 2 s to stop */
+
+static void add_objection(struct core_world *w, const char *rule, bool is_absolute)
+{
+	struct objection objection = {.rule = rule, .is_absolute = is_absolute, .at_ms = w->now_ms};
+
+	(void)snprintf(objection.message, sizeof(objection.message), "%s", rule);
+	if (findings_add(w->findings, &objection) && w->verbose)
+		(void)printf("OBJECTION %s\n", rule);
+}
+
+void judge_object(struct core_world *w, const char *rule)
+{
+	add_objection(w, rule, false);
+}
+
+void judge_fail(struct core_world *w, const char *promise)
+{
+	add_objection(w, promise, true);
+}
+
+static bool replicates(const struct ticdc *t)
+{
+	for (int i = 0; i < PIECES; i++) {
+		bool exists = t->arch != CLASSIC || i % (1 + TABLES) != 0; /* classic has no maintainers */
+
+		if (exists && !is_up(t, t->pieces[i].at))
+			return false;
+	}
+	return is_up(t, t->coordinator);
+}
+
+void judge_stall(struct core_world *w)
+{
+	if (w->now_ms % 1000 != 0)
+		return;
+	if (replicates(&w->ticdc))
+		w->replicated_ms = w->now_ms;
+	else if (w->replicated_ms)
+		findings_note_stall(w->findings, w->now_ms - w->replicated_ms);
+}
 
 static void note(const struct core_world *w, int64_t *since_ms, bool is_so)
 {
@@ -204,7 +247,7 @@ static void time_proof(struct core_world *w, const struct pod *pod)
 	w->tally.proof_ms += took_ms;
 	w->tally.proof_worst_ms = took_ms > w->tally.proof_worst_ms ? took_ms : w->tally.proof_worst_ms;
 	if (took_ms > 5500 + 4 * TICK_MS)
-		w->complaint = "the proof takes too long";
+		judge_object(w, "the proof takes too long");
 }
 
 /* pod's sidecar asks TiCDC's coordinator to resign. */
@@ -216,14 +259,14 @@ void judge_resignation(struct core_world *w, struct pod *pod)
 	while (other < w->pods + w->pod_count && (!other->exists || other->capture != t->target))
 		other++;
 	if (++pod->resigns > 10)
-		w->complaint = "TiCDC's coordinator changes all the time";
+		judge_object(w, "TiCDC's coordinator changes all the time");
 	if (t->coordinator == pod->capture && !core_world_peers(w, pod).alive &&
 	    for_long(w, pod->unheard_ms, UNHEARD_MS + (w->has_old_news ? OLD_NEWS_MS : 0)))
-		w->complaint = "a coordinator resigns although no peer responds";
+		judge_object(w, "a coordinator resigns although no peer responds");
 	if (t->target != NOBODY && other < w->pods + w->pod_count && other != pod && other->leave_ms < w->now_ms - 4000 &&
 	    t->captures[t->target].liveness && w->now_ms - t->target_ms > 4000 && !w->has_old_news && !pod->deadline_ms &&
 	    pod->core.state == TD_STATE_MOVING_OWNERSHIP && !pod->core.polls[TD_REQUEST_CAPTURES].failing_ms)
-		w->complaint = "a running drain is broken off, or a drained pod may be refilled";
+		judge_object(w, "a running drain is broken off, or a drained pod may be refilled");
 }
 
 void judge(struct core_world *w, struct pod *pod)
@@ -233,22 +276,22 @@ void judge(struct core_world *w, struct pod *pod)
 	look(w, pod);
 	if (for_long(w, pod->died_ms, 10000 + (w->has_old_news ? OLD_NEWS_MS + 90000 : 0)) &&
 	    !td_state_is_terminal(pod->core.state) && pod->core.state != TD_STATE_DRAINED)
-		w->complaint = "a pod stays in which nothing runs";
+		judge_object(w, "a pod stays in which nothing runs");
 	if (for_long(w, pod->alone_ms, ALONE_MS) && pod->released == TD_STATE_COUNT)
-		w->complaint = "a pod stays although its peers are lost";
+		judge_object(w, "a pod stays although its peers are lost");
 	if (for_long(w, pod->futile_ms, futile_limit_ms(w, pod)) && pod->released == TD_STATE_COUNT)
-		w->complaint = "pods that stop for good drain into each other";
+		judge_object(w, "pods that stop for good drain into each other");
 	if (has_needless_second_mark(w, pod))
-		w->complaint = "two classic captures are marked, although nothing is wrong";
+		judge_object(w, "two classic captures are marked, although nothing is wrong");
 	if (td_core_has_valid_proof(&pod->core, w->now_ms) && for_long(w, pod->working_ms, slack_ms))
-		w->complaint = "a gate opens while work is there";
+		judge_fail(w, "a gate opens while work is there");
 	if (pod->core.state == pod->state)
 		return;
 	if (td_state_is_terminal(pod->core.state) && object(w, pod))
-		w->complaint = object(w, pod);
+		judge_fail(w, object(w, pod));
 	w->tally.skips += pod->core.state == TD_STATE_NOWHERE_TO_GO && is_overdue(w);
 	if (pod->core.state == TD_STATE_MOVING && has_overtaken_lowest(w, pod))
-		w->complaint = "the lowest ordinal does not go first";
+		judge_object(w, "the lowest ordinal does not go first");
 	if (pod->core.state == TD_STATE_MOVING)
 		pod->drain_ms = w->now_ms;
 	if (pod->core.state == TD_STATE_EMPTY)

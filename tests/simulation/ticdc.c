@@ -326,7 +326,7 @@ static void go_on_draining(struct ticdc *t)
 }
 
 /* The table of 6.4; in brackets its rows. */
-static enum verdict drain_native(struct ticdc *t, int capture, int *ret_left)
+static enum drain_verdict drain_native(struct ticdc *t, int capture, int *ret_left)
 {
 	bool old = false;
 
@@ -354,7 +354,7 @@ static enum verdict drain_native(struct ticdc *t, int capture, int *ret_left)
 	return ACCEPTED;
 }
 
-enum verdict ticdc_drain(struct ticdc *t, int capture, int *ret_left)
+enum drain_verdict ticdc_drain(struct ticdc *t, int capture, int *ret_left)
 {
 	if (t->arch == CLASSIC)
 		return classic_drain(t, capture, ret_left);

@@ -21,6 +21,12 @@ void findings_begin(struct findings *findings, uint64_t seed)
 	findings->count = 0;
 }
 
+void findings_note_stall(struct findings *findings, int64_t stall_ms)
+{
+	if (stall_ms > findings->longest_stall_ms)
+		findings->longest_stall_ms = stall_ms;
+}
+
 static const struct objection *find_objection(const struct findings *findings, const char *rule)
 {
 	for (size_t i = 0; i < findings->count; i++)

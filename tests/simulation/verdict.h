@@ -44,6 +44,7 @@ struct verdict {
 };
 
 void findings_begin(struct findings *findings, uint64_t seed);
+void findings_note_stall(struct findings *findings, int64_t stall_ms);
 /* False if the life has broken that rule before. */
 bool findings_add(struct findings *findings, const struct objection *objection);
 

@@ -11,14 +11,14 @@
 #define AVAILABLE_S 190
 #define PERIOD_S 5
 
-enum verdict { GOES_ON, WAITS, STALLS };
+enum drain_verdict { GOES_ON, WAITS, STALLS };
 
 static void list(struct td_checkpoints *checkpoints, const struct td_changefeed *changefeeds, size_t count, int64_t at_s)
 {
 	td_checkpoints_add_list(checkpoints, changefeeds, count, at_s * 1000, at_s * 1000);
 }
 
-static enum verdict assess(const struct td_checkpoints *checkpoints, int64_t now_s, struct td_progress *ret)
+static enum drain_verdict assess(const struct td_checkpoints *checkpoints, int64_t now_s, struct td_progress *ret)
 {
 	const struct td_progress_input input = {.start_wall_ms = START_S * 1000,
 						.drain_wall_ms = DRAIN_S * 1000,
@@ -37,7 +37,7 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 	static const struct example {
 		const char *claim;
 		int64_t now_s;
-		enum verdict verdict;
+		enum drain_verdict verdict;
 		int64_t first_list_s, created_s, lag_s, stops_s, resumes_s, flush_s;
 	} examples[] = {
 		{"it replicates", 195, GOES_ON, .lag_s = 2},
@@ -66,7 +66,7 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 	for (const struct example *it = examples; it < examples + sizeof(examples) / sizeof(examples[0]); it++) {
 		struct td_checkpoints checkpoints = {0};
 		struct td_progress progress;
-		enum verdict verdict;
+		enum drain_verdict verdict;
 
 		for (int64_t at_s = it->first_list_s; at_s <= it->now_s; at_s += PERIOD_S) {
 			bool has_stopped = it->stops_s && at_s > it->stops_s && (!it->resumes_s || at_s < it->resumes_s);

@@ -25,12 +25,12 @@
 #define NODE_LOST ",'conditions':[{'type':'Ready','status':'False'},{'type':'ContainersReady','status':'True'}]"
 #define STATUS(id, liveness) "{'id':'" id "','is_owner':false,'liveness':" liveness "}"
 
-enum verdict { LOST, STARTING, ALIVE };
+enum drain_verdict { LOST, STARTING, ALIVE };
 
 static const struct row {
 	const char *name, *pods;
 	const char *status; /* the response at LISTENS; NULL: none comes; "": the connection breaks */
-	enum verdict verdict;
+	enum drain_verdict verdict;
 	const char *listed_host; /* of a capture that TiCDC lists, and that has no pod here */
 } rows[] = {
 	{"responds", POD("a", "", LISTENS) "," CRASHED, STATUS("x", "0"), ALIVE, NULL},
@@ -124,7 +124,7 @@ static void on_probed(const struct td_peer_probe *probe, void *userdata)
 
 /* lists: what TiCDC's lists of captures have shown at the address of LISTENS before the probe, oldest first.
  * 's' is a silent capture, and '-' is none. */
-static enum verdict probe(const struct row *row, const char *lists)
+static enum drain_verdict probe(const struct row *row, const char *lists)
 {
 	struct test test = {.row = row};
 	const struct td_probed_capture silent = {.capture.address = "127.0.0.1:8300", .reachability = TD_PROBED_SILENT};
@@ -171,7 +171,7 @@ static void each_peer_is_alive_starting_or_lost(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
-		enum verdict verdict = probe(&rows[i], "");
+		enum drain_verdict verdict = probe(&rows[i], "");
 
 		if (verdict != rows[i].verdict)
 			fail_msg("the peer %s: verdict %d, not %d", rows[i].name, verdict, rows[i].verdict);
