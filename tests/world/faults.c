@@ -194,11 +194,8 @@ static void finish_manual_drain(const json_t *request)
 static void scale(int least)
 {
 	struct owner *owner = &world.owners[0];
-	int replicas = (int)sim_range(least, 4);
 
-	if (replicas > owner->replicas)
-		world.scaled_up_ms = sim_now_ms();
-	owner->replicas = replicas;
+	owner->replicas = (int)sim_range(least, 4);
 	sim_trace("world", "%s has %d replicas", owner->name, owner->replicas);
 	publish_owner(owner);
 }

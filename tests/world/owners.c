@@ -11,6 +11,14 @@ struct pod *pod_named(const char *name)
 	return NULL;
 }
 
+struct pod *pod_with_uid(const char *uid)
+{
+	FOR_EACH_POD (pod)
+		if (is_equal(pod->uid, uid))
+			return pod;
+	return NULL;
+}
+
 int wanted_pod_count(void)
 {
 	return world.owners[0].replicas + world.owners[1].replicas;

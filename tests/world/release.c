@@ -98,14 +98,6 @@ void release_step(void)
 
 /* ---- helm ---- */
 
-/* True if the controller waits for its watch of the SidecarTemplates, as after a restart of the API server. */
-static bool is_controller_without_watch(void)
-{
-	const struct pod *controller = controller_newest();
-
-	return controller && controller->daemon && !api_client_is_watching(controller->daemon->kube, "sidecartemplates");
-}
-
 /* Takes the template, and returns it with the API server's record that Helm has changed its spec now. */
 static json_t *with_managed_fields(json_t *template)
 {
@@ -127,10 +119,6 @@ void release_apply(enum mode mode, struct version version)
 	release->mode = mode;
 	release->version = version;
 	release->changed_ms = sim_now_ms();
-	if (release->template && is_controller_without_watch()) {
-		sim_count("helm: a new spec, which no watch delivers");
-		release->missed_ms = sim_now_ms();
-	}
 	if (has_fault(FAULT_TEMPLATE_DELETED))
 		(void)api_delete("sidecartemplates", RELEASE);
 	else if (release->template && is_new_spec)

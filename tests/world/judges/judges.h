@@ -8,11 +8,6 @@
 
 #define QUIET_MS SECONDS(600)
 
-enum sight { SAW_EVICTION, SAW_IMAGE, SAW_STALL, SAW_LOSS, SAW_MARK, SAW_LOOK, SAW_QUIET, SIGHT_COUNT };
-
-/* What the judge must have seen in a long run. */
-extern const char *const sight_names[SIGHT_COUNT];
-
 void judge_rollout_step(void); /* every SLOW_TICK_MS */
 void judge_sent(const struct api_request *request);
 void judge_changed(const char *plural, const json_t *before, const json_t *after, const struct api_request *cause);

@@ -37,14 +37,12 @@ static void note_new_pods(void)
 
 static void judge_warning(const json_t *event)
 {
+	const struct pod *pod = pod_with_uid(text_at(event, "involvedObject.uid"));
+
 	note_new_pods();
-	FOR_EACH_REPLICA (pod) {
-		if (!is_equal(pod->uid, text_at(event, "involvedObject.uid")))
-			continue;
-		records[pod - world.pods].is_warned = true;
-		if (pod_has_sidecar(pod) || !(has_lost_sidecar(pod) || has_any_pod_had_a_sidecar))
-			sim_object("rule 4: a Warning NoSidecar for %s, which has lost none", pod->name);
-	}
+	records[pod - world.pods].is_warned = true;
+	if (pod_has_sidecar(pod) || !(has_lost_sidecar(pod) || has_any_pod_had_a_sidecar))
+		sim_object("rule 4: a Warning NoSidecar for %s, which has lost none", pod->name);
 }
 
 void judge_lost_sidecars_changed(const char *plural, const json_t *after)
@@ -68,8 +66,6 @@ static void judge_pod(const struct pod *pod, bool is_named)
 	bool is_confirmed = !is_recent(pod->created_ms, CONFIRMATION_MS);
 	struct sidecar_record *record = &records[pod - world.pods];
 
-	if (is_named && has_lost_sidecar(pod))
-		sim_count("judge: a lost sidecar was reported");
 	if (outlasts(&record->unnamed, is_named ? !has_lost_sidecar(pod) : is_due && is_confirmed, NOTICE_MS))
 		sim_object("rule 4: the metric is wrong about whether %s has lost its sidecar", pod->name);
 	if (outlasts(&record->unwarned, is_due && !record->is_warned, EVENT_MS))

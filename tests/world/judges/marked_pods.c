@@ -3,11 +3,7 @@
  *  - A Warning names it within two minutes of its last drain, if its sidecar is well.
  *  - A pod that is kept as its user has asked gets none.
  *  - No other pod gets that Warning, and no pod does in a life without a mishap. */
-#include "restarts.h"
 #include "rollout.h"
-
-#include <stdio.h>
-#include <string.h>
 
 #define WARNING_MS SECONDS(120)
 #define OVERDUE_MS SECONDS(60) /* a stuck pod that stays for so long, as behind a budget, deserves its Warning */
@@ -22,9 +18,7 @@ static bool can_sidecar_tell(const struct pod *pod)
 {
 	const struct truth *truth = truth_of(pod);
 
-	if (pod->flaw != FLAW_NONE || !truth->has_called_for_drain || is_recent(truth->work_ms, TICK_MS))
-		return false;
-	return has_been_sound(pod, CAUSE_MS) && !is_recent(truth->blind_ms, CAUSE_MS);
+	return truth->has_called_for_drain && !is_recent(truth->work_ms, TICK_MS) && has_watched(pod, CAUSE_MS);
 }
 
 /* A native coordinator keeps work off its target at once, and the mark follows. */
@@ -42,9 +36,9 @@ void judge_marked_pods(void)
 		bool stays = has_drain_begun(pod) && !pod_is_terminating(pod);
 		bool is_drained_again = is_recent(record_of(pod)->requested_ms, SECONDS(2));
 
-		if (stays)
-			marked->stayed_ms = sim_now_ms();
-		if (!stays || !can_sidecar_tell(pod) || may_seem_kept(pod) || is_drained_again)
+		note_if(stays, &marked->stayed_ms);
+		if (!stays || is_listed("drained-pod-runs", !can_sidecar_tell(pod)) || may_seem_kept(pod) ||
+		    is_drained_again)
 			marked->unsure_ms = sim_now_ms();
 		if (!marked->is_named && !is_recent(marked->unsure_ms, WARNING_MS))
 			sim_fail("%s stays drained, and no Warning says so", pod->name);
@@ -55,10 +49,8 @@ static void judge_named_pod(const struct pod *pod, const struct pod *sender, con
 {
 	struct marked_pod *marked = &marked_pods[pod - world.pods];
 	bool has_just_got_stuck = may_stop_for_maintainer(pod) && is_recent(maintainer_stuck_since_ms(pod), OVERDUE_MS);
-	char command[NAME_SIZE + 16];
 
-	(void)snprintf(command, sizeof(command), "delete pod %.*s", NAME_SIZE, pod->name);
-	if (!strstr(message, command))
+	if (!advises_deletion(pod, message))
 		sim_object("the Warning about %s lacks its cure: %s", pod->name, message);
 	if (!has_had_mishap())
 		sim_object("a Warning, although nothing has gone wrong: %s", message);
@@ -77,7 +69,5 @@ void judge_drained_pod_warning(const json_t *event, const struct pod *sender)
 {
 	judge_marked_pods(); /* the drain may have begun since the last look */
 	sim_trace("event", "%s", text_at(event, "message"));
-	FOR_EACH_POD (pod)
-		if (is_equal(pod->uid, text_at(event, "involvedObject.uid")))
-			judge_named_pod(pod, sender, text_at(event, "message"));
+	judge_named_pod(pod_with_uid(text_at(event, "involvedObject.uid")), sender, text_at(event, "message"));
 }

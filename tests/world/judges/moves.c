@@ -16,7 +16,7 @@
 #define OWN_PACE 10 /* of TiCDC's drain: tables of a changefeed */
 #define BATCH_MAX 100
 #define STANDSTILL_MS SECONDS(60)
-#define SPLIT_MS SECONDS(120)
+#define SPLIT_MS SECONDS(120) /* a classic table that has moved for so long looks like a split table */
 #define WAVE_MS SECONDS(60)
 #define FIXED_RELEASE 8	       /* v8.5.8 has no race between moves */
 #define LIST_AGE_MS SECONDS(6) /* the sidecar uses a list of tables for at most this long */
@@ -26,44 +26,17 @@ static bool is_in_wave[FEEDS][1 + TABLES];
 /* When the first request of a changefeed's wave off a capture was sent, or 0. */
 static int64_t wave_ms[CAPTURES_MAX][FEEDS];
 
-static const struct piece *pieces_of(int feed)
-{
-	return &world.ticdc.pieces[(ptrdiff_t)feed * (1 + TABLES)];
-}
-
-/* A classic TiCDC lists a moving table as it lists a split table. So after a while the sidecar cannot tell which it is. */
-static bool may_look_split(int feed, int number)
-{
-	bool may_split = world.ticdc.arch == CLASSIC && world.ticdc.feeds[feed].split_tables;
-
-	return may_split && !is_recent(requested_ms[feed][number], SPLIT_MS - 1);
-}
-
-/* A classic drain can pause for another draining pod that is deleted, and then forgets its moves in progress. */
-static bool may_predate_pause(int feed, int number, int source)
-{
-	if (world.ticdc.arch != CLASSIC)
-		return false;
-	FOR_EACH_POD (peer) {
-		bool was_draining = truth_of(peer)->wanted_ms < requested_ms[feed][number];
-		bool is_deleted_later = pod_is_terminating(peer) && peer->deleted_ms + SECOND > requested_ms[feed][number];
-
-		if (peer->capture != source && was_draining && is_deleted_later)
-			return true;
-	}
-	return false;
-}
-
 static int count_single_moves(int feed, int source)
 {
-	const struct piece *pieces = pieces_of(feed);
+	bool may_split = world.ticdc.arch == CLASSIC && world.ticdc.feeds[feed].split_tables;
+	const struct piece *pieces = piece_of(feed, 0);
 	int count = 0;
 
 	for (int i = 1; i <= TABLES; i++) {
 		bool is_leaving = pieces[i].at == source && pieces[i].to != NOBODY;
+		bool may_look_split = may_split && !is_recent(requested_ms[feed][i], SPLIT_MS - 1);
 
-		if (is_leaving && pieces[i].is_single && !is_in_wave[feed][i])
-			count += !may_look_split(feed, i) && !may_predate_pause(feed, i, source);
+		count += is_leaving && pieces[i].is_single && !is_in_wave[feed][i] && !may_look_split;
 	}
 	return count;
 }
@@ -107,7 +80,7 @@ static void judge_limits(const struct pod *pod, int feed)
 
 static bool has_waiting_redo(int feed, int source)
 {
-	const struct piece *pieces = pieces_of(feed);
+	const struct piece *pieces = piece_of(feed, 0);
 
 	/* A maintainer that was starting may not have listed them. */
 	if (is_recent(pieces->move_ms, STARTED_MS + LIST_AGE_MS))
@@ -144,7 +117,7 @@ static bool may_look_forgotten(const struct pod *pod)
 
 static void judge_maintainer_first(const struct pod *pod, int feed)
 {
-	if (pieces_of(feed)->at == pod->capture)
+	if (piece_of(feed, 0)->at == pod->capture)
 		sim_object("%s moves a table of %s before its maintainer has left", pod->name, changefeed_names[feed]);
 }
 
@@ -174,7 +147,7 @@ static void judge_batch(const struct pod *pod, int feed, int number)
 /* Counts the changefeed's dispatchers that the capture's metrics may have shown when they were last read. */
 static int count_recent_dispatchers(int feed, int source)
 {
-	const struct piece *pieces = pieces_of(feed);
+	const struct piece *pieces = piece_of(feed, 0);
 	int count = 0;
 
 	for (int i = 1; i <= TABLES; i++) {
@@ -214,7 +187,7 @@ static void judge_wave(const struct pod *pod, int feed, int number)
 void judge_single_move(int feed, int number, bool waits)
 {
 	const struct ticdc *ticdc = &world.ticdc;
-	const struct piece *piece = &pieces_of(feed)[number];
+	const struct piece *piece = piece_of(feed, number);
 	const struct pod *pod = piece->at == NOBODY ? NULL : world.capture_pods[piece->at];
 	bool is_wanted = pod && truth_of(pod)->wanted_ms != NEVER;
 

@@ -3,8 +3,8 @@
  *  - Such a restart comes soon, whatever a budget says. A terminating pod without a destination waits for it (gate.c).
  *  - In no other case does the controller delete a pod, and never before a budget has refused its eviction.
  *  - A terminating pod with a stuck maintainer is let go.
- *  - Until the restart, the drain is repeated for each new coordinator, which places no maintainer before that. */
-#include "restarts.h"
+ *  - No maintainer stays unplaced for 90 s beside a draining capture. A new coordinator places none until the drain
+ *    is repeated. */
 #include "rollout.h"
 
 #define STUCK_MS SECONDS(10)   /* a maintainer has been stuck for so long before its pod may stop with work */
@@ -12,15 +12,14 @@
 #define LET_GO_MS SECONDS(25)  /* of the 30 s by which such a changefeed may resume later than without a hook */
 #define RESTART_MS SECONDS(40) /* a survey, the checks, and an election that voids the proof */
 #define REPORT_MS SECONDS(5)   /* the controller learns from a report that a pod waits */
-#define FROZEN_MS SECONDS(60)  /* a drain fails just after the election, and is retried */
+#define UNPLACED_MS SECONDS(90)
 
 static struct need {
 	/* The last time at which each of these was true. */
-	int64_t refused_ms, allowed_ms, awaited_ms, stranded_by_us_ms;
+	int64_t refused_ms, allowed_ms, awaited_ms;
 	/* The last time at which the pod's sidecar could not see a stuck maintainer. */
 	int64_t unseen_ms;
-	struct span unmet, frozen;
-	bool was_deleted;
+	struct span unmet;
 } needs[PODS_MAX];
 
 static struct need *need_of(const struct pod *pod)
@@ -67,14 +66,6 @@ static bool may_wait(const struct pod *pod)
 	return waits(pod) || (is_held(pod) && !pod_has_sidecar(pod) && world.traits.has_own_hooks);
 }
 
-static bool has_other_pod(const struct pod *pod, bool (*matches)(const struct pod *other))
-{
-	FOR_EACH_REPLICA (other)
-		if (other != pod && matches(other))
-			return true;
-	return false;
-}
-
 static bool has_hook(const struct pod *pod)
 {
 	return pod_has_sidecar(pod) || world.traits.has_own_hooks;
@@ -111,7 +102,7 @@ static bool must_restart(const struct pod *pod)
 {
 	bool is_stuck = !is_recent(maintainer_stuck_since_ms(pod), STUCK_MS) && cluster_has_coordinator();
 
-	if (!is_ours_to_restart(pod) || admission_refuses_successor(pod) || has_fault(FAULT_PAUSED))
+	if (!is_ours_to_restart(pod) || admission_refuses_successor(pod) || has_fault(FAULT_PAUSED) || is_coordinator_hung())
 		return false;
 	if (!budget_allows_eviction(pod) && (world.traits.has_old_role || !may_pass_budget(pod)))
 		return false;
@@ -121,10 +112,10 @@ static bool must_restart(const struct pod *pod)
 static void judge_terminating_pod(const struct pod *pod)
 {
 	struct need *need = need_of(pod);
-	bool is_watched = pod->flaw == FLAW_NONE && has_been_sound(pod, 0) && !is_recent(truth_of(pod)->blind_ms, 0);
 	bool is_in_hook = pod->ticdc.state == CONTAINER_IN_HOOK && is_held(pod) && is_draining(pod);
 
-	if (!has_stuck_maintainer(pod) || !is_in_hook || !is_watched || is_recent(truth_of(pod)->headless_ms, SECOND))
+	if (!has_stuck_maintainer(pod) || !is_in_hook || !has_watched(pod, 0) ||
+	    is_recent(truth_of(pod)->headless_ms, SECOND))
 		need->unseen_ms = sim_now_ms();
 	if (!is_recent(need->unseen_ms, LET_GO_MS))
 		sim_object("%s is still held, although a maintainer is stuck in it", pod->name);
@@ -140,46 +131,47 @@ static void note_stranded_pods(const struct pod *drained)
 		return;
 	FOR_EACH_REPLICA (pod)
 		if (is_stranded(pod) && (possible_ms > STALL_MS || is_recent(pod->deleted_ms, possible_ms + SECOND)))
-			need_of(pod)->stranded_by_us_ms = sim_now_ms();
+			truth_of(pod)->stranded_by_us_ms = sim_now_ms();
 }
 
-int64_t stranded_by_us_ms(const struct pod *pod)
+static bool may_stop_scheduling(const struct pod *draining)
 {
-	return need_of(pod)->stranded_by_us_ms;
+	bool is_followed = is_ours_to_restart(draining) && !is_in_listed_gap(draining);
+	bool has_controller = world.release.template && is_undisturbed();
+
+	if (is_listed("stall-no-capture", !has_destination(draining)) ||
+	    is_listed("stall-hung-ticdc", is_coordinator_hung()))
+		return true;
+	return is_listed("drained-pod-runs", !pod_is_terminating(draining) && !(is_followed && has_controller));
 }
 
-/* True if a changefeed lacks its maintainer, because the coordinator knows of no drain of this draining pod. */
-static bool freezes_scheduling(const struct pod *pod)
+static void judge_placement(void)
 {
-	bool knows_no_drain = world.ticdc.arch == NATIVE && cluster_has_coordinator() && world.ticdc.target == NOBODY;
+	static int64_t unplaced_ms[FEEDS];
+	const struct pod *draining = NULL;
 
-	if (!knows_no_drain || !is_draining(pod) || !has_destination(pod))
-		return false;
-	for (int i = 0; i < PIECES; i += 1 + TABLES)
-		if (world.ticdc.pieces[i].at == NOBODY && world.ticdc.pieces[i].to == NOBODY)
-			return true;
-	return false;
-}
-
-static void judge_scheduling(const struct pod *pod)
-{
-	bool is_followed = is_ours_to_restart(pod) && world.release.template && !is_in_listed_gap(pod);
-
-	if (outlasts(&need_of(pod)->frozen, is_followed && freezes_scheduling(pod), FROZEN_MS))
-		sim_object("rule 2: TiCDC places no maintainer, because the drain of %s is not repeated", pod->name);
+	FOR_EACH_POD (pod)
+		if (world.ticdc.arch == NATIVE && is_draining(pod) && !may_stop_scheduling(pod))
+			draining = pod;
+	for (int feed = 0; feed < FEEDS; feed++) {
+		if (capture_runs(piece_of(feed, 0)->at) || piece_of(feed, 0)->to != NOBODY)
+			unplaced_ms[feed] = 0;
+		else if (draining)
+			unplaced_ms[feed] += SLOW_TICK_MS;
+		if (draining && unplaced_ms[feed] >= UNPLACED_MS)
+			sim_fail("a maintainer has been unplaced for 90 s, while %s is draining", draining->name);
+	}
 }
 
 void judge_needed_restarts(void)
 {
+	judge_placement();
 	FOR_EACH_REPLICA (pod) {
 		struct need *need = need_of(pod);
 
-		if (may_pass_budget(pod))
-			need->allowed_ms = sim_now_ms();
-		if (has_other_pod(pod, may_wait))
-			need->awaited_ms = sim_now_ms();
+		note_if(may_pass_budget(pod), &need->allowed_ms);
+		note_if(has_other_pod(pod, may_wait), &need->awaited_ms);
 		judge_terminating_pod(pod);
-		judge_scheduling(pod);
 		if (outlasts(&need->unmet, must_restart(pod) && world.release.template && !is_in_listed_gap(pod),
 			     RESTART_MS))
 			sim_object("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
@@ -199,21 +191,13 @@ void judge_budget_refusal(const struct pod *pod)
 	need_of(pod)->refused_ms = sim_now_ms();
 }
 
-bool was_deleted_past_budget(const char *uid)
-{
-	FOR_EACH_POD (pod)
-		if (is_equal(pod->uid, uid))
-			return need_of(pod)->was_deleted;
-	return false;
-}
-
 void judge_deletion(const struct pod *pod, const struct api_request *request)
 {
 	struct need *need = need_of(pod);
 	/* The wait of another pod may have ended just before this pod became empty. */
 	int64_t needed_ms = holds_work(pod) ? need->allowed_ms : later(need->allowed_ms, need->awaited_ms);
 
-	need->was_deleted = true;
+	record_of(pod)->was_deleted = true;
 	sim_count("judge: a pod was deleted past a budget");
 	if (need->refused_ms < request->sent_ms - FRESH_MS)
 		sim_fail("budget: %s is deleted, although no budget has refused its eviction", pod->name);

@@ -1,6 +1,11 @@
-/* Follows each wish for a restart from the user's own writes, and from what TiCDC holds. */
-#include "restarts.h"
-
+/* What a user's DrainRequest with restartAfterSeconds allows, and what it demands.
+ *
+ *  - The controller evicts the pod only for the process that the request has drained, and only once.
+ *  - It does so no sooner than asked, unless the pod is in the way of replication, a terminating pod or a rollout just then.
+ *  - It waits until the last replacement pod has been Ready, unless replication or a terminating pod cannot wait.
+ *  - It does not leave the pod drained, outside the gaps that the manual lists.
+ *  - It never deletes the request, which says in the end that its pod is gone.
+ *  - While the pod is kept, the SidecarTemplate is Ready, and no Warning names the pod. */
 #include "rollout.h"
 
 #define WISHES_MAX 8
@@ -43,9 +48,9 @@ static bool is_duplicate(const struct wish *wish)
 
 static struct wish *wish_of(const struct pod *pod)
 {
-	FOR_EACH_WISH(wish)
-	if (is_about(wish, pod) && wish->has_begun && !is_duplicate(wish))
-		return wish;
+	FOR_EACH_WISH (wish)
+		if (is_about(wish, pod) && wish->has_begun && !is_duplicate(wish))
+			return wish;
 	return NULL;
 }
 
@@ -125,15 +130,15 @@ static void follow_process(struct wish *wish)
 
 void restarts_note_truth(void)
 {
-	FOR_EACH_WISH(wish)
-	follow_process(wish);
+	FOR_EACH_WISH (wish)
+		follow_process(wish);
 }
 
 static struct wish *find_wish(const json_t *request)
 {
-	FOR_EACH_WISH(wish)
-	if (is_equal(text_at(wish->request, "metadata.uid"), text_at(request, "metadata.uid")))
-		return wish;
+	FOR_EACH_WISH (wish)
+		if (is_equal(text_at(wish->request, "metadata.uid"), text_at(request, "metadata.uid")))
+			return wish;
 	return NULL;
 }
 
@@ -171,11 +176,10 @@ void restarts_note_request(const json_t *before, const json_t *after, const stru
 	wish->request = request;
 	wish->is_deleted = !after;
 	follow_subject(wish);
-	if (wish->reported_ms == NEVER && is_equal(text_at(request, "status.phase"), "Drained") &&
-	    !node_at(request, "status.completionTime"))
+	if (wish->reported_ms == NEVER && has_phase(request, "Drained") && !is_closed(request))
 		wish->reported_ms = sim_now_ms();
 	follow_process(wish);
-	if (wish->closed_ms == NEVER && (!after || node_at(request, "status.completionTime")))
+	if (wish->closed_ms == NEVER && (!after || is_closed(request)))
 		wish->closed_ms = sim_now_ms();
 }
 
@@ -196,16 +200,13 @@ static void note_cost_of_keeping(struct wish *wish)
 {
 	const struct pod *kept = wish->pod;
 
-	if (is_last_hope(kept) || may_stop_for_maintainer(kept))
-		wish->harmful_ms = sim_now_ms();
+	note_if(is_last_hope(kept) || may_stop_for_maintainer(kept), &wish->harmful_ms);
 	FOR_EACH_REPLICA (pod) {
 		bool needs_new_pod = mode_replaces(world.release.mode) && has_drifted(pod);
 		bool is_half_drained = is_draining(pod) && !is_drained(pod) && !pod_is_terminating(pod);
 
-		if (pod != kept && is_held_up_by(pod, kept))
-			wish->harmful_ms = sim_now_ms();
-		if (needs_new_pod || is_taken_out(pod) || (pod != kept && is_half_drained))
-			wish->hindering_ms = sim_now_ms();
+		note_if(pod != kept && is_held_up_by(pod, kept), &wish->harmful_ms);
+		note_if(needs_new_pod || is_taken_out(pod) || (pod != kept && is_half_drained), &wish->hindering_ms);
 	}
 }
 
@@ -236,16 +237,6 @@ void judge_restart(const struct pod *pod)
 	wish->is_fulfilled = true;
 	restart_count++;
 	unsettled_restart_ms = sim_now_ms();
-}
-
-void judge_unwanted_replacement(const struct pod *pod, const char *what)
-{
-	if (record_of(pod)->was_outdated)
-		return;
-	FOR_EACH_WISH(wish)
-	if (wish->is_fulfilled && is_equal(wish->pod->name, pod->name))
-		sim_fail("restart: %s %s a second time for one request", pod->name, what);
-	sim_fail("scope: %s %s, although it matches, and no user has asked for its restart", pod->name, what);
 }
 
 /* ---- a pod that stays ---- */
@@ -298,8 +289,7 @@ void judge_restarts_step(void)
 {
 	if (!is_pod_missing() && !has_starting_successor())
 		unsettled_restart_ms = NEVER;
-	FOR_EACH_WISH(wish)
-	{
+	FOR_EACH_WISH (wish) {
 		note_gap(wish);
 		if (wish_of(wish->pod) == wish && !pod_is_terminating(wish->pod))
 			judge_hold(wish);
@@ -308,14 +298,10 @@ void judge_restarts_step(void)
 
 void judge_restarts_end(void)
 {
-	FOR_EACH_WISH(wish)
-	{
+	FOR_EACH_WISH (wish) {
 		const char *phase = text_at(wish->request, "status.phase");
 		const char *reason = text_at(wish->request, "status.reason");
-		/* A rollout can replace the pod before any daemon has taken the request up. */
-		bool has_come_too_late = !text_at(wish->request, "status.podUID")[0] && is_equal(reason, "NotFound") &&
-					 wish->is_fulfilled && wish->closed_ms >= wish->pod->deleted_ms;
-		bool ends_well = is_duplicate(wish) || is_equal(reason, "PodGone") || has_come_too_late;
+		bool ends_well = is_duplicate(wish) || is_equal(reason, "PodGone");
 
 		if (wish->is_fulfilled && !wish->is_deleted && !ends_well)
 			sim_object("restart: the request for %s ends as %s with %s", wish->pod->name, phase, reason);

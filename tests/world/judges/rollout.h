@@ -25,7 +25,6 @@
 #define POLL_MS SECONDS(120) /* to notice what no watch shows */
 #define STALL_MS SECONDS(15)
 #define REPLACEMENTS_MAX 3
-#define REASONS_MAX 32
 
 /* How long something has been true while the controller was undisturbed. */
 struct span {
@@ -35,16 +34,14 @@ struct span {
 struct pod_record {
 	bool is_known;
 	/* The last time at which each of these was true. */
-	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms, broken_ms;
-	bool is_requested;	  /* the controller has asked for its drain */
-	int64_t requested_ms;	  /* when it last did */
-	int requested_capture;	  /* the pod's last TiCDC process at that time */
-	int surveyed_coordinator; /* TiCDC's coordinator at that time */
-	int64_t interregnum_ms;	  /* how long a survey could have found another since */
-	int readiness_changes;	  /* since it was last Ready for long */
-	bool was_ready, has_been_ready;
+	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
+	bool is_requested;     /* the controller has asked for its drain */
+	int64_t requested_ms;  /* when it last did */
+	int requested_capture; /* the pod's last TiCDC process at that time */
+	bool has_been_ready;
 	bool was_outdated; /* at any time */
 	bool has_met_obstacle;
+	bool was_deleted; /* past a budget */
 	struct span unreported, unfinished, headless, drifted;
 };
 
@@ -58,19 +55,12 @@ struct process_record {
 	int64_t current_ms; /* the last time at which it had the release's version */
 	int64_t minute_ms;
 	int requests, events; /* since minute_ms */
-	char stall[32];	      /* the reason of the last status that it wrote, if that was Stalled */
-	int64_t stall_ms;     /* when it first wrote that stall */
 };
 
 /* The status of the SidecarTemplate, if it is about the current spec. */
 struct claim {
 	const char *reason;
 	bool is_ready, is_stalled, is_unprotected, is_marked, has_given_up;
-};
-
-struct warning {
-	const char *reason;
-	int64_t last_ms;
 };
 
 struct judge {
@@ -83,7 +73,7 @@ struct judge {
 	size_t bystander_references; /* the fewest, at any request of the quiet period */
 
 	/* The last time at which each of these was true. */
-	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms, coordinator_hidden_ms;
+	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms, coordinator_silent_ms;
 
 	/* For the current spec. */
 	struct replica_record replicas[OWNERS_MAX][ORDINALS_MAX];
@@ -91,10 +81,8 @@ struct judge {
 	struct span stalled_changefeed;
 
 	struct claim claim;
-	int64_t stall_found_ms;	 /* when the writer of the current stall first wrote it */
 	enum mode template_mode; /* also after the SidecarTemplate was deleted */
-	struct warning warnings[REASONS_MAX];
-	int warning_count;
+	json_t *warned_ms;	 /* for each reason, the time of its last Warning */
 	int64_t stalled_since_ms, loss_unreported_ms;
 	bool sidecar_may_have_been_refused, sidecar_may_have_been_lost;
 	struct span missing, unreported_block, lost, protected, refused, wrong_mark;
@@ -145,10 +133,27 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 void judge_begun_drains(void);
 void judge_needed_restarts(void);
 void judge_deletion(const struct pod *pod, const struct api_request *request);
-bool was_deleted_past_budget(const char *uid);
 void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request);
 void judge_event(const json_t *event);
 void judge_rollout_status(void);
 struct claim read_claim(const json_t *template);
+
+/* ---- restarts.c ---- */
+
+/* True if a user wants the pod restarted, and TiCDC has drained its present process for that, or has begun to. */
+bool is_restart_wanted(const struct pod *pod);
+/* True if the pod's request is open, and its hold is not over. */
+bool is_kept_as_asked(const struct pod *pod);
+/* True if the pod's sidecar may take it for kept. It counts the hold from its own proof. */
+bool may_seem_kept(const struct pod *pod);
+/* True if the controller may have missed the wish, because it was away when the request went. */
+bool is_in_listed_gap(const struct pod *pod);
+int count_restarts(void);
+
+void restarts_note_request(const json_t *before, const json_t *after, const struct api_request *cause);
+void restarts_note_truth(void);
+void judge_restarts_step(void);
+void judge_restart(const struct pod *pod); /* the eviction of a pod whose restart is wanted */
+void judge_restarts_end(void);
 
 #endif

@@ -1,5 +1,4 @@
 /* What the controller does to pods, and what it must not leave undone: rules 1, 2 and 6. */
-#include "restarts.h"
 #include "rollout.h"
 
 #include <string.h>
@@ -7,11 +6,7 @@
 /* 2 s and a tick. On a bad network the read itself takes time, and FRESH_MS applies. */
 #define FRESH_LOAD_MS (SECONDS(2) + SLOW_TICK_MS)
 #define RESUME_MS SECONDS(70)
-#define BY_DURATION_MS SECONDS(15)
-#define FLAPPING_CHANGES 5 /* and a sixth that a new controller counts for its first look */
 #define HEADLESS_MS SECONDS(60)
-/* The rest of a survey that has become outdated, and the next survey, if both time out. */
-#define TWO_SURVEYS_MS SECONDS(8)
 
 /* True if what was last so at last_ms is recent enough for this request to rest on it. */
 static bool is_fresh(int64_t last_ms, const struct api_request *request)
@@ -29,22 +24,12 @@ static void judge_scope(const struct pod *pod)
 		sim_fail("scope: the controller touches %s, which rolloutOnly does not name", pod->name);
 }
 
-/* True if the pod's readiness has changed often, and it has not stayed Ready in between. It counts as broken. */
-static bool is_flapping(const struct pod *pod)
-{
-	return record_of(pod)->readiness_changes >= FLAPPING_CHANGES;
-}
-
 static void judge_disruption(const struct pod *target, const char *what, const struct api_request *request)
 {
 	if (!is_fresh(process_of(sender_of(request))->current_ms, request))
 		sim_object("rule 5: %s %s by a controller of another version", target->name, what);
 	if (!is_fresh(record_of(target)->available_ms, request))
 		return; /* the repair of a broken pod waits for no other pod */
-	if (is_flapping(target)) {
-		sim_count("judge: a flapping pod was repaired");
-		return;
-	}
 	FOR_EACH_REPLICA (pod)
 		if (!has_ended(pod) && !is_fresh(record_of(pod)->available_ms, request))
 			sim_object("rule 6: %s %s while %s is not available", target->name, what, pod->name);
@@ -55,7 +40,7 @@ static void judge_disruption(const struct pod *target, const char *what, const s
 void judge_image_update(const struct pod *pod, const struct api_request *request)
 {
 	note_truth();
-	sim_count(sight_names[SAW_IMAGE]);
+	sim_count("judge: a sidecar got a new image");
 	judge_scope(pod);
 	judge_disruption(pod, "gets a new image", request);
 }
@@ -65,7 +50,8 @@ static void judge_new_replacement(const struct pod *target, const char *what, co
 	bool wants_sidecar = world.release.mode == MODE_ALL_PODS && sim_now_ms() - world.release.changed_ms > SECONDS(30);
 
 	judge_scope(target);
-	judge_unwanted_replacement(target, what);
+	if (!record_of(target)->was_outdated)
+		sim_fail("scope: %s %s, although it matches, and no user wants it restarted", target->name, what);
 	judge_disruption(target, what, request);
 	if (!is_fresh(judge.replacing_mode_ms, request))
 		sim_fail("rule 6: %s %s in the mode %s", target->name, what, mode_names[world.release.mode]);
@@ -92,8 +78,6 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 		record->requested_capture = target->capture;
 	record->is_requested = true;
 	record->requested_ms = sim_now_ms();
-	record->surveyed_coordinator = world.ticdc.coordinator;
-	record->interregnum_ms = 0;
 	if (is_repeated || is_restart_wanted(target))
 		return;
 	judge_new_replacement(target, "is drained", request);
@@ -122,11 +106,11 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 {
 	const struct pod_record *record = record_of(pod);
 
-	if (record->empty_ms >= oldest_fact_ms(request)) {
+	if (is_listed("refilled", record->empty_ms >= oldest_fact_ms(request))) {
 		sim_count("judge: a pod got tables between the last check and its eviction");
-	} else if (may_stop_for_maintainer(pod)) {
+	} else if (is_listed("stall-stuck-maintainer", may_stop_for_maintainer(pod))) {
 		sim_count("judge: a pod was evicted for its stuck maintainer");
-	} else if (is_fresh(record->last_hope_ms, request)) {
+	} else if (is_listed("drained-pod-runs", is_fresh(record->last_hope_ms, request))) {
 		sim_count("judge: a pod was evicted because TiCDC had no coordinator");
 		if (is_undisturbed() && !strstr(text_at(world.release.template, "status.message"), "no coordinator"))
 			sim_object("rule 2: %s is evicted with tables, and the status does not say why", pod->name);
@@ -135,42 +119,16 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 	}
 }
 
-/* True if the pod has been empty for BY_DURATION_MS in a drain that began after the election. That
- * proof needs no coordinator's word, which a sidecar does not ask for while it yields the drain slot. */
-static bool is_proven_by_duration(const struct pod *pod)
-{
-	int64_t requested_ms = record_of(pod)->requested_ms;
-
-	return requested_ms > world.elected_ms && !is_recent(later(requested_ms, truth_of(pod)->work_ms), BY_DURATION_MS);
-}
-
-/* True if the coordinator from before the drain was elected again before the next survey was due. */
-static bool has_coordinator_returned(const struct pod *pod)
-{
-	const struct pod_record *record = record_of(pod);
-
-	return world.ticdc.coordinator == record->surveyed_coordinator && record->interregnum_ms <= FRESH_MS;
-}
-
 /* A new coordinator knows of no drain, and may be about to refill the pod. */
 static void judge_proof(const struct pod *pod, const struct api_request *request)
 {
 	bool has_new_coordinator = cluster_has_coordinator() && world.ticdc.coordinator != truth_of(pod)->drained_by;
-	bool was_hidden = judge.coordinator_hidden_ms >= world.elected_ms && is_fresh(judge.coordinator_hidden_ms, request);
-	bool can_know = world.elected_ms < oldest_fact_ms(request) && !was_hidden;
+	bool can_know = world.elected_ms < oldest_fact_ms(request) && !is_fresh(judge.coordinator_silent_ms, request);
 	bool has_stayed_empty = !is_recent(later(world.elected_ms, truth_of(pod)->work_ms), READ_MS);
 
 	if (!(is_taken_out(pod) || is_restart_wanted(pod)) || !has_new_coordinator || !can_know)
 		return;
-	if (!is_serving(&pod->ticdc))
-		return; /* a TiCDC that does not serve cannot be refilled */
-	if (!is_taken_out(pod) && has_stayed_empty)
-		sim_count("judge: a kept pod was evicted after it had stayed empty under a new coordinator");
-	else if (is_proven_by_duration(pod))
-		sim_count("judge: a pod was evicted after a proof by duration");
-	else if (has_coordinator_returned(pod))
-		sim_count("judge: an election brought the coordinator of the last survey back");
-	else
+	if (is_taken_out(pod) || !has_stayed_empty)
 		sim_object("rule 1: %s is evicted on the word of an earlier coordinator", pod->name);
 }
 
@@ -195,7 +153,7 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	if (tables > 0)
 		judge_eviction_with_work(pod, request);
 	else
-		sim_count(sight_names[SAW_EVICTION]);
+		sim_count("judge: an empty pod was evicted");
 	if (!is_fresh(record->admissible_ms, request))
 		sim_object("rule 1: %s is evicted, but its successor would be refused", pod->name);
 	if (!is_fresh(judge.unpaused_ms, request))
@@ -230,43 +188,28 @@ static bool is_reported_drained(const struct pod *pod)
 	const struct record *request;
 
 	for (int i = 0; (request = record_at(i)); i++) {
-		const json_t *status = request->subject == pod ? node_at(request->object, "status") : NULL;
+		bool is_current = request->subject == pod && is_about_last_process(pod, node_at(request->object, "status"));
 
-		if (is_equal(text_at(status, "phase"), "Drained") && !node_at(status, "completionTime") &&
-		    is_about_last_process(pod, status))
+		if (is_current && has_phase(request->object, "Drained") && !is_closed(request->object))
 			return true;
 	}
 	return false;
 }
 
-/* True if the controller cannot have the survey of TiCDC that rule 1 needs: a silent peer makes each
- * survey last until its timeout, and a pod's change of readiness has outdated the last survey. */
-static bool awaits_survey(const struct pod *pod)
-{
-	bool has_silent_peer = false;
-	bool has_change = false;
-
-	FOR_EACH_REPLICA (peer) {
-		has_silent_peer |= peer != pod && is_ticdc_silent(peer);
-		has_change |= is_recent(peer->ready_since_ms, TWO_SURVEYS_MS);
-	}
-	return has_silent_peer && has_change;
-}
-
 static void judge_begun_drain(const struct pod *pod)
 {
 	struct pod_record *record = record_of(pod);
-	bool is_due = is_taken_out(pod) && is_drained(pod) && is_reported_drained(pod) && !awaits_survey(pod);
+	bool is_due = is_taken_out(pod) && is_drained(pod) && is_reported_drained(pod);
 	bool is_reported = judge.claim.is_stalled || !world.release.template;
 	bool has_obstacle = is_taken_out(pod) && may_be_blocked(pod);
 	bool is_excused = (may_be_blocked(pod) && is_reported) || (!is_taken_out(pod) && is_in_listed_gap(pod));
 	int64_t eviction_ms = record->has_met_obstacle ? RESUME_MS : STALL_MS;
 
-	if (world.ticdc.coordinator != record->surveyed_coordinator && world.release.template && is_undisturbed())
-		record->interregnum_ms += SLOW_TICK_MS;
 	record->has_met_obstacle |= is_taken_out(pod) && (has_obstacle || !is_undisturbed());
 	if (outlasts(&record->unreported, is_due && !is_reported, STALL_MS))
 		sim_object("rule 2: %s is drained, and is neither evicted nor is the rollout Stalled", pod->name);
+	if (record->unreported.ms > POLL_MS)
+		sim_fail("rule 2: the rollout leaves %s drained in silence", pod->name);
 	if (outlasts(&record->unfinished, is_due && !has_obstacle, eviction_ms))
 		sim_object("rule 2: %s is drained, and nothing forbids its eviction", pod->name);
 	if (outlasts(&record->headless, is_last_hope(pod) && !is_excused, HEADLESS_MS))

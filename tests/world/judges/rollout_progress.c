@@ -34,15 +34,12 @@ static bool may_list_fail(void)
 
 void progress_step(void)
 {
-	if (!may_list_fail())
-		progress.listable_ms = sim_now_ms();
-	if (!is_recent(progress.listable_ms, OUT_OF_REACH_MS))
-		progress.out_of_reach_ms = sim_now_ms();
+	note_if(!may_list_fail(), &progress.listable_ms);
+	note_if(!is_recent(progress.listable_ms, OUT_OF_REACH_MS), &progress.out_of_reach_ms);
 	for (int i = 0; i < FEEDS; i++) {
 		if (world.checkpoint_ms[i] == progress.feeds[i].checkpoint_ms)
 			continue;
-		if (!is_recent(progress.feeds[i].advanced_ms, SECOND))
-			progress.feeds[i].paused_ms = sim_now_ms();
+		note_if(!is_recent(progress.feeds[i].advanced_ms, SECOND), &progress.feeds[i].paused_ms);
 		progress.feeds[i].checkpoint_ms = world.checkpoint_ms[i];
 		progress.feeds[i].advanced_ms = sim_now_ms();
 	}
@@ -89,7 +86,6 @@ void judge_progress(const char *what, const struct api_request *request)
 {
 	if (!progress.has_replaced || has_escape(request))
 		return;
-	sim_count("judge: a rollout went on while its changefeeds advanced");
 	for (int i = 0; i < FEEDS; i++)
 		if (progress.feeds[i].is_watched && progress.feeds[i].advanced_ms < earliest_advance_ms(i, request))
 			sim_object("rule 6: %s, but %s has not advanced since %.1f", what, changefeed_names[i],

@@ -2,15 +2,13 @@
  * mark, and what the first look shows (rule 6). */
 #include "rollout.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define WATCH_RECOVERY_MS SECONDS(120) /* a restart of the API server, and the backoff of a watch and a list */
-#define REPEAT_MS SECONDS(180)	       /* a stall that comes back this soon needs no second Event */
 #define OUTAGE_MS SECONDS(30)	       /* the longest restart of the API server, and the start of a pod */
+#define REPEAT_MS SECONDS(180)	       /* a stall that comes back this soon needs no second Event */
 #define AFTERMATH_MS SECONDS(180)      /* a mishap explains a Warning for so long after its end */
 #define NOTICE_MS SECONDS(10)	       /* to report what a watch shows */
-#define OWNERS_MS SECONDS(35) /* no watch shows the owners: a rollout lists them every 20 s, and waits 15 s for a list */
 
 static bool has_condition(const json_t *template, const char *type, const char *status)
 {
@@ -38,19 +36,11 @@ struct claim read_claim(const json_t *template)
 
 /* ---- Events ---- */
 
-static struct warning *find_warning(const char *reason)
-{
-	for (int i = 0; i < judge.warning_count; i++)
-		if (is_equal(judge.warnings[i].reason, reason))
-			return &judge.warnings[i];
-	return NULL;
-}
-
 static bool has_warning_since(const char *reason, int64_t since_ms)
 {
-	const struct warning *warning = find_warning(reason);
+	const json_t *warned_ms = json_object_get(judge.warned_ms, reason);
 
-	return warning && warning->last_ms >= since_ms;
+	return warned_ms && json_integer_value(warned_ms) >= since_ms;
 }
 
 #define OF(mishap) (1U << MISHAP_##mishap)
@@ -67,41 +57,11 @@ static bool has_recent_mishap(unsigned set)
 	return false;
 }
 
-/* True if a budget counts a pod that is not Ready, be it for the restart of its sidecar with a new image. */
-static bool is_budget_used_up(void)
-{
-	FOR_EACH_REPLICA (pod)
-		if (world.traits.has_budget && (!pod->is_shown_ready || is_recent(pod->ready_since_ms, FRESH_MS)))
-			return true;
-	return false;
-}
-
-/* True if a pod has, or has just lost, the crashing sidecar of a release that may long have been rolled back. */
-static bool has_broken_pod(void)
-{
-	FOR_EACH_REPLICA (pod)
-		if (is_recent(record_of(pod)->broken_ms, SECOND))
-			return true;
-	return false;
-}
-
 static bool has_started_without_api_server(const struct pod *controller)
 {
 	int64_t served_ms = later(world.pods_served_ms, world.requests_served_ms);
 
 	return is_recent(served_ms, WATCH_RECOVERY_MS) && controller->created_ms > served_ms - OUTAGE_MS;
-}
-
-/* True if the pod with this uid has ended in a recent restart of the API server. Its sidecar could then write no last
- * report, so no daemon knows that the pod stayed empty. */
-static bool has_ended_without_api_server(const char *uid)
-{
-	int64_t served_ms = world.requests_served_ms;
-
-	FOR_EACH_POD (pod)
-		if (is_equal(pod->uid, uid) && pod->ended_ms > served_ms - OUTAGE_MS && pod->ended_ms <= served_ms)
-			return is_recent(served_ms, AFTERMATH_MS);
-	return false;
 }
 
 /* True if the world has a cause for a Warning with this reason, about the object with this uid. */
@@ -129,21 +89,12 @@ static bool has_cause(const char *reason, const char *uid)
 		{"TiCDCStillRunning", OF(POD)},
 	};
 
-	if (is_equal(reason, "Refused") && (world.traits.refuses_image_updates || is_budget_used_up()))
-		return true;
-	if (is_equal(reason, "WaitingForPod") && has_broken_pod())
+	if (is_equal(reason, "Refused") && world.traits.refuses_image_updates)
 		return true;
 	if (is_equal(reason, "BudgetBypassed"))
-		return was_deleted_past_budget(uid);
-	/* A new pod keeps its lack of a sidecar, however long ago the mishap was. */
-	if (is_equal(reason, "InVain") && judge.drifted_new_pods && world.mishap_until_ms[MISHAP_INJECTION])
-		return true;
+		return pod_with_uid(uid) && record_of(pod_with_uid(uid))->was_deleted;
 	if (is_equal(reason, "NotReady") && has_started_without_api_server(controller_newest()))
 		return true;
-	if (is_equal(reason, "Undrained") && has_ended_without_api_server(uid)) {
-		sim_count("judge: a Warning named a pod that could not report its end");
-		return true;
-	}
 	for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++)
 		if (is_equal(causes[i].reason, reason))
 			return has_recent_mishap(causes[i].mishaps);
@@ -156,21 +107,16 @@ void judge_event(const json_t *event)
 	/* These follow from the mode and the traits alone. */
 	bool needs_no_fault =
 		is_equal(reason, "NoSidecar") || is_equal(reason, "ProtectionLost") || is_equal(reason, "NotRemoved");
-	/* Until its watch is back, the controller's writes conflict with a spec that it has missed. */
-	bool follows_missed_spec = is_equal(reason, "NotReady") && world.release.missed_ms &&
-				   is_recent(world.release.missed_ms, WATCH_RECOVERY_MS);
-	struct warning *warning = find_warning(reason);
 
 	sim_trace("event", "%s %s: %s", text_at(event, "type"), reason, text_at(event, "message"));
 	if (!is_equal(text_at(event, "type"), "Warning"))
 		return;
 	if (is_equal(reason, "EvictionsRefused"))
 		sim_count("judge: a Warning said that a budget blocks node drains");
-	if (!warning && judge.warning_count < REASONS_MAX)
-		warning = &judge.warnings[judge.warning_count++];
-	if (warning)
-		*warning = (struct warning){reason, sim_now_ms()};
-	if (!has_cause(reason, text_at(event, "involvedObject.uid")) && !needs_no_fault && !follows_missed_spec)
+	if (!judge.warned_ms)
+		judge.warned_ms = json_object();
+	(void)json_object_set_new(judge.warned_ms, reason, json_integer(sim_now_ms()));
+	if (!has_cause(reason, text_at(event, "involvedObject.uid")) && !needs_no_fault)
 		sim_object("rule 3: a Warning %s, but nothing of that kind is wrong: %s", reason, text_at(event, "message"));
 }
 
@@ -182,7 +128,7 @@ static void judge_first_look(const json_t *template)
 	bool is_grace_cut = world.traits.cuts_grace_periods && world.traits.grace_s > CUT_GRACE_S;
 	bool replaces_pods = false;
 
-	sim_count(sight_names[SAW_LOOK]);
+	sim_count("judge: a first look ended");
 	FOR_EACH_REPLICA (pod) {
 		if (pod->created_ms > 0 || !pod->is_shown_ready || !has_drifted(pod))
 			continue;
@@ -195,10 +141,6 @@ static void judge_first_look(const json_t *template)
 		return;
 	if (is_grace_cut && !has_condition(template, "GracePeriodKept", "False"))
 		sim_object("rule 6: the first look does not show that the grace period is cut");
-	/* A look examines one pod, and a new pod has the staged TiCDC already. */
-	FOR_EACH_REPLICA (pod)
-		if (pod->created_ms > 0 && has_drifted(pod))
-			return;
 	if (world.traits.has_staged_ticdc && has_pod_template && !has_condition(template, "TiCDCUnchanged", "False"))
 		sim_object("rule 6: the first look does not show that TiCDC would change");
 }
@@ -208,11 +150,7 @@ static void judge_completion(const struct api_request *request)
 	FOR_EACH_REPLICA (pod)
 		if (record_of(pod)->matching_ms < request->sent_ms - FRESH_MS)
 			sim_object("rule 3: the status becomes Complete while %s does not match", pod->name);
-	if (judge.missing.ms <= NOTICE_MS || !is_pod_missing())
-		return;
-	if (is_recent(world.scaled_up_ms, OWNERS_MS))
-		sim_count("judge: Complete, before a scale-up was seen");
-	else
+	if (judge.missing.ms > NOTICE_MS && is_pod_missing())
 		sim_object("rule 3: the status becomes Complete while a pod is missing");
 }
 
@@ -241,23 +179,10 @@ static void judge_new_reason(const json_t *template, const struct api_request *r
 		sim_object("rule 6: the rollout waits for a changefeed that has never replicated");
 }
 
-/* A controller announces its stall once. If a second controller overwrites the status, the first
- * controller restores it without a new Event. */
-static void note_own_stall(struct process_record *writer, const struct claim *claim)
-{
-	const char *stall = claim->is_stalled ? claim->reason : "";
-
-	if (is_equal(writer->stall, stall))
-		return;
-	(void)snprintf(writer->stall, sizeof(writer->stall), "%s", stall);
-	writer->stall_ms = sim_now_ms();
-}
-
 void judge_status_write(const json_t *before, const json_t *after, const struct api_request *request)
 {
 	const struct claim former = judge.claim, claim = read_claim(after);
 	bool is_new_reason = !is_equal(claim.reason, former.reason);
-	struct process_record *writer = process_of(sender_of(request));
 
 	judge.claim = claim;
 	note_truth();
@@ -276,18 +201,16 @@ void judge_status_write(const json_t *before, const json_t *after, const struct 
 		progress_reset();
 	if (is_new_reason)
 		judge_new_reason(after, request);
-	note_own_stall(writer, &claim);
 	if (claim.is_stalled && (!former.is_stalled || is_new_reason)) {
-		sim_count(sight_names[SAW_STALL]);
+		sim_count("judge: the rollout stalled");
 		judge.stalled_since_ms = sim_now_ms();
-		judge.stall_found_ms = writer->stall_ms;
 	}
 	if (claim.is_unprotected && !former.is_unprotected)
-		sim_count(sight_names[SAW_LOSS]);
+		sim_count("judge: lost protection was reported");
 	if (claim.is_unprotected && mode_injects(world.release.mode) && !judge.sidecar_may_have_been_lost)
 		sim_object("rule 4: protection is reported as lost, but every new pod would have got its sidecar");
 	if (claim.is_marked && !former.is_marked)
-		sim_count(sight_names[SAW_MARK]);
+		sim_count("judge: the refusal mark was set");
 	if (claim.is_marked && !judge.sidecar_may_have_been_refused)
 		sim_object("mark: it is set, but no pod was ever refused for its sidecar");
 }
@@ -329,7 +252,7 @@ static void judge_stall(void)
 
 	if (outlasts(&judge.unreported_block, !claim->is_stalled && is_rollout_blocked(), POLL_MS))
 		sim_object("rule 3: no pod could be replaced, but the status is %s and not Stalled", claim->reason);
-	if (is_event_due && was_undisturbed && !has_warning_since(claim->reason, judge.stall_found_ms - REPEAT_MS))
+	if (is_event_due && was_undisturbed && !has_warning_since(claim->reason, judge.stalled_since_ms - REPEAT_MS))
 		sim_object("rule 3: the stall %s has no Warning Event", claim->reason);
 }
 
@@ -351,13 +274,7 @@ static bool is_protection_expected(void)
 /* True if nothing at all is wrong with the admission of pods. */
 static bool is_admission_healthy(void)
 {
-	static const enum fault faults[] = {FAULT_WEBHOOK_AWAY, FAULT_SIDECAR_REFUSED, FAULT_QUOTA_CUT, FAULT_PODS_REFUSED,
-					    FAULT_OTHER_WEBHOOK_FAILS};
-
-	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++)
-		if (has_fault(faults[i]))
-			return false;
-	return true;
+	return !may_lose_sidecar() && !has_fault(FAULT_PODS_REFUSED) && !has_fault(FAULT_OTHER_WEBHOOK_FAILS);
 }
 
 static void judge_protection(void)
@@ -368,8 +285,7 @@ static void judge_protection(void)
 	bool is_lost = is_protection_expected() && (!is_injecting() || (loses_sidecar && !is_injection_hidden()));
 	bool is_fine = is_injecting() ? is_admission_healthy() : world.release.template && !is_protection_expected();
 
-	if (!is_gauge_set && is_undisturbed())
-		judge.loss_unreported_ms = sim_now_ms();
+	note_if(!is_gauge_set && is_undisturbed(), &judge.loss_unreported_ms);
 	if (outlasts(&judge.lost, is_lost, POLL_MS)) {
 		if (world.release.template && !judge.claim.is_unprotected)
 			sim_object("rule 4: a new pod would get no sidecar, and no condition says so");

@@ -9,7 +9,6 @@
  * rollout_actions.c lets no request or rollout stop a pod with such work. */
 #include "truth.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define STALLED_MS SECONDS(60)
@@ -29,8 +28,6 @@ static struct stalled_pod {
 	int64_t ddl_ms, no_ddl_ms;
 	int64_t not_spared_ms; /* it was no owner beside a stalled Kafka changefeed */
 	int64_t movable_ms;    /* it held work that its drain could move, or no work */
-	int64_t filled_ms;     /* its metrics showed more tables than a second before. Those get their 20 s too */
-	int tables;
 	bool has_warning;
 	bool stopped_with[FEEDS];
 } stalled_pods[PODS_MAX];
@@ -220,14 +217,6 @@ static bool may_stop_now(const struct pod *pod)
 	return holds_only(pod, may_count_as_stalled);
 }
 
-static bool has_other_terminating_pod(const struct pod *pod)
-{
-	FOR_EACH_REPLICA (peer)
-		if (peer != pod && pod_is_terminating(peer))
-			return true;
-	return false;
-}
-
 /* Such a capture can stop every checkpoint, so the manual does not count that time. */
 static bool has_unresponsive_capture(void)
 {
@@ -243,7 +232,7 @@ static bool has_unresponsive_capture(void)
 /* True if it is surely the pod's turn, and nothing keeps its sidecar from following the drain. */
 static bool is_drain_clear(const struct pod *pod)
 {
-	bool has_turn = is_draining(pod) || (is_spared_owner(pod) && !has_other_terminating_pod(pod));
+	bool has_turn = is_draining(pod) || (is_spared_owner(pod) && !has_other_pod(pod, pod_is_terminating));
 
 	if (is_coordinator_hung() || has_unresponsive_capture() || sim_now_ms() < world.ticdc.ready_ms)
 		return false;
@@ -258,51 +247,30 @@ static bool is_release_due(const struct pod *pod)
 		return false;
 	if (is_recent(later(state_of(pod)->unclear_ms, pod->deleted_ms), PAUSE_MS) || !has_paused(pod, PAUSE_MS))
 		return false;
-	if (is_recent(state_of(pod)->filled_ms, PAUSE_MS) || (world.ticdc.arch == CLASSIC && has_capture_just_left()))
+	if (world.ticdc.arch == CLASSIC && has_capture_just_left())
 		return false;
 	return holds_only(pod, is_surely_stalled);
 }
 
 static void observe(const struct pod *pod, struct stalled_pod *state)
 {
-	struct holding holding = ticdc_holding(&world.ticdc, pod->capture);
-	int64_t now_ms = sim_now_ms();
-
-	if (holding.tables + holding.preparing > state->tables)
-		state->filled_ms = now_ms;
-	state->tables = holding.tables + holding.preparing;
-	if (may_stop_now(pod))
-		state->may_stop_ms = now_ms;
-	if (!is_drain_clear(pod))
-		state->unclear_ms = now_ms;
-	if (!is_release_due(pod))
-		state->not_due_ms = now_ms;
-	if (has_ddl(pod))
-		state->ddl_ms = now_ms;
-	else
-		state->no_ddl_ms = now_ms;
-	if (!is_spared_owner(pod))
-		state->not_spared_ms = now_ms;
-	if (!holds_only_unmovable_work(pod))
-		state->movable_ms = now_ms;
+	note_if(may_stop_now(pod), &state->may_stop_ms);
+	note_if(!is_drain_clear(pod), &state->unclear_ms);
+	note_if(!is_release_due(pod), &state->not_due_ms);
+	note_if(has_ddl(pod), &state->ddl_ms);
+	note_if(!has_ddl(pod), &state->no_ddl_ms);
+	note_if(!is_spared_owner(pod), &state->not_spared_ms);
+	note_if(!holds_only_unmovable_work(pod), &state->movable_ms);
 }
 
 /* ---- what the user reads ---- */
-
-static bool has_way_out(const struct pod *pod, const char *message)
-{
-	char command[NAME_SIZE + 16];
-
-	(void)snprintf(command, sizeof(command), "delete pod %.*s", NAME_SIZE, pod->name);
-	return strstr(message, command) != NULL;
-}
 
 void stalled_work_note_event(const json_t *event)
 {
 	if (!is_equal(text_at(event, "type"), "Warning"))
 		return;
 	FOR_EACH_REPLICA (pod)
-		state_of(pod)->has_warning |= has_way_out(pod, text_at(event, "message"));
+		state_of(pod)->has_warning |= advises_deletion(pod, text_at(event, "message"));
 }
 
 /* Returns the message of the pod's open report, or of its open request if the pod stays. NULL if there is none. */
@@ -313,7 +281,7 @@ static const char *open_message_of(const struct pod *pod)
 	for (int i = 0; (record = record_at(i)); i++) {
 		bool is_current = record->subject == pod && record->is_report == pod_is_terminating(pod);
 
-		if (is_current && record->writer && !node_at(record->object, "status.completionTime"))
+		if (is_current && record->writer && !is_closed(record->object))
 			return text_at(record->object, "status.message");
 	}
 	return NULL;
@@ -326,7 +294,7 @@ static void judge_standstill(const struct pod *pod)
 
 	if (!message)
 		return;
-	if (!has_way_out(pod, message))
+	if (!advises_deletion(pod, message))
 		sim_object("the drain of %s stands still, and shows no way out: %s", pod->name, message);
 	if (is_stalled && !pod_is_terminating(pod) && !state_of(pod)->has_warning)
 		sim_object("the drain of %s stands still, and no Warning shows a way out", pod->name);
@@ -339,7 +307,7 @@ static void judge_wait_for_ddl(const struct pod *pod)
 
 	if (!message)
 		return;
-	if (!strstr(message, "DDL") || !has_way_out(pod, message))
+	if (!strstr(message, "DDL") || !advises_deletion(pod, message))
 		sim_object("a DDL holds %s, and its report lacks that or the way out: %s", pod->name, message);
 	sim_count("stall: a report named the DDL that held its pod");
 }

@@ -7,8 +7,6 @@
  *  - A sidecar does not hold up its own restart for a hook that the kubelet starts only afterwards. */
 #include "truth.h"
 
-#include <string.h>
-
 #define UNHEARD_MS SECONDS(12) /* a list of captures is up to 5 s old, and requests take their time */
 #define LIST_AGE_MS SECONDS(3) /* a pod that is about to resign lists the captures every 2 s */
 #define OVERDUE_MS SECONDS(29) /* of the documented 30 s */
@@ -18,8 +16,6 @@
 
 /* While all pods are terminating: since when an owner could have created a successor. Else NEVER. */
 static int64_t successor_due_ms = NEVER;
-/* The last time at which that had been so for OVERDUE_MS. */
-static int64_t overdue_ms = LONG_AGO;
 
 bool waits_in_hook(const struct pod *pod)
 {
@@ -83,33 +79,14 @@ static bool is_successor_due(const struct pod *gone)
 	return true;
 }
 
-/* True if the pod's sidecar has seen all of the stop, and could read TiCDC's list of captures. */
+/* True if the pod's sidecar has seen all of the stop. */
 static bool has_seen_full_stop(const struct pod *pod)
 {
 	int64_t span_ms = sim_now_ms() - pod->deleted_ms + CAUSE_MS;
 
 	if (world.owner_count > 1 || world.traits.has_foreign_capture || pod->flaw != FLAW_NONE)
 		return false;
-	FOR_EACH_POD (other)
-		if (other->owner && is_recent(truth_of(other)->faulty_ms, span_ms))
-			return false;
 	return has_been_sound(pod, span_ms);
-}
-
-/* True if a Deployment's pod has a random name that ends like a StatefulSet's. The sidecars then cannot
- * tell when a successor is due, and drain as usual. */
-static bool has_misleading_name(void)
-{
-	FOR_EACH_POD (pod) {
-		const char *suffix;
-
-		if (!pod->owner || pod->owner->kind != OWNER_DEPLOYMENT || !pod_is_terminating(pod))
-			continue;
-		suffix = strrchr(pod->name, '-') + 1;
-		if (strspn(suffix, "0123456789") == strlen(suffix))
-			return true;
-	}
-	return false;
 }
 
 void judge_full_stop(void)
@@ -120,40 +97,14 @@ void judge_full_stop(void)
 		is_due |= is_successor_due(pod);
 	if (!is_due || successor_due_ms == NEVER)
 		successor_due_ms = is_due ? sim_now_ms() : NEVER;
-	if (!is_recent(successor_due_ms, OVERDUE_MS - SECOND))
-		overdue_ms = sim_now_ms();
-	FOR_EACH_REPLICA (pod) {
-		if (!waits_in_hook(pod) || is_recent(successor_due_ms, GIVING_UP_MS) || !has_seen_full_stop(pod))
-			continue;
-		/* A hook that a returning kubelet starts begins a new drain, and its wait for a successor. */
-		if (is_recent(pod->trouble_until_ms[TROUBLE_KUBELET_LOST], GIVING_UP_MS))
-			sim_count("judge: a hook came late in a full stop");
-		else if (has_misleading_name())
-			sim_count("judge: a full stop was in doubt, for a name that ends with digits");
-		else
+	FOR_EACH_POD (pod)
+		note_if(!is_recent(successor_due_ms, OVERDUE_MS - SECOND), &truth_of(pod)->full_stop_ms);
+	FOR_EACH_REPLICA (pod)
+		if (waits_in_hook(pod) && !is_recent(successor_due_ms, GIVING_UP_MS) && has_seen_full_stop(pod))
 			sim_object("%s still drains, although all pods stop and no successor comes", pod->name);
-	}
-}
-
-int64_t successor_overdue_ms(void)
-{
-	return overdue_ms;
 }
 
 /* ---- peers that hang ---- */
-
-/* True if a drained capture runs on, and so keeps TiCDC's only drain slot from a pod that this pod helps. Only
- * an election frees the slot, also if the same coordinator wins it. */
-static bool must_free_slot(const struct pod *helper)
-{
-	if (truth_of(helper)->wanted_ms != NEVER)
-		return false;
-	FOR_EACH_POD (pod)
-		if (is_draining(pod) && world.ticdc.captures[pod->capture].liveness == TD_STOPPING &&
-		    is_serving(&pod->ticdc) && pod->deleted_ms == NEVER)
-			return true;
-	return false;
-}
 
 /* True if a sidecar cannot know a listed capture's version: it is dead, or has joined since the last list. */
 static bool has_unread_version(void)
@@ -176,6 +127,6 @@ void judge_own_resignation(const struct pod *pod)
 		sim_object("%s asks the owner to resign, although the versions conflict", pod->name);
 	if (is_kafka_visibly_stalled() && has_watched(pod, READ_MS) && !is_recent(truth_of(pod)->headless_ms, READ_MS))
 		sim_object("%s asks the owner to resign, although a Kafka sink is blocked", pod->name);
-	if (pod->capture == world.ticdc.coordinator && !has_heard_peer && !must_free_slot(pod))
+	if (pod->capture == world.ticdc.coordinator && !has_heard_peer)
 		sim_object("%s resigns as the coordinator, although no peer responds", pod->name);
 }

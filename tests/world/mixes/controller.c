@@ -2,7 +2,7 @@
  *
  * One life for each seed: TiCDC pods run, a release is installed, and faults strike its rollout. In
  * some lives users and mishaps also hit single pods. */
-#include "../judges/judges.h"
+#include "../world.h"
 
 #include <string.h>
 
@@ -18,10 +18,15 @@ static void live(void)
 
 int main(int argc, char **argv)
 {
-	const char *required[FAULT_COUNT + SIGHT_COUNT + 1] = {0};
+	static const char *const sights[] = {
+		"judge: an empty pod was evicted",	 "judge: a sidecar got a new image", "judge: the rollout stalled",
+		"judge: lost protection was reported",	 "judge: the refusal mark was set",  "judge: a first look ended",
+		"judge: ten quiet minutes were counted",
+	};
+	const char *required[FAULT_COUNT + sizeof(sights) / sizeof(sights[0]) + 1] = {0};
 
 	memcpy(required, fault_names, sizeof(fault_names));
-	memcpy(required + FAULT_COUNT, sight_names, sizeof(sight_names));
+	memcpy(required + FAULT_COUNT, sights, sizeof(sights));
 	return sim_main(argc, argv,
 			&(struct simulation){.make_target = "simulate-controller",
 					     .live = live,

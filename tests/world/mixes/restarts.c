@@ -2,7 +2,6 @@
  *
  * A user applies DrainRequests with restartAfterSeconds, and walks away. Every third seed takes the next script of the
  * table. In the other lives the seed draws the requests, a rollout, and faults. */
-#include "../judges/restarts.h"
 #include "../judges/rollout.h"
 
 #define SCRIPT_COUNT (sizeof(scripts) / sizeof(scripts[0]))
