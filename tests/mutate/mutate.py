@@ -6,7 +6,7 @@ usage: mutate.py LIST[,LIST] [NAME ...]      (from the top of the tree, with eve
 
 LIST says what is broken and how; the head of tests/mutate/mutations explains the form. Each mutation gets a copy of the tree with all
 that is built in it. The tests of the core or the controller are linked and run there one by one, until one fails: that one has caught it.
-Where a mutation names its scenario or its script, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
+Where a mutation names its scenario, its script or its simulation, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
 import concurrent.futures
 import glob
 import os
@@ -32,6 +32,7 @@ class Mutation:
         self.judges = ""
         self.units = ""
         self.script = ""
+        self.simulation = ""
 
     def broken(self):
         """The text of the whole file when it is broken, or None: the original is not found exactly once."""
@@ -51,7 +52,7 @@ def read_list(path):
                 if value in mutations:
                     sys.exit("mutate: the list is not true: two are named %s" % value)
                 mutation = mutations[value] = Mutation(value)
-            elif key in ("breaks:", "file:", "scenario:", "judges:", "units:", "script:"):
+            elif key in ("breaks:", "file:", "scenario:", "judges:", "units:", "script:", "simulation:"):
                 setattr(mutation, key[:-1], value)
             elif key in ("-", "+"):
                 (mutation.old if key == "-" else mutation.new).append(value)
@@ -112,7 +113,14 @@ def script_test(words):
     return named, ["env", "SCRIPT=" + words, named, "--seeds", str(SCRIPT_LIVES)]
 
 
+def simulation_test(program, seeds):
+    binary = "%s/%s" % (BUILD, program)
+    return binary, [binary, "--seeds", seeds]
+
+
 def tests_of(mutation):
+    if mutation.simulation:
+        return [simulation_test(*mutation.simulation.split())]
     if mutation.script:
         return [script_test(mutation.script)]
     if mutation.units:
@@ -138,8 +146,8 @@ def first_failure(tree, mutation):
         status, output = run(command, tree)
         if status:
             begun = re.findall(r"^\[ RUN      \] (\w+)", output.partition("[  FAILED  ]")[0], re.M)
-            raised = re.findall(r"^[\w.]*Error\b.*|SEED=\d+.*", output, re.M)
-            return raised[-1][:150] if raised else " ".join([os.path.basename(binary)] + begun[-1:])
+            raised = re.findall(r"^[\w.]*Error\b.*|^  (?:absolute|rule) +at .*", output, re.M)
+            return raised[-1].strip()[:150] if raised else " ".join([os.path.basename(binary)] + begun[-1:])
     return None
 
 
