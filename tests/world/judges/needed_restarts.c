@@ -126,8 +126,9 @@ static void judge_terminating_pod(const struct pod *pod)
 static void note_stranded_pods(const struct pod *drained)
 {
 	int64_t possible_ms = need_of(drained)->unmet.ms;
+	bool reports_late = pod_has_sidecar(drained) && !has_been_sound(drained, RESTART_MS);
 
-	if (!possible_ms)
+	if (!possible_ms || is_listed("late-restart", reports_late))
 		return;
 	FOR_EACH_REPLICA (pod)
 		if (is_stranded(pod) && (possible_ms > STALL_MS || is_recent(pod->deleted_ms, possible_ms + SECOND)))
