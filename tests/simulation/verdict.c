@@ -96,7 +96,7 @@ static void count_lives(struct verdict *verdict, const char *rule, uint64_t live
 {
 	struct broken_rule *broken = find_or_add_rule(verdict, rule);
 
-	if (broken->lives == 0 || example->seed < broken->example.seed)
+	if (broken->lives == 0 || example->longest_stall_ms > broken->example.longest_stall_ms)
 		broken->example = *example;
 	broken->lives += lives;
 }
@@ -142,7 +142,8 @@ static void print_rule(const struct broken_rule *broken, uint64_t tolerated, con
 	const char *message = find_objection(&broken->example, broken->rule)->message;
 
 	if (broken->lives <= tolerated) {
-		(void)printf("%5" PRIu64 "  `%s%" PRIu64 "`: %s\n", broken->lives, replay, broken->example.seed, message);
+		(void)printf("%5" PRIu64 "  `%s%" PRIu64 "`, stall %.0f s: %s\n", broken->lives, replay,
+			     broken->example.seed, (double)broken->example.longest_stall_ms / 1000, message);
 		return;
 	}
 	(void)printf("%5" PRIu64 "  TOO OFTEN: %s\nFAILED, for example in ", broken->lives, message);

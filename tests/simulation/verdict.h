@@ -33,7 +33,7 @@ struct findings {
 struct broken_rule {
 	const char *rule;
 	uint64_t lives;
-	struct findings example; /* of the lowest seed */
+	struct findings example; /* the life with the longest stall */
 };
 
 /* A verdict begins zeroed. */

@@ -29,6 +29,7 @@ static void add_lives(struct verdict *verdict, uint64_t first_seed, uint64_t cou
 {
 	for (uint64_t seed = first_seed; seed < first_seed + count; seed++) {
 		findings_begin(&findings, seed);
+		findings_note_stall(&findings, (int64_t)seed);
 		assert_true(findings_add(&findings, objection));
 		assert_false(findings_add(&findings, objection));
 		verdict_add_life(verdict, &findings, "");
@@ -60,10 +61,10 @@ static void each_rule_has_its_own_rate_over_all_workers(void **state)
 	add_lives(&workers[0], 100, 10, &rule);
 	add_lives(&workers[0], 200, 10, &other_rule);
 	assert_false(verdict_fails(&workers[0], 10000));
-	add_lives(&workers[1], 7, 1, &rule);
+	add_lives(&workers[1], 700, 1, &rule);
 	verdict_merge(&workers[0], &workers[1]);
 	assert_true(verdict_fails(&workers[0], 10000));
-	assert_int_equal(workers[0].rules[0].example.seed, 7);
+	assert_int_equal(workers[0].rules[0].example.seed, 700);
 }
 
 static void a_short_run_tolerates_chance_and_no_more_than_a_long_run(void **state)

@@ -161,8 +161,6 @@ static bool run_hook(struct pod *pod, struct container *container)
 		hook->exchange = exchange_open(pod->daemon, GATE_PORT, is_ticdc ? "/stop" : "/stop/sidecar",
 					       is_ticdc ? judge_gate_opened : NULL);
 	}
-	if (hook->exchange && exchange_state(hook->exchange) == EXCHANGE_OPEN)
-		hook->has_connected = true;
 	if (hook->exchange && exchange_state(hook->exchange) == EXCHANGE_SUCCEEDED) {
 		pod->is_sidecar_released |= !is_ticdc && pod->is_stopping;
 		return true;

@@ -60,10 +60,13 @@ static bool waits(const struct pod *pod)
 	return is_held(pod) && (!is_moving || is_recent(truth_of(pod)->stranded_ms, TICK_MS));
 }
 
-/* A hook of the user's own writes no report, so the manual counts its pod as waiting. */
+/* A hook of the user's own writes no report, so the manual counts its pod as waiting. A pod on a lost node waits,
+ * too, as far as Kubernetes shows. */
 static bool may_wait(const struct pod *pod)
 {
-	return waits(pod) || (is_held(pod) && !pod_has_sidecar(pod) && world.traits.has_own_hooks);
+	bool is_unnoticed_loss = pod->node_lost_ms != NEVER && pod->is_shown_ready && pod_is_terminating(pod);
+
+	return waits(pod) || is_unnoticed_loss || (is_held(pod) && !pod_has_sidecar(pod) && world.traits.has_own_hooks);
 }
 
 static bool has_hook(const struct pod *pod)
@@ -87,7 +90,7 @@ static bool others_can_take_over(const struct pod *pod)
 	return !has_other_pod(pod, is_unready) && count >= wanted_pod_count() && has_destination(pod);
 }
 
-/* The three cases that the manual names. */
+/* The cases that the manual names. */
 static bool may_pass_budget(const struct pod *pod)
 {
 	if (is_last_hope(pod))
@@ -139,11 +142,12 @@ static bool may_stop_scheduling(const struct pod *draining)
 {
 	bool is_followed = is_ours_to_restart(draining) && !is_in_listed_gap(draining);
 	bool has_controller = world.release.template && is_undisturbed();
+	bool can_be_let_go = pod_is_terminating(draining) && waits_in_hook(draining) && has_watched(draining, CAUSE_MS);
+	bool lacks_capture = !has_destination(draining) && !can_be_let_go && !need_of(draining)->unmet.ms;
 
-	if (is_listed("stall-no-capture", !has_destination(draining)) ||
-	    is_listed("stall-hung-ticdc", is_coordinator_hung()))
+	if (is_listed("no-placement", lacks_capture || is_coordinator_hung()))
 		return true;
-	return is_listed("drained-pod-runs", !pod_is_terminating(draining) && !(is_followed && has_controller));
+	return is_listed("no-placement", !pod_is_terminating(draining) && !(is_followed && has_controller));
 }
 
 static void judge_placement(void)

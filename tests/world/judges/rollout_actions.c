@@ -106,7 +106,7 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 {
 	const struct pod_record *record = record_of(pod);
 
-	if (is_listed("refilled", record->empty_ms >= oldest_fact_ms(request))) {
+	if (is_listed("unseen-end", record->empty_ms >= oldest_fact_ms(request))) {
 		sim_count("judge: a pod got tables between the last check and its eviction");
 	} else if (is_listed("stall-stuck-maintainer", may_stop_for_maintainer(pod))) {
 		sim_count("judge: a pod was evicted for its stuck maintainer");

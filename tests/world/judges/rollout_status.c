@@ -271,19 +271,14 @@ static bool is_protection_expected(void)
 	return false;
 }
 
-/* True if nothing at all is wrong with the admission of pods. */
-static bool is_admission_healthy(void)
-{
-	return !may_lose_sidecar() && !has_fault(FAULT_PODS_REFUSED) && !has_fault(FAULT_OTHER_WEBHOOK_FAILS);
-}
-
 static void judge_protection(void)
 {
 	const struct pod *controller = controller_newest();
 	bool is_gauge_set = controller && controller->daemon && daemon_reports_protection_lost(controller->daemon);
 	bool loses_sidecar = has_fault(FAULT_WEBHOOK_AWAY) || has_fault(FAULT_SIDECAR_REFUSED);
 	bool is_lost = is_protection_expected() && (!is_injecting() || (loses_sidecar && !is_injection_hidden()));
-	bool is_fine = is_injecting() ? is_admission_healthy() : world.release.template && !is_protection_expected();
+	bool may_fail = may_lose_sidecar() || has_fault(FAULT_PODS_REFUSED) || has_fault(FAULT_OTHER_WEBHOOK_FAILS);
+	bool is_fine = is_injecting() ? !may_fail : world.release.template && !is_protection_expected();
 
 	note_if(!is_gauge_set && is_undisturbed(), &judge.loss_unreported_ms);
 	if (outlasts(&judge.lost, is_lost, POLL_MS)) {
