@@ -23,6 +23,7 @@ for simulation in simulate simulate-controller simulate-reports simulate-restart
 done
 step simulate-moves FIRST="$first" SEEDS=$((seeds / 10 + 1)) # its lives take ten times as long
 step simulate-twins FIRST="$first" SEEDS=$(((seeds + 9) / 10))
+step simulate-large-twins FIRST="$first" SEEDS=$(((seeds + 49) / 50))
 step costs
 step e2e-repeats
 step contract

@@ -294,8 +294,10 @@ static void delete_by_force(struct pod *pod, const struct incident *incident)
 
 static void lose_node(struct pod *pod, const struct incident *incident)
 {
+	int64_t marked_for_ms = world.traits.lost_pod_ms ? world.traits.lost_pod_ms : sim_range(SECONDS(5), SECONDS(60));
+
 	(void)incident;
-	pod_lose_node(pod, NODE_MONITOR_MS + sim_range(SECONDS(5), SECONDS(60)));
+	pod_lose_node(pod, NODE_MONITOR_MS + marked_for_ms);
 }
 
 static void lose_kubelet(struct pod *pod, const struct incident *incident)

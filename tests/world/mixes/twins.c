@@ -1,7 +1,9 @@
 /* simulate-twins [--first S] [--seeds N] [--all-failures] | --seed S
  *
  * Plays each seed's story with and without ticdc-drain, and compares the stalls: see twins/twins.h. A life that seems
- * worse than its twin is run three times, with other latencies, and the medians decide. All judges check each run. */
+ * worse than its twin is run three times, with other latencies, and the medians decide. All judges check each run.
+ *
+ * simulate-large-twins is the same program, compiled for changefeeds of hundreds of tables. */
 #include "../twins/twins.h"
 
 #include <string.h>
@@ -77,8 +79,10 @@ static void compare_group(enum group group, const struct stalls *with, int64_t w
 {
 	int64_t unexplained_ms = with->by_exception_ms[EXCEPTION_NONE];
 	int64_t loss_ms = with->total_ms - without_ms;
+	bool is_failure = is_worse(unexplained_ms, without_ms);
+	bool has_failed_before = result->is_worse && result->cause == EXCEPTION_NONE;
 
-	if (is_worse(unexplained_ms, without_ms))
+	if (is_failure)
 		sim_fail("twins: a %s table stalls for %.0f s with ticdc-drain and %.0f s without, and exceptions explain "
 			 "%.0f s",
 			 group_name(group), (double)with->total_ms / SECOND, (double)without_ms / SECOND,
@@ -87,10 +91,11 @@ static void compare_group(enum group group, const struct stalls *with, int64_t w
 		result->with_ms = with->total_ms;
 		result->without_ms = without_ms;
 	}
-	if (loss_ms > result->loss_ms) {
+	/* A failure names the cause, even if the other group has lost more. */
+	if (is_failure || (loss_ms > result->loss_ms && !has_failed_before)) {
 		result->loss_ms = loss_ms;
 		result->is_worse = is_worse(with->total_ms, without_ms);
-		result->cause = is_worse(unexplained_ms, without_ms) ? EXCEPTION_NONE : costliest_exception(with);
+		result->cause = is_failure ? EXCEPTION_NONE : costliest_exception(with);
 	}
 }
 
@@ -136,10 +141,11 @@ int main(int argc, char **argv)
 {
 	static const char *const required_counts[] = {REPEATED_EVICTION, "a sink hangs in one process",
 						      "a control queue is blocked", NULL};
-	const struct simulation simulation = {.make_target = "simulate-twins",
+	static const char *const required_moves[] = {MOVE_OF_WAVE, MOVE_OF_BATCH, MOVE_OF_HAND_OFF, NULL};
+	const struct simulation simulation = {.make_target = IS_LARGE ? "simulate-large-twins" : "simulate-twins",
 					      .live = live,
 					      .usual_lives = USUAL_LIVES,
-					      .required_counts = required_counts};
+					      .required_counts = IS_LARGE ? required_moves : required_counts};
 	int status;
 
 	summary_init();

@@ -1,8 +1,8 @@
 /* The causes for which a life may stall longer than its twin. A row explains only the stalls during its cause, and for
  * each pod at most its bound. Suspect the product before you add or widen a row.
  *
- * Each row has an entry in docs/reference/exceptions.md, with the anchor "stall-NAME" and the words "up to BOUND s".
- * tests/charts/check_docs.py holds the two equal. */
+ * Each row has an entry in docs/reference/exceptions.md, with the anchor "stall-NAME". If the entry promises a limit,
+ * tests/charts/check_docs.py holds the bound equal to it. */
 #include "twins.h"
 
 #include "../../simulation/model.h"
@@ -41,6 +41,18 @@ static bool is_stuck_and_kept(const struct pod *pod, int feed)
 	return !budget_allows_eviction(pod) && is_other_pod_away(pod);
 }
 
+/* True if a budget keeps such a pod for the sake of a missing pod, which an ordered StatefulSet does not create behind a
+ * terminating pod, whose drain waits for the stuck pod's. Only that drain's deadline ends this circle. */
+static bool is_stuck_in_circle(const struct pod *pod, int feed)
+{
+	if (!pod->owner->is_ordered || pod_is_terminating(pod) || !is_stuck_and_kept(pod, feed))
+		return false;
+	FOR_EACH_REPLICA (other)
+		if (other->ticdc.state == CONTAINER_IN_HOOK)
+			return true;
+	return false;
+}
+
 static bool is_held_while_hung(const struct pod *pod, int feed)
 {
 	bool is_hung = has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_LOOP_STUCK);
@@ -49,16 +61,53 @@ static bool is_held_while_hung(const struct pod *pod, int feed)
 	return is_hung && pod->ticdc.state == CONTAINER_IN_HOOK;
 }
 
-/* True if a lost pod of a lower ordinal became not Ready while this pod terminated. An ordered StatefulSet then replaces
- * that pod first. */
+/* True if the pod's drain lacks its turn, or a destination that stays. */
+static bool waits_for_other_pod(const struct pod *pod)
+{
+	bool has_staying_peer = false;
+
+	FOR_EACH_REPLICA (other) {
+		if (!is_draining(pod) && is_draining(other))
+			return true;
+		has_staying_peer |= !pod_is_terminating(other) && is_up(&world.ticdc, other->capture) && !is_draining(other);
+	}
+	return !has_staying_peer;
+}
+
+/* The sidecar's wait for a hung TiCDC begins again when its drain begins. */
+static bool waits_while_hung(const struct pod *pod, int feed)
+{
+	return is_held_while_hung(pod, feed) && waits_for_other_pod(pod);
+}
+
+/* True if a hook waits or has waited for its sidecar, and replication waits for the pod's end or for its replacement. */
+static bool is_held_without_sidecar(const struct pod *pod, int feed)
+{
+	bool is_held = pod->ticdc.state == CONTAINER_IN_HOOK || pod->sidecar.state == CONTAINER_IN_HOOK;
+	bool has_ended_late = pod->is_removed && pod->deleted_ms < pod->trouble_until_ms[TROUBLE_SIDECAR_HUNG];
+
+	if (is_held && is_sidecar_down(pod))
+		return is_held_while_hung(pod, feed) || !has_destination(pod);
+	return has_ended_late && !has_destination(pod);
+}
+
+static bool was_drained(const struct pod *pod)
+{
+	return pod->capture != NOBODY && world.ticdc.captures[pod->capture].liveness;
+}
+
+/* True if a lost pod of a lower ordinal became not Ready or was deleted while this pod drained or terminated. An ordered
+ * StatefulSet then replaces that pod first. */
 static bool has_missed_its_turn(const struct pod *pod)
 {
 	if (!pod->owner->is_ordered || !pod->is_removed)
 		return false;
 	FOR_EACH_POD (other) {
 		bool is_lost_ahead = other->node_lost_ms != NEVER && other->ordinal < pod->ordinal;
+		int64_t away_ms = td_min_ms(other->deleted_ms, other->is_shown_ready ? NEVER : other->ready_since_ms);
+		bool has_begun_before = pod->deleted_ms < away_ms || (was_drained(pod) && pod->created_ms < away_ms);
 
-		if (is_lost_ahead && pod->deleted_ms < other->ready_since_ms && other->ready_since_ms <= pod->removed_ms)
+		if (is_lost_ahead && has_begun_before && away_ms <= pod->removed_ms + SLOW_TICK_MS)
 			return true;
 	}
 	return false;
@@ -104,8 +153,6 @@ static bool has_missed_blocked_queue(const struct pod *pod)
  * drain overlooks healthy tables, or may pause for another pod's. */
 static bool waits_with_stalled_work(const struct pod *pod, int feed)
 {
-	bool has_staying_peer = false;
-
 	if (!is_held_with_stalled_work(pod, feed))
 		return false;
 	if (is_sidecar_down(pod) || has_missed_blocked_queue(pod))
@@ -113,12 +160,7 @@ static bool waits_with_stalled_work(const struct pod *pod, int feed)
 	for (int other_feed = 0; other_feed < FEEDS; other_feed++)
 		if (has_overlooked_table(pod, other_feed))
 			return true;
-	FOR_EACH_REPLICA (other) {
-		if (!is_draining(pod) && is_draining(other))
-			return true;
-		has_staying_peer |= !pod_is_terminating(other) && is_up(&world.ticdc, other->capture) && !is_draining(other);
-	}
-	return !has_staying_peer || (world.ticdc.arch == CLASSIC && has_capture_just_left());
+	return waits_for_other_pod(pod) || (world.ticdc.arch == CLASSIC && has_capture_just_left());
 }
 
 /* True if a process that has outlived SIGTERM keeps tables of the changefeed, or the place of the only pod that could
@@ -133,22 +175,48 @@ static bool exits_slowly(const struct pod *pod, int feed)
 	return !has_destination(pod) || owner_awaits_slow_exit();
 }
 
-static bool is_last_and_draining(const struct pod *pod, int feed)
+/* True if the last capture is drained for a request or a rollout, and the controller has yet to restart it. */
+static bool is_last_and_kept(const struct pod *pod, int feed)
 {
 	(void)feed;
-	return is_draining(pod) && !has_destination(pod);
+	return is_draining(pod) && !pod_is_terminating(pod) && !has_destination(pod);
+}
+
+static bool is_any_node_lost(void)
+{
+	FOR_EACH_REPLICA (pod)
+		if (pod->node_lost_ms != NEVER)
+			return true;
+	return false;
+}
+
+/* True if the last capture cannot become the coordinator, or delays its own replacement by waiting for a lost pod. */
+static bool is_last_and_draining(const struct pod *pod, int feed)
+{
+	bool awaits_lost_pod = pod->ticdc.state == CONTAINER_IN_HOOK && is_any_node_lost();
+
+	(void)feed;
+	return (is_draining(pod) || awaits_lost_pod) && !has_destination(pod);
+}
+
+/* True if no capture runs, and an ordered StatefulSet creates no pod behind this lost pod, which its sidecar had made
+ * not Ready. Without a sidecar, it would show Ready until the node controller marks it. */
+static bool was_unready_when_lost(const struct pod *pod, int feed)
+{
+	(void)feed;
+	if (!pod->owner->is_ordered || !pod_has_sidecar(pod) || pod->node_lost_ms == NEVER)
+		return false;
+	return !pod->is_shown_ready && pod->ready_since_ms <= pod->node_lost_ms && !has_destination(pod);
 }
 
 /* True if `other` was drained, and its TiCDC still ran when the pod was deleted. */
 static bool was_drained_beside(const struct pod *other, const struct pod *pod)
 {
-	bool was_drained = other->capture != NOBODY && world.ticdc.captures[other->capture].liveness;
-
-	return was_drained && other->created_ms < pod->deleted_ms && pod->deleted_ms < other->ended_ms;
+	return was_drained(other) && other->created_ms < pod->deleted_ms && pod->deleted_ms < other->ended_ms;
 }
 
 /* True if no capture runs, because this pod could not wait for the replacement of a drained pod: it had no sidecar, or an
- * ordered StatefulSet did not create that replacement. */
+ * ordered StatefulSet did not create that replacement, or a blocked sink kept that drain from ending. */
 static bool has_left_no_capture(const struct pod *pod, int feed)
 {
 	(void)feed;
@@ -157,12 +225,25 @@ static bool has_left_no_capture(const struct pod *pod, int feed)
 	FOR_EACH_POD (other) {
 		bool holds_back_replacement = pod->owner->is_ordered && other->ordinal > pod->ordinal;
 		bool has_looked_available = pod->deleted_ms < other->deleted_ms;
-		bool cannot_wait = (!pod_has_sidecar(pod) && has_looked_available) || holds_back_replacement;
+		bool was_blocked = pod->deleted_ms < world.sink_blocked_until_ms && pod->ended_ms < other->ended_ms;
+		bool cannot_wait = (!pod_has_sidecar(pod) && has_looked_available) || holds_back_replacement ||
+				   (was_blocked && has_looked_available);
 
 		if (cannot_wait && was_drained_beside(other, pod) && !is_serving(&other->ticdc))
 			return true;
 	}
 	return false;
+}
+
+/* True if no capture runs, and a rollout has replaced this pod before its TiCDC started. That costs the pod's lifetime. */
+static bool has_started_in_vain(const struct pod *pod, int feed)
+{
+	bool is_outdated = story.has[FEATURE_ROLLOUT] && pod->version.text != world.release.version.text;
+
+	(void)feed;
+	if (!is_outdated || !pod->is_removed || pod->capture != NOBODY || has_destination(pod))
+		return false;
+	return sim_now_ms() - pod->removed_ms < pod->removed_ms - pod->created_ms;
 }
 
 /* True if work is on its way to a terminating pod, which it must leave again. */
@@ -176,23 +257,45 @@ static bool gets_work_while_held(const struct pod *pod, int feed)
 	return false;
 }
 
+/* True if the sidecar's own moves stall a changefeed with a redo log. TiCDC's slower drain gets no such excuse, so a
+ * missing wave fails. */
+static bool moves_redo_changefeed(const struct pod *pod, int feed)
+{
+	if (!world.ticdc.feeds[feed].has_redo || !is_draining(pod))
+		return false;
+	for (int number = 1; number <= TABLES; number++) {
+		const struct piece *table = piece_of(feed, number);
+
+		if (table->at == pod->capture && table->to != NOBODY && table->is_single)
+			return true;
+	}
+	return false;
+}
+
 static const struct {
 	const char *name;
 	int bound_s;
 	bool (*is_cause)(const struct pod *pod, int feed);
 } exceptions[EXCEPTION_COUNT] = {
 	[EXCEPTION_NONE] = {.name = "no exception"},
+	[EXCEPTION_STUCK_IN_CIRCLE] = {"stuck-in-circle", 570, is_stuck_in_circle},
 	[EXCEPTION_STUCK_AND_KEPT] = {"stuck-and-kept", 300, is_stuck_and_kept},
 	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 30, has_stuck_maintainer},
+	[EXCEPTION_SIDECAR_DOWN] = {"sidecar-down", 120, is_held_without_sidecar},
+	[EXCEPTION_HUNG_AND_WAITING] = {"hung-and-waiting", 120, waits_while_hung},
 	[EXCEPTION_HUNG_TICDC] = {"hung-ticdc", 70, is_held_while_hung},
 	[EXCEPTION_LATE_REPLACEMENT] = {"late-replacement", 70, has_late_replacement},
 	[EXCEPTION_KAFKA] = {"blocked-kafka", 120, resigns_beside_kafka},
 	[EXCEPTION_STALLED_AND_WAITING] = {"stalled-and-waiting", 300, waits_with_stalled_work},
 	[EXCEPTION_STALLED_WORK] = {"stalled-work", 80, is_held_with_stalled_work},
 	[EXCEPTION_SLOW_EXIT] = {"slow-exit", 90, exits_slowly},
+	[EXCEPTION_LAST_AND_KEPT] = {"last-and-kept", 40, is_last_and_kept},
 	[EXCEPTION_LAST_CAPTURE] = {"last-capture", 25, is_last_and_draining},
+	[EXCEPTION_UNREADY_SIDECAR] = {"unready-sidecar", 100, was_unready_when_lost},
 	[EXCEPTION_NO_CAPTURE] = {"no-capture", 180, has_left_no_capture},
+	[EXCEPTION_REPEATED_START] = {"repeated-start", 120, has_started_in_vain},
 	[EXCEPTION_REPEATED_MOVES] = {"repeated-moves", 30, gets_work_while_held},
+	[EXCEPTION_REDO_LOG] = {"redo-log", 15, moves_redo_changefeed},
 };
 
 const char *exception_name(enum exception exception)

@@ -1,6 +1,6 @@
 /* Measures stalls from the world's truth, by the same rules in a life and in its twin.
  *
- * A table stalls while no working process runs it, and for the whole time of each move. All tables of a changefeed stall
+ * A table stalls while no working process runs it, and while a move interrupts it. All tables of a changefeed stall
  * without a working coordinator or maintainer, and with a redo log while any of them does. A hung process replicates
  * nothing, and neither does a stalled sink. A maintainer that cannot start does not work. */
 #include "twins.h"
@@ -8,6 +8,7 @@
 #include "../../simulation/model.h"
 
 #define STEP_MS 250
+#define SWITCH_MS SECOND /* the end of a classic move, in which the table changes its process */
 
 static struct stalls of_tables[FEEDS][TABLES];
 
@@ -25,14 +26,21 @@ static bool has_working_coordinator(void)
 	return !has_trouble(world.capture_pods[world.ticdc.coordinator], TROUBLE_RESIGNING);
 }
 
+/* A classic table runs at its origin until its destination has prepared it, which a stopped process never does.
+ * claim_a_classic_move_prepares_the_table_before_it_leaves */
+static bool is_interrupted_by_move(const struct piece *piece)
+{
+	if (world.ticdc.arch != CLASSIC)
+		return piece->to != NOBODY;
+	return capture_runs(piece->to) && sim_now_ms() >= piece->move_ms - SWITCH_MS;
+}
+
 /* Number 0 is the changefeed's maintainer, and the others are its tables. */
 static bool is_piece_stalled(int feed, int number)
 {
 	const struct piece *piece = piece_of(feed, number);
-	/* A classic table runs at its origin until its destination has prepared it, which an exiting process never does. */
-	bool is_moving = piece->to != NOBODY && !has_trouble(world.capture_pods[piece->to], TROUBLE_SLOW_EXIT);
 
-	if (!works(piece->at) || is_moving)
+	if (!works(piece->at) || is_interrupted_by_move(piece))
 		return true;
 	return number == 0 ? world.ticdc.feeds[feed].cannot_start : is_sink_stalled(piece->at, feed);
 }

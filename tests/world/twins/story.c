@@ -6,6 +6,9 @@
 #define BEGIN_MS (CALM_MS + SECONDS(20))
 #define HANG_MS SECONDS(200) /* far beyond the bound of its exception */
 #define SINK_HANG_MS SECONDS(400)
+#define FIRST_STOP_MS SECONDS(5) /* a node drain or a rolling update needs longer to reach its second pod */
+
+#define DRAW_FROM(array) ((array)[sim_range(0, sizeof(array) / sizeof((array)[0]) - 1)])
 
 struct story story;
 
@@ -22,6 +25,9 @@ static bool excludes(enum feature a, enum feature b)
 		return b <= FEATURE_FIVE_PODS;
 	if (a == FEATURE_ORDERED)
 		return b == FEATURE_PARALLEL;
+	/* Requests and rollouts restart no pod that cannot be drained. */
+	if (a == FEATURE_UNDRAINABLE)
+		return !IS_LARGE || needs_native(b) || b == FEATURE_CLASSIC || b == FEATURE_REQUESTS || b == FEATURE_ROLLOUT;
 	return a == FEATURE_CLASSIC && needs_native(b);
 }
 
@@ -30,26 +36,39 @@ bool story_can_combine(enum feature a, enum feature b)
 	return !excludes(a, b) && !excludes(b, a);
 }
 
+static enum feature draw_family(void)
+{
+	if (IS_LARGE && sim_chance(150))
+		return FEATURE_UNDRAINABLE;
+	return sim_chance(650) ? FEATURE_NATIVE : FEATURE_CLASSIC;
+}
+
 static void draw_features(bool *has)
 {
+	enum feature family = draw_family();
+
 	has[FEATURE_TWO_PODS + story.replicas - 2] = true;
 	has[sim_chance(500) ? FEATURE_ORDERED : FEATURE_PARALLEL] = true;
-	has[sim_chance(650) ? FEATURE_NATIVE : FEATURE_CLASSIC] = true;
+	has[family] = true;
 	for (enum feature feature = FEATURE_BUDGET; feature < FEATURE_COUNT; feature++)
-		has[feature] = sim_chance(400) && (has[FEATURE_NATIVE] || !needs_native(feature));
+		has[feature] = sim_chance(400) && story_can_combine(family, feature);
 	/* A story in which no pod stops would compare nothing. */
-	if (!has[FEATURE_REQUESTS] && !has[FEATURE_ROLLOUT] && !has[FEATURE_NODE_DRAINS])
+	if (!has[FEATURE_REQUESTS] && !has[FEATURE_ROLLOUT] && !has[FEATURE_ROLLING_UPDATE] && !has[FEATURE_NODE_DRAINS])
 		has[FEATURE_DELETION] = true;
 }
 
 static void draw_traits(struct traits *traits, const bool *has)
 {
-	traits->arch = has[FEATURE_NATIVE] ? NATIVE : CLASSIC;
+	traits->arch = has[FEATURE_NATIVE] ? NATIVE : has[FEATURE_CLASSIC] ? CLASSIC : UNDRAINABLE;
 	traits->slowest_move_ms = sim_range(200, SECONDS(sim_chance(200) ? 8 : 2));
 	traits->latency_ms = 20;
 	traits->grace_s = 600;
 	traits->silent_start_ms = sim_range(SECOND, SECONDS(sim_chance(150) ? 30 : 4));
 	traits->pod_start_delay_ms = has[FEATURE_SLOW_PODS] ? sim_range(SECONDS(20), SECONDS(120)) : 0;
+	/* The world would draw these long delays anew in each run, and so let luck decide the comparison. */
+	traits->has_no_slow_joins = true;
+	traits->join_delay_ms = sim_chance(100) ? sim_range(SECOND, SECONDS(60)) : 0;
+	traits->lost_pod_ms = sim_range(SECONDS(5), SECONDS(60));
 	traits->hangs_stop_moves = true;
 	traits->has_budget = has[FEATURE_BUDGET];
 	traits->has_kafka = sim_chance(500);
@@ -62,6 +81,13 @@ static void draw_traits(struct traits *traits, const bool *has)
 	}
 }
 
+/* By default, only a redo log gets a wave, and only a drain that would miss its deadline gets batches. */
+static void draw_settings_of_moves(struct traits *traits)
+{
+	traits->has_all_at_once = traits->arch == UNDRAINABLE || sim_chance(200);
+	traits->has_quick_drain = sim_chance(300);
+}
+
 static int draw_ordinal(void)
 {
 	return (int)sim_range(0, story.replicas - 1);
@@ -69,7 +95,7 @@ static int draw_ordinal(void)
 
 static int64_t draw_time_ms(void)
 {
-	return BEGIN_MS + sim_range(0, SECONDS(sim_chance(300) ? 1 : 40));
+	return story.stops_ms + sim_range(0, SECONDS(sim_chance(300) ? 1 : 40));
 }
 
 static void draw_action(struct story_action *action)
@@ -79,8 +105,14 @@ static void draw_action(struct story_action *action)
 	action->count = sim_chance(250) ? story.replicas : 1;
 }
 
-/* A fault strikes before any pod stops. Later it would hit different processes in a life and in its twin. */
-static void draw_fault(struct incident *fault)
+static int64_t draw_span_ms(enum incident_kind kind)
+{
+	bool is_hang = kind == INCIDENT_TICDC_HUNG || kind == INCIDENT_COORDINATOR_STUCK;
+
+	return is_hang ? HANG_MS : sim_range(SECONDS(20), SECONDS(120));
+}
+
+static void draw_early_fault(struct incident *fault)
 {
 	static const enum incident_kind kinds[] = {
 		INCIDENT_SIDECAR_KILLED, INCIDENT_CRASH_LOOP, INCIDENT_SIDECAR_HUNG,	  INCIDENT_API_SILENT,
@@ -88,15 +120,70 @@ static void draw_fault(struct incident *fault)
 		INCIDENT_TICDC_HUNG,	 INCIDENT_NODE_LOST,  INCIDENT_COORDINATOR_STUCK, INCIDENT_DELETION_BESIDE_CRASH,
 	};
 
-	fault->kind = kinds[sim_range(0, sizeof(kinds) / sizeof(kinds[0]) - 1)];
+	fault->kind = DRAW_FROM(kinds);
 	/* Only a classic coordinator stops replication when its loop is stuck. */
-	if (fault->kind == INCIDENT_COORDINATOR_STUCK && story.has[FEATURE_NATIVE])
+	if (fault->kind == INCIDENT_COORDINATOR_STUCK && !story.has[FEATURE_CLASSIC])
 		fault->kind = INCIDENT_TICDC_HUNG;
 	fault->ordinal = draw_ordinal();
 	fault->at_ms = BEGIN_MS - sim_range(SECOND, SECONDS(10));
-	fault->span_ms = sim_range(SECONDS(20), SECONDS(120));
-	if (fault->kind == INCIDENT_TICDC_HUNG || fault->kind == INCIDENT_COORDINATOR_STUCK)
-		fault->span_ms = HANG_MS;
+	fault->span_ms = draw_span_ms(fault->kind);
+}
+
+/* Lets one of the story's stops begin before all others, and returns the ordinal of its pod. A rollout and requests for
+ * all pods do not qualify, because ticdc-drain chooses their first pod. */
+static int bring_stop_forward(void)
+{
+	if (story.has[FEATURE_REQUESTS] && story.requests.count == 1 && sim_chance(700)) {
+		story.requests.at_ms = BEGIN_MS;
+		return story.requests.ordinal;
+	}
+	if (story.has[FEATURE_ROLLING_UPDATE] && sim_chance(700)) {
+		story.rolling_update_ms = BEGIN_MS;
+		return story.replicas - 1;
+	}
+	if (story.has[FEATURE_NODE_DRAINS]) {
+		story.node_drains.at_ms = BEGIN_MS;
+		return story.node_drains.ordinal;
+	}
+	story.has[FEATURE_DELETION] = true;
+	story.deletion.kind = INCIDENT_DELETION;
+	story.deletion.at_ms = BEGIN_MS;
+	return story.deletion.ordinal;
+}
+
+static bool does_early_fault_stop_pod(void)
+{
+	enum incident_kind kind = story.early_fault.kind;
+
+	return story.has[FEATURE_EARLY_FAULT] &&
+	       (kind == INCIDENT_COORDINATOR_STUCK || kind == INCIDENT_DELETION_BESIDE_CRASH);
+}
+
+/* This fault must hit the same TiCDC processes in a life and in its twin. So it strikes during the story's first stop, and
+ * spares the TiCDC of that pod, which has already exited in the twin. After an earlier stop, it spares each TiCDC. */
+static void draw_fault_in_drain(struct incident *fault)
+{
+	static const enum incident_kind of_stopping_pod[] = {
+		INCIDENT_SIDECAR_KILLED, INCIDENT_CRASH_LOOP, INCIDENT_SIDECAR_HUNG,
+		INCIDENT_API_SILENT,	 INCIDENT_STALE_PODS,
+	};
+	static const enum incident_kind of_other_pod[] = {
+		INCIDENT_TICDC_KILLED,	  INCIDENT_TICDC_HUNG,	INCIDENT_NODE_LOST,
+		INCIDENT_NEW_COORDINATOR, INCIDENT_API_RESTART,
+	};
+
+	fault->ordinal = bring_stop_forward();
+	story.loses_other_nodes = !does_early_fault_stop_pod() && sim_chance(200);
+	if (story.loses_other_nodes) {
+		fault->kind = INCIDENT_NODE_LOST;
+	} else if (does_early_fault_stop_pod() || sim_chance(400)) {
+		fault->kind = DRAW_FROM(of_stopping_pod);
+	} else {
+		fault->kind = DRAW_FROM(of_other_pod);
+		fault->ordinal = (fault->ordinal + (int)sim_range(1, story.replicas - 1)) % story.replicas;
+	}
+	fault->at_ms = story.stops_ms - TICK_MS;
+	fault->span_ms = draw_span_ms(fault->kind);
 }
 
 static void draw_sick_sink(struct incident *sink)
@@ -118,10 +205,14 @@ void story_draw(void)
 	story.coordinator = draw_ordinal();
 	draw_features(story.has);
 	draw_traits(&story.traits, story.has);
+	if (IS_LARGE)
+		draw_settings_of_moves(&story.traits);
 
+	story.stops_ms = BEGIN_MS + (story.has[FEATURE_FAULT_IN_DRAIN] ? sim_range(SECOND, FIRST_STOP_MS) : 0);
 	draw_action(&story.requests);
 	story.restart_after_s = sim_chance(400) ? 0 : (int)sim_range(1, 90);
 	draw_action(&story.node_drains);
+	story.rolling_update_ms = draw_time_ms();
 	story.rollout_ms = draw_time_ms();
 	story.is_first_rollout = story.has[FEATURE_ROLLOUT] && sim_chance(300);
 
@@ -130,7 +221,9 @@ void story_draw(void)
 	story.deletion.at_ms = draw_time_ms();
 
 	draw_sick_sink(&story.sick_sink);
-	draw_fault(&story.fault);
+	draw_early_fault(&story.early_fault);
+	if (story.has[FEATURE_FAULT_IN_DRAIN])
+		draw_fault_in_drain(&story.fault_in_drain);
 }
 
 /* ---- the world ---- */
@@ -145,6 +238,15 @@ static void appoint_coordinator(void *userdata)
 			(pod->ordinal + story.replicas - story.coordinator) % story.replicas;
 }
 
+static void lose_other_nodes(struct incident fault)
+{
+	int spared = fault.ordinal;
+
+	for (fault.ordinal = 0; fault.ordinal < story.replicas; fault.ordinal++)
+		if (fault.ordinal != spared)
+			incidents_add(fault);
+}
+
 static void add_fault(struct incident fault)
 {
 	bool has_hung_sink = fault.kind == INCIDENT_SINK_HUNG || fault.kind == INCIDENT_QUEUE_BLOCKED;
@@ -152,7 +254,8 @@ static void add_fault(struct incident fault)
 	incidents_add(fault);
 	/* The user's fix for a hang in one process is to delete its pod. */
 	if (fault.kind == INCIDENT_TICDC_HUNG || has_hung_sink)
-		incidents_add((struct incident){.kind = INCIDENT_DELETION, .ordinal = fault.ordinal, .at_ms = BEGIN_MS});
+		incidents_add(
+			(struct incident){.kind = INCIDENT_DELETION, .ordinal = fault.ordinal, .at_ms = story.stops_ms});
 }
 
 void story_set_up(bool has_ticdc_drain)
@@ -171,7 +274,11 @@ void story_set_up(bool has_ticdc_drain)
 		incidents_add(story.deletion);
 	if (story.has[FEATURE_SICK_SINK])
 		add_fault(story.sick_sink);
-	if (story.has[FEATURE_FAULT])
-		add_fault(story.fault);
+	if (story.has[FEATURE_EARLY_FAULT])
+		add_fault(story.early_fault);
+	if (story.loses_other_nodes)
+		lose_other_nodes(story.fault_in_drain);
+	else if (story.has[FEATURE_FAULT_IN_DRAIN])
+		add_fault(story.fault_in_drain);
 	users_set_up(has_ticdc_drain);
 }

@@ -16,16 +16,19 @@ static const char *const feature_names[FEATURE_COUNT] = {
 	[FEATURE_PARALLEL] = "Parallel",
 	[FEATURE_NATIVE] = "native",
 	[FEATURE_CLASSIC] = "classic",
+	[FEATURE_UNDRAINABLE] = "undrainable",
 	[FEATURE_BUDGET] = "a budget",
 	[FEATURE_REQUESTS] = "requests",
 	[FEATURE_ROLLOUT] = "a rollout",
+	[FEATURE_ROLLING_UPDATE] = "a rolling update",
 	[FEATURE_NODE_DRAINS] = "node drains",
 	[FEATURE_DELETION] = "a deletion",
 	[FEATURE_SLOW_PODS] = "slow replacement pods",
 	[FEATURE_REDO] = "a redo log",
 	[FEATURE_SICK_SINK] = "a sick sink",
 	[FEATURE_STUCK_MAINTAINER] = "a stuck maintainer",
-	[FEATURE_FAULT] = "another fault",
+	[FEATURE_EARLY_FAULT] = "an earlier fault",
+	[FEATURE_FAULT_IN_DRAIN] = "a fault in a drain",
 };
 
 static struct {
@@ -104,17 +107,22 @@ int64_t sort_for_median(int64_t *times_ms, size_t count)
 	return times_ms[count / 2];
 }
 
+/* Leaves out the lives with a rollout. Their twins pay for a rolling update that only ticdc-drain makes necessary. */
 static void print_stalls(bool has_ticdc_drain)
 {
 	static int64_t stalls_ms[LIVES_MAX];
-	size_t count = run->count;
+	size_t count = 0;
 	int64_t median_ms;
 
-	for (size_t i = 0; i < count; i++)
-		stalls_ms[i] = has_ticdc_drain ? run->lives[i].with_ms : run->lives[i].without_ms;
+	for (size_t i = 0; i < run->count; i++)
+		if (!run->lives[i].has[FEATURE_ROLLOUT])
+			stalls_ms[count++] = has_ticdc_drain ? run->lives[i].with_ms : run->lives[i].without_ms;
+	if (count == 0)
+		return;
 	median_ms = sort_for_median(stalls_ms, count);
-	(void)printf("stall of healthy changefeeds %s ticdc-drain: median %.1f s, worst %.1f s\n",
-		     has_ticdc_drain ? "with" : "without", (double)median_ms / SECOND,
+	(void)printf("stall of healthy changefeeds %s ticdc-drain, in the %zu lives that have no rollout: "
+		     "median %.1f s, worst %.1f s\n",
+		     has_ticdc_drain ? "with" : "without", count, (double)median_ms / SECOND,
 		     (double)stalls_ms[count - 1] / SECOND);
 }
 
@@ -143,5 +151,6 @@ bool summary_print(size_t usual_lives)
 	(void)printf("lives that were worse than their twins, of %zu, by their main cause:\n", (size_t)run->count);
 	for (enum exception cause = 0; cause < EXCEPTION_COUNT; cause++)
 		print_worse_lives(cause);
-	return run->count < usual_lives || check_pairs();
+	/* A night has too few large twins for each rare pair. */
+	return IS_LARGE || run->count < usual_lives || check_pairs();
 }

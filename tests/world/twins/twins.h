@@ -4,7 +4,7 @@
  * it with no hook. mixes/twins.c compares them.
  *
  *	story.c		draws a story, and builds its world
- *	users.c		requests, rollouts and node drains, and what takes their place in the twin
+ *	users.c		requests, rollouts, rolling updates and node drains, and what takes their place in the twin
  *	stalls.c	measures how long the tables stall
  *	exceptions.c	the causes for which they may stall longer with ticdc-drain
  *	summary.c	the figures of a whole run, and the pairs of features that met */
@@ -12,6 +12,8 @@
 #define TD_WORLD_TWINS_TWINS_H
 
 #include "../world.h"
+
+#define IS_LARGE (TABLES > 10) /* true in simulate-large-twins */
 
 /* ---- story.c and users.c ---- */
 
@@ -26,16 +28,19 @@ enum feature {
 	FEATURE_PARALLEL,
 	FEATURE_NATIVE,
 	FEATURE_CLASSIC,
+	FEATURE_UNDRAINABLE, /* only in the large twins, for its hand-off */
 	FEATURE_BUDGET,
 	FEATURE_REQUESTS,
 	FEATURE_ROLLOUT,
+	FEATURE_ROLLING_UPDATE,
 	FEATURE_NODE_DRAINS,
 	FEATURE_DELETION,
 	FEATURE_SLOW_PODS,
 	FEATURE_REDO,
 	FEATURE_SICK_SINK,
 	FEATURE_STUCK_MAINTAINER,
-	FEATURE_FAULT,
+	FEATURE_EARLY_FAULT,
+	FEATURE_FAULT_IN_DRAIN,
 	FEATURE_COUNT
 };
 
@@ -49,14 +54,16 @@ struct story {
 	bool has[FEATURE_COUNT];
 	struct traits traits;
 	int replicas;
-	int coordinator; /* the ordinal of its pod when the story begins */
+	int coordinator;  /* the ordinal of its pod when the story begins */
+	int64_t stops_ms; /* pods stop from then on. Only the stop that fault_in_drain disturbs begins earlier */
 
 	/* Each of these is drawn for every story, and happens only if the story has its feature. */
 	struct story_action requests, node_drains;
 	int restart_after_s;
-	int64_t rollout_ms;
+	int64_t rollout_ms, rolling_update_ms;
 	bool is_first_rollout; /* the first pods have no sidecar */
-	struct incident deletion, sick_sink, fault;
+	struct incident deletion, sick_sink, early_fault, fault_in_drain;
+	bool loses_other_nodes; /* fault_in_drain hits all pods except that of its ordinal */
 };
 
 extern struct story story;
@@ -72,17 +79,24 @@ void users_set_up(bool has_ticdc_drain);
 
 enum exception {
 	EXCEPTION_NONE,
+	EXCEPTION_STUCK_IN_CIRCLE,
 	EXCEPTION_STUCK_AND_KEPT,
 	EXCEPTION_STUCK_MAINTAINER,
+	EXCEPTION_SIDECAR_DOWN,
+	EXCEPTION_HUNG_AND_WAITING,
 	EXCEPTION_HUNG_TICDC,
 	EXCEPTION_LATE_REPLACEMENT,
 	EXCEPTION_KAFKA,
 	EXCEPTION_STALLED_AND_WAITING,
 	EXCEPTION_STALLED_WORK,
 	EXCEPTION_SLOW_EXIT,
+	EXCEPTION_LAST_AND_KEPT,
 	EXCEPTION_LAST_CAPTURE,
+	EXCEPTION_UNREADY_SIDECAR,
 	EXCEPTION_NO_CAPTURE,
+	EXCEPTION_REPEATED_START,
 	EXCEPTION_REPEATED_MOVES,
+	EXCEPTION_REDO_LOG,
 	EXCEPTION_COUNT
 };
 

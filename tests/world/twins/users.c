@@ -1,7 +1,7 @@
 /* What the users of a story do. None of them looks at a report or helps a drain.
  *
  * In the twin, a request with restartAfterSeconds is a deletion. A rollout is a rolling update, and so are requests for
- * all pods. That update waits until each new capture has joined, because a careless twin would be easy to beat. */
+ * all pods. A rolling update waits until each new capture has joined, because a careless twin would be easy to beat. */
 #include "twins.h"
 
 #define EVICTION_RETRY_MS SECONDS(5) /* as in kubectl drain */
@@ -57,6 +57,38 @@ static void drain_next_node(void *userdata)
 	drain_node(pod_at(ordinal));
 }
 
+/* ---- a rolling update of the StatefulSet ---- */
+
+static bool is_in_service(const struct pod *pod)
+{
+	if (!pod || !pod->is_shown_ready || pod_is_terminating(pod))
+		return false;
+	return world.ticdc.captures[pod->capture].listed;
+}
+
+/* Replaces the pods that were created before the time to which userdata points, from the highest ordinal down. */
+static void roll_pods(void *userdata)
+{
+	const int64_t *began_ms = userdata;
+	struct pod *next = NULL;
+	bool are_all_in_service = true;
+
+	for (int ordinal = 0; ordinal < story.replicas; ordinal++) {
+		struct pod *pod = pod_at(ordinal);
+
+		are_all_in_service &= is_in_service(pod);
+		if (pod && pod->created_ms < *began_ms)
+			next = pod;
+	}
+	if (!next)
+		return;
+	if (are_all_in_service) {
+		note_mishap(MISHAP_POD, 0);
+		pod_delete(next);
+	}
+	continue_after(SECOND, roll_pods, userdata);
+}
+
 /* ---- with ticdc-drain ---- */
 
 static void apply_requests(void *userdata)
@@ -86,34 +118,6 @@ static void begin_rollout(void *userdata)
 
 /* ---- in the twin ---- */
 
-static bool is_in_service(const struct pod *pod)
-{
-	if (!pod || !pod->is_shown_ready || pod_is_terminating(pod))
-		return false;
-	return world.ticdc.captures[pod->capture].listed;
-}
-
-/* Replaces the pods that were created before the time to which userdata points, from the highest ordinal down. */
-static void roll_pods(void *userdata)
-{
-	const int64_t *began_ms = userdata;
-	struct pod *next = NULL;
-	bool are_all_in_service = true;
-
-	for (int ordinal = 0; ordinal < story.replicas; ordinal++) {
-		struct pod *pod = pod_at(ordinal);
-
-		are_all_in_service &= is_in_service(pod);
-		if (pod && pod->created_ms < *began_ms)
-			next = pod;
-	}
-	if (!next)
-		return;
-	if (are_all_in_service)
-		pod_delete(next);
-	continue_after(SECOND, roll_pods, userdata);
-}
-
 static void delete_requested_pods(void *userdata)
 {
 	struct pod *pod = pod_at(story.requests.ordinal);
@@ -129,6 +133,8 @@ void users_set_up(bool has_ticdc_drain)
 {
 	if (story.has[FEATURE_NODE_DRAINS])
 		continue_after(story.node_drains.at_ms, drain_next_node, NULL);
+	if (story.has[FEATURE_ROLLING_UPDATE])
+		continue_after(story.rolling_update_ms, roll_pods, &story.rolling_update_ms);
 	if (story.has[FEATURE_REQUESTS])
 		continue_after(story.requests.at_ms, has_ticdc_drain ? apply_requests : delete_requested_pods, NULL);
 	if (story.has[FEATURE_ROLLOUT])
