@@ -21,7 +21,7 @@ struct td_watched_tables {
 	struct td_dispatcher_counts last;
 	/* When their number, and when their checkpoint, last changed or was first read. */
 	int64_t counted_ms, advanced_ms;
-	/* True if the watch began before the drain could move any of them, and none has moved. */
+	/* True if the watch began before the drain could move any of them, and none has left. */
 	bool is_untouched;
 };
 
@@ -62,10 +62,11 @@ static struct td_watched_tables follow_changefeed(const struct td_stall_watch *w
 					 .counted_ms = watch->read_ms,
 					 .advanced_ms = watch->read_ms};
 
-	if (known && known->last.all == next.last.all) {
+	if (known && known->last.all == next.last.all)
 		next.counted_ms = known->counted_ms;
+	/* A table that was on its way here can arrive after the drain has begun. */
+	if (known && known->last.all <= next.last.all)
 		next.is_untouched = known->is_untouched;
-	}
 	if (known && known->last.checkpoint_wall_ms >= next.last.checkpoint_wall_ms)
 		next.advanced_ms = known->advanced_ms;
 	/* TiCDC's drain moves a changefeed's tables only after its maintainer. */

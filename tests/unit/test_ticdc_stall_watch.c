@@ -16,8 +16,8 @@ struct story {
 	int stalled_s;
 	/* The checkpoint's age at the start, and the period of its advances if it has any. */
 	int age_s, step_s;
-	/* When some tables leave, or 0. */
-	int leave_s;
+	/* When some tables leave, and when a table arrives, or 0. */
+	int leave_s, arrive_s;
 	/* A DDL runs for the first ddl_s of each period. */
 	int ddl_s, ddl_period_s;
 	/* From when on no list arrives, or 0. */
@@ -40,7 +40,8 @@ static bool read_metrics(struct td_stall_watch *watch, const struct td_checkpoin
 			 int at_s)
 {
 	static const char *const orders[] = {"orders"}, *const healthy[] = {"healthy"};
-	uint32_t count = story->leave_s && at_s >= story->leave_s ? 10 : 20;
+	uint32_t stayed = story->leave_s && at_s >= story->leave_s ? 10 : 20;
+	uint32_t count = stayed + (story->arrive_s && at_s >= story->arrive_s);
 	int64_t local_ms = story->replicates ? ms(at_s - story->age_s) : checkpoint_ms(story, at_s);
 	const struct td_dispatcher_counts tables = {.all = count,
 						    .redo = story->only_redo ? count : 0,
@@ -93,6 +94,8 @@ static void each_story_has_its_verdict_in_time(void **state)
 		{"perhaps tables left before the watch", NEVER, .replicates = true, .is_watched_late = true},
 		{"a hung sink, watched late", 20, .age_s = 120, .is_watched_late = true},
 		{"a blocked control queue", 61, .replicates = true},
+		{"a table arrives beside a blocked control queue", 61, .arrive_s = 2, .replicates = true},
+		{"a table arrives beside slow scans", NEVER, .leave_s = 2, .arrive_s = 4, .replicates = true},
 		{"a hung redo log", 61, .leave_s = 2, .lacks_metric = true, .only_redo = true},
 		{"a classic stall", 61, .leave_s = 2, .lacks_metric = true, .is_classic = true},
 		{"a long DDL", 203, .ddl_s = 200, .ddl_period_s = 1000},
