@@ -4,12 +4,19 @@
 
 #include <string.h>
 
+static void delete_by_hand(struct pod *pod)
+{
+	if (!pod_is_terminating(pod))
+		note_mishap(MISHAP_POD, 0);
+	pod_delete(pod);
+}
+
 /* The rollout may not replace these pods, so their broken sidecar is for a person to remove. */
 static void delete_broken_pods_out_of_reach(void)
 {
 	FOR_EACH_REPLICA (pod)
 		if (pod_is_broken(pod) && (!is_in_scope(pod) || !mode_replaces(world.release.mode)))
-			pod_delete(pod);
+			delete_by_hand(pod);
 }
 
 /* A broken pod uses up what a budget allows, so no other pod may be evicted. The rollout overrides
@@ -23,7 +30,7 @@ static void delete_pod_behind_budget(void)
 	FOR_EACH_REPLICA (pod)
 		if (pod != held && pod_is_broken(pod) && !pod_is_terminating(held)) {
 			sim_count("person: deleted a pod that a budget held beside a broken pod");
-			pod_delete(held);
+			delete_by_hand(held);
 		}
 }
 
@@ -38,7 +45,7 @@ static void delete_broken_pod_before_missing_pod(void)
 	if (broken && pod_is_broken(broken) && !pod_is_terminating(broken) && world.owners[0].kind == OWNER_STATEFULSET &&
 	    is_pod_missing()) {
 		sim_count("person: deleted a broken pod that held back a missing pod");
-		pod_delete(broken);
+		delete_by_hand(broken);
 	}
 }
 

@@ -1,11 +1,13 @@
 /* The causes for which a life may stall longer than its twin. A row explains only the stalls during its cause, and for
- * each pod at most its bound. Suspect the product before you add or widen a row.
+ * each pod at most its bound. If several causes hold together, their bounds add up.
+ * Suspect the product before you add or widen a row.
  *
  * Each row has an entry in docs/reference/exceptions.md, with the anchor "stall-NAME". If the entry promises a limit,
  * tests/charts/check_docs.py holds the bound equal to it. */
 #include "twins.h"
 
 #include "../../simulation/model.h"
+#include "../judges/truth.h"
 
 static bool has_stuck_maintainer(const struct pod *pod, int feed)
 {
@@ -80,6 +82,18 @@ static bool waits_while_hung(const struct pod *pod, int feed)
 	return is_held_while_hung(pod, feed) && waits_for_other_pod(pod);
 }
 
+/* True if no capture takes work, and the pod's replacement has never joined. A later outage is not this pod's. */
+static bool is_missed(const struct pod *pod)
+{
+	FOR_EACH_POD (other) {
+		bool is_replacement = other->owner && other->ordinal == pod->ordinal && other->created_ms > pod->created_ms;
+
+		if (is_replacement && truth_of(other)->has_joined)
+			return false;
+	}
+	return !has_destination(pod);
+}
+
 /* True if a hook waits or has waited for its sidecar, and replication waits for the pod's end or for its replacement. */
 static bool is_held_without_sidecar(const struct pod *pod, int feed)
 {
@@ -88,7 +102,7 @@ static bool is_held_without_sidecar(const struct pod *pod, int feed)
 
 	if (is_held && is_sidecar_down(pod))
 		return is_held_while_hung(pod, feed) || !has_destination(pod);
-	return has_ended_late && !has_destination(pod);
+	return has_ended_late && is_missed(pod);
 }
 
 static bool was_drained(const struct pod *pod)
@@ -206,7 +220,7 @@ static bool was_unready_when_lost(const struct pod *pod, int feed)
 	(void)feed;
 	if (!pod->owner->is_ordered || !pod_has_sidecar(pod) || pod->node_lost_ms == NEVER)
 		return false;
-	return !pod->is_shown_ready && pod->ready_since_ms <= pod->node_lost_ms && !has_destination(pod);
+	return !pod->is_shown_ready && pod->ready_since_ms <= pod->node_lost_ms && is_missed(pod);
 }
 
 /* True if `other` was drained, and its TiCDC still ran when the pod was deleted. */
