@@ -27,12 +27,15 @@ struct td_sink_probe {
 	td_sink_probe_fn done;
 	void *userdata;
 	struct td_timer *timeout;
+	/* The poll forgets its checkpoints with each watch, so the probe keeps its own. */
+	struct td_checkpoints checkpoints;
 	/* The result of the last round that TiCDC has answered, and when that round began. */
 	char blocked[TD_NAME_MAX];
 	int64_t blocked_ms;
 
 	/* The round in progress. */
 	int64_t began_ms, began_wall_ms;
+	struct td_ticdc_call *list_call;
 	struct td_strv stalled;
 	/* The number of those whose sink has been requested, and has been read. */
 	size_t requested, answered;
@@ -42,7 +45,7 @@ struct td_sink_probe {
 static void end_round(struct td_sink_probe *probe)
 {
 	td_timer_disarm(probe->timeout);
-	td_checkpoint_poll_drop_callback(probe->poll);
+	probe->list_call = td_ticdc_cancel(probe->list_call);
 	for (size_t i = 0; i < LOOKUPS_MAX; i++)
 		probe->lookups[i].call = td_ticdc_cancel(probe->lookups[i].call);
 	td_strv_done(&probe->stalled);
@@ -96,7 +99,7 @@ static void find_stalled(struct td_sink_probe *probe, const struct td_changefeed
 {
 	for (size_t i = 0; i < count; i++) {
 		const struct td_checkpoint *checkpoint =
-			td_checkpoints_find(&probe->poll->checkpoints, changefeeds[i].name);
+			td_checkpoints_find(&probe->checkpoints, changefeeds[i].name);
 
 		if (changefeeds[i].lacks_sink)
 			continue;
@@ -111,10 +114,15 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	struct td_sink_probe *probe = userdata;
 	const struct td_strv *stalled = &probe->stalled;
 
+	probe->list_call = NULL;
 	if (err->code != TD_OK) {
 		finish(probe);
 		return;
 	}
+	td_checkpoints_add_list(&probe->checkpoints, changefeeds, count, probe->began_ms,
+				probe->began_wall_ms);
+	td_checkpoint_poll_offer(probe->poll, changefeeds, count, probe->began_ms,
+				 probe->began_wall_ms);
 	find_stalled(probe, changefeeds, count);
 	probe->blocked_ms = probe->began_ms;
 	if (!td_strv_contains((const char *const *)stalled->at, stalled->count, probe->blocked))
@@ -135,7 +143,8 @@ void td_sink_probe_start(struct td_sink_probe *probe)
 	end_round(probe);
 	probe->began_ms = td_loop_now_ms(context->loop);
 	probe->began_wall_ms = td_loop_wall_ms(context->loop);
-	td_checkpoint_poll_refresh(probe->poll, on_changefeeds, probe);
+	probe->list_call =
+		td_ticdc_list_checkpoints(context->ticdc, &context->process, on_changefeeds, probe);
 	td_timer_arm(probe->timeout, ROUND_MS);
 }
 
@@ -157,6 +166,7 @@ struct td_sink_probe *td_sink_probe_free(struct td_sink_probe *probe)
 		return NULL;
 	end_round(probe);
 	td_timer_free(probe->timeout);
+	td_checkpoints_done(&probe->checkpoints);
 	free(probe);
 	return NULL;
 }

@@ -35,7 +35,7 @@ void td_standstill_probe_observe(struct td_standstill_probe *probe, const struct
 	else if (stands_still)
 		checkpoints = td_checkpoint_poll_watch(probe->poll, LIST_PERIOD_MS);
 	else
-		td_checkpoint_poll_end_watch(probe->poll);
+		td_checkpoint_poll_done(probe->poll);
 
 	if (!stands_still)
 		result->since_wall_ms = 0;

@@ -18,7 +18,7 @@ struct changefeeds_call {
 	/* Exactly one of the two callbacks is set. */
 	td_ticdc_changefeeds_fn done;
 	td_ticdc_check_fn checked;
-	bool (*is_wanted)(const char *state);
+	bool (*is_wanted)(const json_t *item);
 	/* True if a paused or finished changefeed was listed. */
 	bool has_paused;
 	/* The names of the changefeeds, each ended by a 0 byte. */
@@ -54,23 +54,37 @@ static int compare_names(const void *a, const void *b)
 		      ((const struct td_changefeed *)b)->name);
 }
 
-static bool is_normal(const char *state)
+static bool is_normal(const json_t *item)
 {
-	return strcmp(state, "normal") == 0;
+	return strcmp(td_ticdc_text(item, "state"), "normal") == 0;
 }
 
-static bool is_running(const char *state)
+static bool is_running(const json_t *item)
 {
-	return is_normal(state) || strcmp(state, "warning") == 0;
+	return is_normal(item) || strcmp(td_ticdc_text(item, "state"), "warning") == 0;
 }
 
-static bool is_meant_to_run(const char *state)
+static bool is_meant_to_run(const json_t *item)
 {
 	/* The states are sorted, because td_strv_contains() does a binary search. An unknown state
 	 * is not among them, so that it never passes for a pause. */
 	static const char *const resting[] = {"finished", "removed", "stopped"};
+	const char *state = td_ticdc_text(item, "state");
 
 	return !td_strv_contains(resting, sizeof(resting) / sizeof(resting[0]), state);
+}
+
+/* Returns 0 if the changefeed has no valid checkpoint. */
+static double checkpoint_tso(const json_t *item)
+{
+	double tso = json_real_value(json_object_get(item, "checkpoint_tso"));
+
+	return tso > 0 && tso < 0x1p64 ? tso : 0;
+}
+
+static bool is_worth_watching(const json_t *item)
+{
+	return is_running(item) || (is_meant_to_run(item) && checkpoint_tso(item) > 0);
 }
 
 /* Returns NULL on success, or the reason why the JSON is no valid list of changefeeds. */
@@ -86,18 +100,18 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 	json_array_foreach (items, i, item) {
 		const char *id = td_ticdc_text(item, "id");
 		const char *state = td_ticdc_text(item, "state");
-		double tso = json_real_value(json_object_get(item, "checkpoint_tso"));
+		double tso = checkpoint_tso(item);
 
 		if (!id || !state)
 			return "the response has a changefeed without id or state";
 		op->has_paused |= strcmp(state, "stopped") == 0 || strcmp(state, "finished") == 0;
-		if (!op->is_wanted(state))
+		if (!op->is_wanted(item))
 			continue;
-		if (!(tso > 0 && tso < 0x1p64))
+		if (tso == 0)
 			return "the response has a changefeed without a valid checkpoint_tso";
 		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
 			return "the changefeeds' names are larger than the limit of 4 MiB";
-		op->changefeeds[op->count].lacks_sink = !is_running(state);
+		op->changefeeds[op->count].lacks_sink = !is_running(item);
 		op->changefeeds[op->count++].checkpoint_wall_ms = (int64_t)(tso / TD_TSO_PER_MS);
 	}
 	name = td_buf_str(&op->names);
@@ -123,7 +137,7 @@ static void handle_list(struct td_ticdc_call *call, const struct td_http_respons
 
 static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint,
-					bool (*is_wanted)(const char *state),
+					bool (*is_wanted)(const json_t *item),
 					td_ticdc_changefeeds_fn done, td_ticdc_check_fn checked,
 					void *userdata)
 {
@@ -149,12 +163,11 @@ struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *c
 	return start_list(client, endpoint, is_normal, done, NULL, userdata);
 }
 
-struct td_ticdc_call *td_ticdc_list_running_changefeeds(struct td_ticdc_client *client,
-							const struct td_ticdc_endpoint *endpoint,
-							td_ticdc_changefeeds_fn done,
-							void *userdata)
+struct td_ticdc_call *td_ticdc_list_checkpoints(struct td_ticdc_client *client,
+						const struct td_ticdc_endpoint *endpoint,
+						td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, is_running, done, NULL, userdata);
+	return start_list(client, endpoint, is_worth_watching, done, NULL, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,

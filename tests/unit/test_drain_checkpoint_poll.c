@@ -102,13 +102,14 @@ static void one_list_serves_both_probes(void **state)
 
 	start_test(&test, *state);
 	run_both_for(&test, 30);
-	assert_int_equal(count_lists(&test), 15);
+	/* The watch requests only its first list. */
+	assert_int_equal(count_lists(&test), 16);
 	assert_int_equal(test.finished_rounds, 15);
 	assert_string_equal(test.peer->got, "default/orders");
 	assert_true(test.standstill.result.is_all_stalled);
 
 	observe_for(&test, 3);
-	assert_int_equal(count_lists(&test), 16);
+	assert_int_equal(count_lists(&test), 17);
 	assert_int_equal(test.finished_rounds, 15);
 	stop_test(&test);
 }
@@ -147,7 +148,8 @@ static void a_stall_counts_anew_after_an_outage(void **state)
 		test.rules[0].status = 200;
 		run_both_for(&test, 10);
 		assert_false(test.standstill.result.is_all_stalled);
-		run_both_for(&test, 14);
+		/* The watch begins anew only when its last hanging list has timed out. */
+		run_both_for(&test, 18);
 		assert_true(test.standstill.result.is_all_stalled);
 		stop_test(&test);
 	}
@@ -182,6 +184,75 @@ static void a_failed_changefeed_is_stalled_but_has_no_blocked_sink(void **state)
 	stop_test(&test);
 }
 
+static void a_failed_changefeed_without_a_checkpoint_hides_no_blocked_sink(void **state)
+{
+	struct test test;
+
+	start_test(&test, *state);
+	test.rules[0].body = "{'items':[{'id':'broken','state':'failed','checkpoint_tso':0},"
+			     "{'id':'orders','state':'normal','checkpoint_tso':262144000}]}";
+	run_both_for(&test, 30);
+	assert_string_equal(test.peer->got, "default/orders");
+	stop_test(&test);
+}
+
+static void a_changefeed_without_a_checkpoint_is_not_stalled(void **state)
+{
+	struct test test;
+
+	start_test(&test, *state);
+	test.rules[0].body = "{'items':[{'id':'orders','state':'failed','checkpoint_tso':0},"
+			     "{'id':'search','state':'normal','checkpoint_tso':262144000}]}";
+	run_both_for(&test, 90);
+	assert_false(test.standstill.result.is_all_stalled);
+	stop_test(&test);
+}
+
+static void respond(evutil_socket_t fd, short events, void *request)
+{
+	char *body = with_quotes(LIST("normal"));
+
+	(void)fd;
+	(void)events;
+	evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Type", JSON);
+	evbuffer_add(evhttp_request_get_output_buffer(request), body, strlen(body));
+	evhttp_send_reply(request, 200, "Scripted", NULL);
+	free(body);
+}
+
+static void respond_in_four_seconds(struct evhttp_request *request, void *loop)
+{
+	event_base_once(td_loop_event_base(loop), -1, EV_TIMEOUT, respond, request, &(struct timeval){.tv_sec = 4});
+}
+
+static void lists_that_outlast_a_round_reach_the_watch(void **state)
+{
+	struct test test;
+
+	start_test(&test, *state);
+	evhttp_set_gencb(test.peer->server, respond_in_four_seconds, test.peer->loop);
+	run_both_for(&test, 40);
+	assert_true(test.standstill.result.is_all_stalled);
+	/* The server frees a request only when it responds. */
+	test.core.state = TD_STATE_MOVING_OWNERSHIP;
+	observe_for(&test, 5);
+	stop_test(&test);
+}
+
+static void a_new_watch_does_not_make_an_advancing_sink_look_blocked(void **state)
+{
+	struct test test;
+
+	start_test(&test, *state);
+	test.core.state = TD_STATE_MOVING_OWNERSHIP;
+	run_both_for(&test, 2);
+	test.rules[0].body = "{'items':[{'id':'orders','state':'normal','checkpoint_tso':524288000}]}";
+	test.core.state = TD_STATE_MOVING;
+	run_both_for(&test, 2);
+	assert_string_equal(test.peer->got, "");
+	stop_test(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -190,6 +261,10 @@ int main(void)
 		peer_test(a_stall_counts_anew_after_an_outage),
 		peer_test(lists_from_before_the_watch_show_no_stall),
 		peer_test(a_failed_changefeed_is_stalled_but_has_no_blocked_sink),
+		peer_test(a_failed_changefeed_without_a_checkpoint_hides_no_blocked_sink),
+		peer_test(a_changefeed_without_a_checkpoint_is_not_stalled),
+		peer_test(a_new_watch_does_not_make_an_advancing_sink_look_blocked),
+		peer_test(lists_that_outlast_a_round_reach_the_watch),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
