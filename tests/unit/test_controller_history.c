@@ -114,6 +114,35 @@ static void a_pod_has_seven_minutes_to_become_ready(void **state)
 	assert_true(is_unready_pod_stuck(&history, 421000));
 }
 
+static struct td_pod_snapshot see_readiness(struct td_pod_history *history, bool is_ready, int64_t now_ms)
+{
+	const struct td_pod_info pod = {.pod.ready = is_ready};
+	struct td_clock clock = {.now_ms = now_ms, .wake_ms = INT64_MAX};
+	struct td_pod_snapshot snapshot = {0};
+
+	td_history_follow_pod(history, &pod, 0, &clock, &snapshot);
+	return snapshot;
+}
+
+static void a_flapping_pod_counts_as_broken_until_it_stays_ready(void **state)
+{
+	struct td_pod_history history = {.ready = true};
+	struct td_pod_snapshot pod;
+
+	(void)state;
+	for (int64_t change = 1; change <= 5; change++)
+		assert_false(see_readiness(&history, change % 2 == 0, change * 1000).stable);
+	pod = see_readiness(&history, true, 6000);
+	assert_false(pod.ready);
+	assert_true(pod.stable);
+	assert_string_equal(pod.stuck_reason, "its containers keep restarting");
+
+	assert_false(see_readiness(&history, true, 15999).ready);
+	pod = see_readiness(&history, true, 16000);
+	assert_true(pod.ready);
+	assert_string_equal(pod.stuck_reason, "");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -123,6 +152,7 @@ int main(void)
 		cmocka_unit_test(a_response_from_before_the_drain_does_not_end_it),
 		cmocka_unit_test(a_failed_preview_does_not_outlast_the_switch_to_remove),
 		cmocka_unit_test(a_pod_has_seven_minutes_to_become_ready),
+		cmocka_unit_test(a_flapping_pod_counts_as_broken_until_it_stays_ready),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -356,6 +356,25 @@ static void a_port_that_was_never_open_causes_only_one_takeover(void **state)
 	stop(&test);
 }
 
+#define SECOND_REQUEST                                                                                                      \
+	"{'metadata':{'name':'second','uid':'second','creationTimestamp':'2026-01-01T11:00:00Z'},'spec':{'podName':'ticdc-" \
+	"1'}}"
+
+static void a_helper_closes_a_second_request_as_a_duplicate(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, SELF POD_WITHOUT_SIDECAR(1, "", ""), REQUEST(1, "", "") "," SECOND_REQUEST);
+	test.cluster.capture = "capture";
+	/* A helper writes nothing in its first 15 s if TiCDC tells only its ID. */
+	(void)cluster_run(&test.cluster, 20000);
+	assert_string_equal(cluster_field(&test.cluster, "second", "status.phase"), "Failed");
+	assert_string_equal(cluster_field(&test.cluster, "second", "status.reason"), "Duplicate");
+	assert_string_not_equal(cluster_field(&test.cluster, "second", "status.completionTime"), "");
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -374,6 +393,7 @@ int main(void)
 		cmocka_unit_test(the_second_daemon_notices_a_dead_sidecar_if_the_first_does_not),
 		cmocka_unit_test(a_helper_that_loses_the_report_leaves_the_request_alone),
 		cmocka_unit_test(a_port_that_was_never_open_causes_only_one_takeover),
+		cmocka_unit_test(a_helper_closes_a_second_request_as_a_duplicate),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
