@@ -104,6 +104,7 @@ static const struct step {
 struct strike {
 	struct fault_plan plan;
 	enum stage stage;
+	bool has_missed; /* its moment never came, or its victim was not there */
 	int64_t end_ms;
 	char focus[NAME_SIZE];	  /* the pod that the moment was about */
 	enum trouble stale_watch; /* TROUBLE_COUNT: all watches */
@@ -161,10 +162,20 @@ static const json_t *request_drain(const struct pod *pod)
 	return api_create("drainrequests", json_pack("{s:o, s:o}", "metadata", metadata, "spec", spec));
 }
 
+static bool is_planned_victim(const struct strike *strike, const struct pod *pod)
+{
+	bool is_focus = pod == pod_named(strike->focus);
+
+	if (!pod || (strike->plan.fault == FAULT_TICDC_RESTARTS && !is_serving(&pod->ticdc)))
+		return false;
+	return strike->plan.aim == AIM_ANY || is_focus == (strike->plan.aim == AIM_FOCUS);
+}
+
 static void hit_pod(struct strike *strike)
 {
 	struct pod *pod = choose_victim(strike);
 
+	strike->has_missed |= !is_planned_victim(strike, pod);
 	if (!pod)
 		return;
 	sim_trace("world", "the victim is %s", pod->name);
@@ -238,10 +249,15 @@ static void freeze_controller(int64_t duration_ms)
 	}
 }
 
+static bool stalls_watch(const struct strike *strike, enum trouble watch)
+{
+	return strike->stale_watch == watch || strike->stale_watch == TROUBLE_COUNT;
+}
+
 static void stall_watches(const struct strike *strike, struct pod *controller, int64_t span_ms)
 {
 	for (enum trouble trouble = TROUBLE_STALE_PODS; trouble <= TROUBLE_STALE_TEMPLATES; trouble++)
-		if (strike->stale_watch == trouble || strike->stale_watch == TROUBLE_COUNT)
+		if (stalls_watch(strike, trouble))
 			add_trouble(controller, trouble, span_ms);
 }
 
@@ -323,8 +339,10 @@ static void begin(void *userdata)
 		hit_pod(strike);
 	if (fault == FAULT_SCALED)
 		scale(1);
-	if (fault == FAULT_TICDC_RESIGNS)
+	if (fault == FAULT_TICDC_RESIGNS) {
+		strike->has_missed |= world.ticdc.coordinator == NOBODY;
 		cluster_change_coordinator();
+	}
 	if (fault == FAULT_NEW_IMAGE || fault == FAULT_NEW_TEXT || fault == FAULT_BROKEN_IMAGE || fault == FAULT_BROKEN_TEXT)
 		upgrade(strike);
 	if (fault == FAULT_NEW_MODE)
@@ -334,10 +352,16 @@ static void begin(void *userdata)
 	if (fault == FAULT_STALE_WATCH)
 		strike->stale_watch = sim_chance(250) ? TROUBLE_COUNT
 						      : (enum trouble)sim_range(TROUBLE_STALE_PODS, TROUBLE_STALE_TEMPLATES);
+	if (fault == FAULT_STALE_WATCH && stalls_watch(strike, TROUBLE_STALE_PODS))
+		sim_count("fault: the watch of pods is stale");
+	if (fault == FAULT_STALE_WATCH && stalls_watch(strike, TROUBLE_STALE_TEMPLATES))
+		sim_count("fault: the watch of SidecarTemplates is stale");
 	if (fault == FAULT_API_RESTARTS)
 		network_restart_api_server(strike->plan.duration_ms);
-	if (fault == FAULT_CONTROLLER_FREEZES)
+	if (fault == FAULT_CONTROLLER_FREEZES) {
+		strike->has_missed |= !controller_newest();
 		freeze_controller(strike->plan.duration_ms);
+	}
 	trouble_controllers(strike);
 	network_tick();
 	apply_active_faults();
@@ -367,8 +391,13 @@ void faults_notice_request(const json_t *before, const json_t *after)
 	const char *phase = text_at(after, "status.phase");
 	bool is_open_request = !node_at(after, "spec.podUID") && !node_at(after, "status.completionTime");
 
-	if (is_open_request && !before && !node_at(after, "spec.dryRun"))
+	if (is_open_request && !before && !node_at(after, "spec.dryRun")) {
+		const struct pod *pod = pod_named(text_at(after, "spec.podName"));
+
+		if (pod && is_draining(pod) && !budget_allows_eviction(pod))
+			sim_count("request: a drain was repeated behind a budget");
 		faults_notice(MOMENT_DRAIN_ASKED, text_at(after, "spec.podName"));
+	}
 	if (!is_open_request || is_equal(phase, text_at(before, "status.phase")))
 		return;
 	if (is_equal(phase, "Draining"))
@@ -395,8 +424,10 @@ void faults_step(void)
 	if (has_fault(FAULT_IMAGE_SET_BACK))
 		set_images_back();
 	for (struct strike *strike = faults.strikes; strike < faults.strikes + faults.count; strike++) {
-		if (strike->stage == STAGE_WAITS && sim_now_ms() >= LAST_BEGIN_MS)
+		if (strike->stage == STAGE_WAITS && sim_now_ms() >= LAST_BEGIN_MS) {
+			strike->has_missed = true;
 			schedule(strike, 0);
+		}
 		if (strike->stage == STAGE_ACTIVE)
 			trouble_controllers(strike);
 	}
@@ -408,6 +439,14 @@ bool faults_are_over(void)
 		if (faults.strikes[i].stage != STAGE_OVER)
 			return false;
 	return true;
+}
+
+const char *faults_find_missed(void)
+{
+	for (const struct strike *strike = faults.strikes; strike < faults.strikes + faults.count; strike++)
+		if (strike->has_missed)
+			return fault_names[strike->plan.fault];
+	return NULL;
 }
 
 static int64_t draw_duration_ms(enum fault fault)

@@ -92,6 +92,8 @@ static void exit_container(struct pod *pod, struct container *container)
 
 void container_kill(struct pod *pod, struct container *container)
 {
+	if (container == &pod->ticdc && container->state == CONTAINER_IN_HOOK && !pod_is_terminating(pod))
+		sim_count("kubelet: TiCDC was killed in the hook of a pod that stays");
 	if (is_serving(container))
 		end_process(pod, container, true);
 	if (is_alive(container))

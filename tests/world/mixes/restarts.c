@@ -252,6 +252,8 @@ static void live(void)
 	sim_after(REQUEST_MS + AWAY_MS, come_back, NULL);
 	world_live();
 	judge_restarts_end();
+	if (script.name && faults_find_missed())
+		sim_object("the script misses its %s", faults_find_missed());
 	if (script.restarts >= 0 && count_restarts() != script.restarts)
 		sim_object("restart: %d pods were evicted for the user, instead of %d", count_restarts(), script.restarts);
 }
