@@ -170,10 +170,12 @@ bool holds_only_unmovable_work(const struct pod *pod)
 /* True if another pod is being drained, and this pod is not. */
 static bool awaits_turn(const struct pod *pod)
 {
+	bool has_begun = truth_of(pod)->work_left_ms > truth_of(pod)->wanted_ms;
+
 	if (world.ticdc.arch == NATIVE)
 		return !is_draining(pod) || (world.ticdc.target != NOBODY && world.ticdc.target != pod->capture);
 	/* A classic pod waits for half of its time, and then moves its tables singly. */
-	if (!is_recent(truth_of(pod)->wanted_ms, pod->grace_ms * 3 / 8))
+	if (has_begun || !is_recent(truth_of(pod)->wanted_ms, pod->grace_ms * 3 / 8))
 		return false;
 	FOR_EACH_POD (peer)
 		if (!is_draining(pod) && pod_is_terminating(peer) && is_draining(peer))

@@ -138,7 +138,7 @@ static bool has_late_replacement(const struct pod *pod, int feed)
 	return pod->ended_ms < hung_until_ms || has_missed_its_turn(pod);
 }
 
-/* True if the owner waits for a Kafka sink whose checkpoint did not show the stall when the resignation began. */
+/* True if the owner waits for a Kafka sink, and no sidecar has made it resign although the checkpoint showed the stall. */
 static bool resigns_beside_kafka(const struct pod *pod, int feed)
 {
 	(void)feed;

@@ -199,6 +199,17 @@ static void draw_sick_sink(struct incident *sink)
 	}
 }
 
+/* Deals the work out evenly, in a random order. */
+static void draw_holders(void)
+{
+	for (int i = 0; i < PIECES; i++) {
+		int64_t other = sim_range(0, i);
+
+		story.holders[i] = story.holders[other];
+		story.holders[other] = i % story.replicas;
+	}
+}
+
 void story_draw(void)
 {
 	story.replicas = (int)sim_range(2, ORDINALS_MAX);
@@ -224,6 +235,7 @@ void story_draw(void)
 	draw_early_fault(&story.early_fault);
 	if (story.has[FEATURE_FAULT_IN_DRAIN])
 		draw_fault_in_drain(&story.fault_in_drain);
+	draw_holders();
 }
 
 /* ---- the world ---- */
@@ -236,6 +248,20 @@ static void appoint_coordinator(void *userdata)
 	FOR_EACH_REPLICA (pod)
 		world.ticdc.captures[pod->capture].place =
 			(pod->ordinal + story.replicas - story.coordinator) % story.replicas;
+}
+
+/* Gives each pod the same work in all runs, so that a fault hits the same changefeeds. */
+static void place_work(void *userdata)
+{
+	(void)userdata;
+	for (int i = 0; i < PIECES; i++) {
+		struct piece *piece = &world.ticdc.pieces[i];
+
+		piece->to = NOBODY;
+		FOR_EACH_REPLICA (pod)
+			if (piece->at != NOBODY && pod->ordinal == story.holders[i])
+				piece->at = pod->capture;
+	}
 }
 
 static void lose_other_nodes(struct incident fault)
@@ -269,6 +295,7 @@ void story_set_up(bool has_ticdc_drain)
 		release_install(story.is_first_rollout ? MODE_NEW_PODS : MODE_ALL_PODS, SETUP_MS);
 	else
 		world.traits.has_merged_sidecars = true; /* of the version NO_SIDECAR */
+	sim_after(ELECTION_MS, place_work, NULL);
 	sim_after(ELECTION_MS, appoint_coordinator, NULL);
 	if (story.has[FEATURE_DELETION])
 		incidents_add(story.deletion);
