@@ -1413,6 +1413,7 @@ static void begin_hand_off(struct script *s)
 	script_begin(s, TD_FAMILY_UNDRAINABLE);
 	s->counts.dispatchers = 100;
 	s->moved = true;
+	s->goal.opted_in_moves = TD_MOVES_HAND_OFF;
 	script_delete(s);
 	script_until(s, TD_STATE_HANDING_OFF, 1000);
 }
@@ -1476,6 +1477,7 @@ static void a_restart_of_the_sidecar_adds_no_round(void **state)
 
 	(void)state;
 	begin_hand_off(&s);
+	assert_int_equal(s.core.hand_off.begun, s.core.hand_off.rounds + 1);
 	td_core_snapshot(&s.core, &memory);
 	td_core_init(&s.core, &memory, s.now_ms);
 	script_want(&s);
