@@ -38,7 +38,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	if (err->code != TD_OK || !find_endpoint(watch, &storage, &endpoint))
 		return;
 	watch->read_ms = td_loop_now_ms(context->loop);
-	watch->is_over = !load->counts.maintainers;
+	watch->has_none = !load->counts.maintainers;
 	td_stuck_probe_observe(&watch->probe, context->ticdc, &endpoint, load, watch->read_ms);
 }
 
@@ -51,6 +51,13 @@ static void switch_to(struct td_maintainer_watch *watch, const char *pod, const 
 	(void)td_strlcpy_utf8(watch->capture, sizeof(watch->capture), capture);
 }
 
+/* True if there is nothing to watch. A new coordinator can place a maintainer on a capture that
+ * was empty. If that maintainer gets stuck, the drain fails, and the watch resumes. */
+static bool is_idle(const struct td_maintainer_watch *watch, const struct td_pod_snapshot *pod)
+{
+	return !pod || (watch->has_none && pod->drain.phase != TD_DRAIN_FAILED);
+}
+
 void td_maintainer_watch_run(struct td_maintainer_watch *watch, const struct td_pod_snapshot *pod,
 			     const char *capture, struct td_clock *clock)
 {
@@ -61,7 +68,7 @@ void td_maintainer_watch_run(struct td_maintainer_watch *watch, const struct td_
 		switch_to(watch, "", "");
 	else if (strcmp(watch->capture, capture) != 0)
 		switch_to(watch, pod->name, capture);
-	if (watch->is_over || watch->call || !find_endpoint(watch, &storage, &endpoint))
+	if (is_idle(watch, pod) || watch->call || !find_endpoint(watch, &storage, &endpoint))
 		return;
 	if (!td_clock_reached_or_wake(clock, watch->sent_ms + READ_PERIOD_MS))
 		return;

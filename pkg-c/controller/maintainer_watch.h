@@ -1,5 +1,6 @@
 /* The controller's own look for a stuck maintainer (ticdc/stuck_probe.h) in the pod that it is to
- * restart. It reads that pod's metrics for as long as TiCDC drains it and maintainers remain. */
+ * restart. It reads that pod's metrics for as long as TiCDC drains it and maintainers may remain.
+ */
 #ifndef TD_CONTROLLER_MAINTAINER_WATCH_H
 #define TD_CONTROLLER_MAINTAINER_WATCH_H
 
@@ -16,8 +17,8 @@ struct td_maintainer_watch {
 	struct td_ticdc_call *call;
 	/* When the last read was sent, and when the last successful read arrived. */
 	int64_t sent_ms, read_ms;
-	/* True once the capture has no maintainers. A draining capture gets no new ones. */
-	bool is_over;
+	/* True if the last read showed no maintainers. */
+	bool has_none;
 };
 
 /* Watches this capture of the pod, and reads its metrics if that is due. With a NULL pod, it

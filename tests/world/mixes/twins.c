@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define TOLERANCE_MS SECONDS(15)
+#define LUCK_MAX_MS SECONDS(180) /* by which chance can make one run stall longer than another */
 #define RUNS 3
 #define USUAL_LIVES 100
 
@@ -30,6 +31,18 @@ static void play(void)
 	run->had_stuck_maintainer = world.ticdc.hangs_to_come < world.traits.stuck_maintainers;
 }
 
+/* A median must not hide an outage that a race causes in only one run. */
+static void compare_runs(enum group group, const struct stalls *with, const struct stalls *without)
+{
+	int64_t unexplained_ms = with->by_exception_ms[EXCEPTION_NONE] - without->total_ms;
+
+	sim_trace("twins", "* %s tables stall for %.1f s with ticdc-drain, and %.1f s without", group_name(group),
+		  (double)with->total_ms / SECOND, (double)without->total_ms / SECOND);
+	if (unexplained_ms > LUCK_MAX_MS)
+		sim_fail("twins: in one run, a %s table stalls %.0f s longer, and no exception explains that",
+			 group_name(group), (double)unexplained_ms / SECOND);
+}
+
 static void play_both(struct twin_run *with, struct twin_run *without)
 {
 	with->has_ticdc_drain = true;
@@ -40,8 +53,7 @@ static void play_both(struct twin_run *with, struct twin_run *without)
 	if (sim_is_aborted())
 		return;
 	for (enum group group = 0; group < GROUP_COUNT; group++)
-		sim_trace("twins", "* %s tables stall for %.1f s with ticdc-drain, and %.1f s without", group_name(group),
-			  (double)with->stalls[group].total_ms / SECOND, (double)without->stalls[group].total_ms / SECOND);
+		compare_runs(group, &with->stalls[group], &without->stalls[group]);
 }
 
 static struct stalls median_of(const struct twin_run *runs, size_t count, enum group group)
