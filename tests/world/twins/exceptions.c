@@ -171,6 +171,9 @@ static bool waits_with_stalled_work(const struct pod *pod, int feed)
 		return false;
 	if (is_sidecar_down(pod) || has_missed_blocked_queue(pod))
 		return true;
+	/* TiCDC then responds as it does to a drain that waits for its turn. */
+	if (world.ticdc.feeds[QUEUED_FEED].cannot_start && has_other_pod(pod, is_draining))
+		return true;
 	for (int other_feed = 0; other_feed < FEEDS; other_feed++)
 		if (has_overlooked_table(pod, other_feed))
 			return true;
@@ -286,6 +289,15 @@ static bool moves_redo_changefeed(const struct pod *pod, int feed)
 	return false;
 }
 
+/* True if the pod is drained after a blocked sink has recovered. The twin's restarts did not wait for that, so their
+ * stalls fell into the sink's outage. */
+static bool restarts_after_outage(const struct pod *pod, int feed)
+{
+	bool has_recovered = world.sink_blocked_until_ms && sim_now_ms() >= world.sink_blocked_until_ms;
+
+	return feed == SICK_FEED && has_recovered && was_drained(pod) && pod->ended_ms > world.sink_blocked_until_ms;
+}
+
 static const struct {
 	const char *name;
 	int bound_s;
@@ -310,6 +322,7 @@ static const struct {
 	[EXCEPTION_REPEATED_START] = {"repeated-start", 120, has_started_in_vain},
 	[EXCEPTION_REPEATED_MOVES] = {"repeated-moves", 30, gets_work_while_held},
 	[EXCEPTION_REDO_LOG] = {"redo-log", 15, moves_redo_changefeed},
+	[EXCEPTION_LATER_RESTART] = {"later-restart", 10, restarts_after_outage},
 };
 
 const char *exception_name(enum exception exception)
