@@ -156,10 +156,13 @@ bool verdict_print(const struct verdict *verdict, const char *replay)
 
 	(void)printf("%" PRIu64 " passed, %" PRIu64 " failed\n", verdict->lives - verdict->failed_lives,
 		     verdict->failed_lives);
-	if (verdict->drawn_lives)
-		(void)printf("Broken rules that have a rate: %zu. Each is tolerated in %" PRIu64 " of the %" PRIu64
-			     " drawn lives.\n",
-			     verdict->rule_count, tolerated, verdict->drawn_lives);
+	if (verdict->lives == 0) {
+		(void)printf("FAILED: no life has run. SEEDS must be a number above 0.\n");
+		return false;
+	}
+	if (verdict->rule_count)
+		(void)printf("These rules were broken. Each is tolerated in %" PRIu64 " of the %" PRIu64 " drawn lives.\n",
+			     tolerated, verdict->drawn_lives);
 	for (size_t i = 0; i < verdict->rule_count; i++)
 		print_rule(&verdict->rules[i], tolerated, replay);
 	return !verdict_fails(verdict, verdict->drawn_lives);
