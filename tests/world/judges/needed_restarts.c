@@ -129,7 +129,8 @@ static void judge_terminating_pod(const struct pod *pod)
 static void note_stranded_pods(const struct pod *drained)
 {
 	int64_t possible_ms = need_of(drained)->unmet.ms;
-	bool reports_late = pod_has_sidecar(drained) && !has_been_sound(drained, RESTART_MS);
+	int64_t span_ms = td_min_ms(RESTART_MS, sim_now_ms() - truth_of(drained)->wanted_ms);
+	bool reports_late = possible_ms && pod_has_sidecar(drained) && !has_been_sound(drained, span_ms);
 
 	if (!possible_ms || is_listed("late-restart", reports_late))
 		return;
