@@ -235,6 +235,15 @@ static const char *object(const struct core_world *w, const struct pod *pod)
 	return NULL;
 }
 
+/* A request that ends needlessly stops no pod, so it breaks no promise. */
+static void judge_needless_end(struct core_world *w, const struct pod *pod)
+{
+	if (pod->core.desired.pod_terminating)
+		judge_fail(w, object(w, pod));
+	else
+		judge_object(w, "a request ends without a cause");
+}
+
 /* The budget: 3.0 s on average, 5.5 s at worst, while nothing is wrong. */
 static void time_proof(struct core_world *w, const struct pod *pod)
 {
@@ -288,7 +297,7 @@ void judge(struct core_world *w, struct pod *pod)
 	if (pod->core.state == pod->state)
 		return;
 	if (td_state_is_terminal(pod->core.state) && object(w, pod))
-		judge_fail(w, object(w, pod));
+		judge_needless_end(w, pod);
 	w->tally.skips += pod->core.state == TD_STATE_NOWHERE_TO_GO && is_overdue(w);
 	if (pod->core.state == TD_STATE_MOVING && has_overtaken_lowest(w, pod))
 		judge_object(w, "the lowest ordinal does not go first");

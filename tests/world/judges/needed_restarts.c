@@ -200,8 +200,9 @@ void judge_budget_refusal(const struct pod *pod)
 void judge_deletion(const struct pod *pod, const struct api_request *request)
 {
 	struct need *need = need_of(pod);
+	int64_t awaited_ms = has_other_pod(pod, may_wait) ? sim_now_ms() : need->awaited_ms;
 	/* The wait of another pod may have ended just before this pod became empty. */
-	int64_t needed_ms = holds_work(pod) ? need->allowed_ms : later(need->allowed_ms, need->awaited_ms);
+	int64_t needed_ms = holds_work(pod) ? need->allowed_ms : later(need->allowed_ms, awaited_ms);
 
 	record_of(pod)->was_deleted = true;
 	sim_count("judge: a pod was deleted past a budget");
