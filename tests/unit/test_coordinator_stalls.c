@@ -129,6 +129,22 @@ static void an_owner_resigns_after_a_recovery_only_if_its_moves_get_nowhere(void
 	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 }
 
+static void an_owner_that_is_emptied_and_refilled_notices_the_recovery_too(void **state)
+{
+	struct script s;
+	int64_t began_ms;
+
+	(void)state;
+	delete_owner(&s);
+	s.blocked_changefeed = NULL;
+	began_ms = s.now_ms;
+	while (!s.asked[TD_REQUEST_RESIGN] && s.now_ms - began_ms < 300000) {
+		s.counts.dispatchers = s.core.state == TD_STATE_MOVING ? 0 : 400;
+		script_pass(&s, 100);
+	}
+	assert_in_range(s.now_ms - began_ms, 115000, 125000);
+}
+
 static void a_classic_pod_waits_for_the_scans_of_a_pod_that_has_gone(void **state)
 {
 	struct script s;
@@ -154,6 +170,7 @@ int main(void)
 		cmocka_unit_test(an_owner_keeps_tables_that_are_not_known_to_be_stalled),
 		cmocka_unit_test(an_owner_lets_the_balancer_finish),
 		cmocka_unit_test(an_owner_resigns_after_a_recovery_only_if_its_moves_get_nowhere),
+		cmocka_unit_test(an_owner_that_is_emptied_and_refilled_notices_the_recovery_too),
 		cmocka_unit_test(a_classic_pod_waits_for_the_scans_of_a_pod_that_has_gone),
 	};
 
