@@ -88,11 +88,8 @@ static bool has_cause(const char *reason, const char *uid)
 		{"Stalled", OF(CHANGEFEED)},
 		{"TiCDCStillRunning", OF(POD)},
 	};
-	bool is_refused = world.traits.refuses_image_updates;
 
-	FOR_EACH_REPLICA (pod)
-		is_refused |= world.traits.has_budget && (!pod->is_shown_ready || is_recent(pod->ready_since_ms, FRESH_MS));
-	if (is_equal(reason, "Refused") && is_refused)
+	if (is_equal(reason, "Refused") && world.traits.refuses_image_updates)
 		return true;
 	if (is_equal(reason, "BudgetBypassed"))
 		return pod_with_uid(uid) && record_of(pod_with_uid(uid))->was_deleted;
