@@ -93,6 +93,9 @@ static bool has_cause(const char *reason, const char *uid)
 		return true;
 	if (is_equal(reason, "BudgetBypassed"))
 		return pod_with_uid(uid) && record_of(pod_with_uid(uid))->was_deleted;
+	/* A new pod keeps its lack of a sidecar, however long ago the mishap was. */
+	if (is_equal(reason, "InVain") && judge.drifted_new_pods && world.mishap_until_ms[MISHAP_INJECTION])
+		return true;
 	if (is_equal(reason, "NotReady") && has_started_without_api_server(controller_newest()))
 		return true;
 	for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++)
