@@ -1,4 +1,4 @@
-/* Lists the changefeeds' checkpoints for a drain, with at most one request in flight.
+/* Lists the changefeeds' checkpoints for a drain.
  *
  * The standstill probe needs a "watch", which is an unbroken series of lists. The sink probe offers
  * the lists of its rounds, which saves the watch its own requests. */

@@ -168,7 +168,7 @@ static void apply_request(struct pod *pod, const struct incident *incident)
 
 	if (incident->has_timeout || sim_chance(200))
 		(void)json_object_set_new(spec, "timeoutSeconds", json_integer(incident->span_ms / SECOND + 1));
-	if (incident->kind == INCIDENT_DRY_RUN || sim_chance(150))
+	if (sim_chance(150))
 		(void)json_object_set_new(spec, "dryRun", json_true());
 	*request = (struct request){.applied_ms = sim_now_ms()};
 	(void)td_strlcpy_utf8(request->pod_name, sizeof(request->pod_name), pod->name);
@@ -320,7 +320,6 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_DELETION_OF_ALL] = {"a deletion of all pods", 2, .begin = delete_all},
 	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
-	[INCIDENT_DRY_RUN] = {"a dry run", 0, .begin = apply_request},
 	[INCIDENT_RESTART_REQUEST] = {"a request for a restart", 0, .begin = request_restart},
 	[INCIDENT_DRAIN_CALL] = {"a script calls TiCDC's drain API", 0, .begin = call_drain_api},
 	[INCIDENT_NEW_SANDBOX] = {"a new sandbox", 2, .begin = restart_sandbox},
