@@ -99,6 +99,11 @@ def skip_releases(name, tag):
 
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
+def scenario_upgrade_from_0_9_0(name):
+    return skip_releases(name, "0.9.0")
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
 def scenario_upgrade_from_0_8_0(name):
     return skip_releases(name, "0.8.0")
 
