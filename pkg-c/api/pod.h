@@ -13,6 +13,12 @@ extern const struct td_kube_resource td_pods;
 
 /* The name of the sidecar's container. */
 #define TD_SIDECAR_NAME "ticdc-drain"
+/* The sidecar arms the exit timer with this text and a number of seconds. A preStop hook that
+ * contains the text has the timer. */
+#define TD_EXIT_WITHIN "exit-within="
+/* The kubelet waits at least this long between SIGTERM and SIGKILL, even if the preStop hook has
+ * used up the grace period. */
+#define TD_KUBELET_MIN_GRACE_MS 2000
 
 enum td_sidecar_state {
 	/* The pod has no sidecar container. */
@@ -84,6 +90,10 @@ struct td_pod {
 	/* The pod's original terminationGracePeriodSeconds, in ms. Injecting the sidecar may raise
 	 * that field, to leave time for the drain. */
 	int64_t former_grace_ms;
+	/* False if the grace period is the user's own. former_grace_ms is then only a default. */
+	bool is_grace_raised;
+	/* True if the sidecar can arm an exit timer (exit_timer.h) in TiCDC's preStop hook. */
+	bool has_exit_timer;
 	/* The smaller terminationGracePeriodSeconds of the liveness and startup probes of TiCDC's
 	 * container, in ms, or 0 if neither sets it. */
 	int64_t probe_grace_ms;

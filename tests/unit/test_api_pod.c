@@ -328,6 +328,35 @@ static void the_grace_periods_from_before_the_sidecar_are_read(void **state)
 	assert_int_equal(read_pod(TICDC(PROBE("liveness", 9) PROBE("startup", 7))).probe_grace_ms, 7000);
 }
 
+#define HOOKED(annotations, spec, script)                                                                                   \
+	"{'metadata':{'annotations':{" annotations "}},'spec':{" spec "'containers':[{'name':'ticdc',"                      \
+	"'lifecycle':{'preStop':{'exec':{'command':['sh','-c','" script "']}}}}]}}"
+#define RAISED_FROM(seconds) "'drain.ticdc.dev/former-grace-period-seconds':'" seconds "'"
+
+static void an_exit_timer_needs_the_annotation_the_hook_and_its_own_processes(void **state)
+{
+	static const struct {
+		const char *json;
+		bool is_grace_raised, has_exit_timer;
+	} cases[] = {
+		{HOOKED(RAISED_FROM("30"), "", "exit-within="), true, true},
+		{HOOKED(RAISED_FROM("0"), "'shareProcessNamespace':false,", "exit-within="), true, true},
+		{HOOKED("", "", "exit-within="), false, false},
+		{HOOKED(RAISED_FROM("soon"), "", "exit-within="), false, false},
+		{HOOKED(RAISED_FROM("30"), "", "curl"), true, false},
+		{HOOKED(RAISED_FROM("30"), "'hostPID':true,", "exit-within="), true, false},
+		{HOOKED(RAISED_FROM("30"), "'shareProcessNamespace':true,", "exit-within="), true, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = read_pod(cases[i].json);
+
+		if (pod.is_grace_raised != cases[i].is_grace_raised || pod.has_exit_timer != cases[i].has_exit_timer)
+			fail_msg("%s", cases[i].json);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -346,6 +375,7 @@ int main(void)
 		cmocka_unit_test(a_node_is_lost_if_the_control_plane_has_marked_the_pod),
 		cmocka_unit_test(a_pod_that_does_not_always_restart_is_meant_to_end),
 		cmocka_unit_test(the_grace_periods_from_before_the_sidecar_are_read),
+		cmocka_unit_test(an_exit_timer_needs_the_annotation_the_hook_and_its_own_processes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -468,6 +468,40 @@ static void neither_a_late_hook_nor_a_late_helper_extends_the_limit(void **state
 	assert_int_equal(termination.until_ms, 21000);
 }
 
+static void only_a_deleted_pod_whose_grace_was_raised_gets_a_time_to_exit(void **state)
+{
+	static const struct {
+		const char *what;
+		bool is_seen, is_deleted, is_raised;
+		int64_t former_s, reserve_s, within_s;
+	} cases[] = {
+		{"the former period", true, true, true, 45, 30, 45},
+		{"the reserve", true, true, true, 30, 600, 600},
+		{"the kubelet's minimum", true, true, true, 0, 0, 2},
+		{"the user's own period", true, true, false, 30, 30, 0},
+		{"both hooks were run by hand", true, false, true, 30, 30, 0},
+		{"the deletion was not seen", false, true, true, 30, 30, 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pod pod = {.deletion_deadline_wall_ms = cases[i].is_deleted,
+				     .grace_ms = 600000,
+				     .former_grace_ms = cases[i].former_s * 1000,
+				     .is_grace_raised = cases[i].is_raised};
+		const struct td_kube_object object = {.name = "ticdc-1", .value = &pod};
+		const struct td_config *config = config_with(cases[i].reserve_s);
+		struct td_termination termination = {0};
+
+		td_termination_update(&termination, cases[i].is_seen ? &object : NULL, 500, 500, config, 1000);
+		/* A forced deletion then removes the object. */
+		td_termination_update(&termination, NULL, 500, 500, config, 2000);
+		assert_true(termination.is_terminating);
+		if (termination.exit_within_ms != cases[i].within_s * 1000)
+			fail_msg("%s", cases[i].what);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -489,6 +523,7 @@ int main(void)
 		cmocka_unit_test(a_goal_with_any_difference_is_another_one),
 		cmocka_unit_test(max_drain_seconds_limit_each_kind_of_stop),
 		cmocka_unit_test(neither_a_late_hook_nor_a_late_helper_extends_the_limit),
+		cmocka_unit_test(only_a_deleted_pod_whose_grace_was_raised_gets_a_time_to_exit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
