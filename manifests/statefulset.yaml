@@ -1,6 +1,8 @@
 # Three TiCDC captures with the sidecar. docs/sidecar-alone.md has the steps.
 # For your own StatefulSet, copy each entry that has the comment "drain:", with all that is nested in it.
 # For a new StatefulSet, set the sidecar's image and PD's address, and enable podManagementPolicy.
+# For a new installation, also enable the lines that begin with "#timer", if TiCDC's image has sh. They end a TiCDC that hangs after SIGTERM.
+# They are comments because enabling them replaces the pods of an existing installation.
 apiVersion: v1
 kind: Service
 metadata:
@@ -29,6 +31,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/component: ticdc # the sidecar's --pod-selector must match the pod's labels
+      #timer annotations:
+      #timer   drain.ticdc.dev/former-grace-period-seconds: "30" # drain: TiCDC's time to exit after SIGTERM
     spec:
       serviceAccountName: ticdc-drain # drain: see rbac.yaml
       terminationGracePeriodSeconds: 600 # drain: time for moving the work, and for TiCDC's own shutdown
@@ -94,8 +98,44 @@ spec:
           lifecycle:
             preStop: # drain: waits until the capture is empty
               exec:
-                command: [curl, -qsSf, --noproxy, localhost, --connect-timeout, "3", --speed-limit, "1", --speed-time, "15",
-                          --retry, "60", --retry-delay, "1", --retry-all-errors, "http://localhost:8321/stop"]
+                command:
+                  #timer - sh
+                  #timer - -c
+                  #timer - |
+                  #timer   response=$("$@") || exit
+                  #timer   marker='
+                  #timer   exit-within='
+                  #timer   case $response in *"$marker"*) ;; *) exit 0 ;; esac
+                  #timer   seconds=${response##*"$marker"}
+                  #timer   [ /proc/1/root -ef / ] || exit 0
+                  #timer   for process in /proc/[0-9]*; do
+                  #timer     (
+                  #timer       cd "$process" || exit
+                  #timer       read -r name <./comm
+                  #timer       read -r args <./cmdline
+                  #timer       case $name:${args%%--*} in cdc:cdcserver* | cdc:*/cdcserver*) ;; *) exit ;; esac
+                  #timer       sleep "$seconds" || exit
+                  #timer       [ root -ef / ] || exit
+                  #timer       case $process in /proc/1) kill -ABRT 1 ;; *) kill -KILL "${process#/proc/}" ;; esac
+                  #timer     ) </dev/null >/dev/null 2>&1 &
+                  #timer   done
+                  #timer - hook
+                  - curl
+                  - -qsSf
+                  - --noproxy
+                  - localhost
+                  - --connect-timeout
+                  - "3"
+                  - --speed-limit
+                  - "1"
+                  - --speed-time
+                  - "15"
+                  - --retry
+                  - "60"
+                  - --retry-delay
+                  - "1"
+                  - --retry-all-errors
+                  - http://localhost:8321/stop
       volumes:
         - name: ticdc-drain-settings # drain: for a settings file. The ConfigMap need not exist
           configMap: {name: ticdc-drain, optional: true, items: [{key: settings.yaml, path: settings.yaml}]}

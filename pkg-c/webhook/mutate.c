@@ -22,6 +22,8 @@
 #define ANNOTATION_LEFT_OUT "drain.ticdc.dev/left-out"
 #define ANNOTATION_FORMER_GRACE "drain.ticdc.dev/former-grace-period-seconds"
 #define ANNOTATION_MIRROR "kubernetes.io/config.mirror"
+/* In a SidecarTemplate, the script that adds the exit timer to the hook. */
+#define ANNOTATION_EXIT_TIMER "drain.ticdc.dev/exit-timer"
 
 /* In the command of the preStop hook, this placeholder is replaced by the pod's
  * "namespace/name". */
@@ -45,6 +47,8 @@
 static const char *const container_lists[] = {"spec.containers", "spec.initContainers"};
 /* The probes whose failure makes the kubelet restart a container. */
 static const char *const restarting_probes[] = {"livenessProbe", "startupProbe"};
+static const char *const shells[] = {"sh",   "/bin/sh",	  "/usr/bin/sh",
+				     "bash", "/bin/bash", "/usr/bin/bash"};
 
 /* Returns the named member of parent, borrowed. A missing member is first set to create(). */
 static json_t *ensure_member(json_t *parent, const char *name, json_t *(*create)(void))
@@ -54,9 +58,9 @@ static json_t *ensure_member(json_t *parent, const char *name, json_t *(*create)
 	return json_object_get(parent, name);
 }
 
-static const char *get_annotation(const json_t *pod, const char *key)
+static const char *get_annotation(const json_t *object, const char *key)
 {
-	return td_json_get_map_value(pod, "metadata.annotations", key);
+	return td_json_get_map_value(object, "metadata.annotations", key);
 }
 
 static void annotate(json_t *pod, const char *key, const char *value)
@@ -177,6 +181,20 @@ static bool is_refused(const json_t *template, const json_t *pod)
 
 /* ---- Injecting the sidecar ---- */
 
+/* Returns the grace period of a pod or a SidecarTemplate. */
+static int64_t grace_period_s(const json_t *object)
+{
+	int64_t seconds = DEFAULT_GRACE_S;
+
+	(void)td_json_get_int(object, "spec." GRACE_FIELD, &seconds);
+	return seconds;
+}
+
+static bool needs_more_grace(const json_t *pod, const json_t *template)
+{
+	return grace_period_s(pod) < grace_period_s(template);
+}
+
 /* Returns a copy of one argument of the preStop hook's command, in which each $(POD) is replaced by
  * the pod's "namespace/name". */
 static json_t *expand_argument(const char *argument, const struct td_mutate_request *request)
@@ -198,9 +216,42 @@ static json_t *expand_argument(const char *argument, const struct td_mutate_requ
 	return expanded;
 }
 
+/* Returns the program of the container's command at this path if it is a shell, or else NULL. */
+static const char *shell_of(const json_t *container, const char *path)
+{
+	const json_t *command = td_json_get_path(container, path);
+	const char *program = json_string_value(json_array_get(command, 0));
+
+	for (size_t i = 0; program && i < ARRAY_SIZE(shells); i++)
+		if (strcmp(program, shells[i]) == 0)
+			return shells[i];
+	return NULL;
+}
+
+/* Returns the shell that the container already relies on, or NULL. TiDB Operator v1 starts TiCDC
+ * with a shell, and v2 runs its own preStop hook with a shell. */
+static const char *find_shell(const json_t *container)
+{
+	const char *shell = shell_of(container, "command");
+
+	return shell ? shell : shell_of(container, "lifecycle.preStop.exec.command");
+}
+
+/* Returns the words before the hook's command that add the exit timer. A pod that shows no shell
+ * gets none, because a hook that cannot start would cost it the drain. */
+static json_t *new_exit_timer(const json_t *pod, const json_t *template)
+{
+	const char *script = get_annotation(template, ANNOTATION_EXIT_TIMER);
+	const char *shell = find_shell(ticdc_container(pod, template));
+
+	if (!script || !script[0] || !shell || !needs_more_grace(pod, template))
+		return json_array();
+	return json_pack("[ssss]", shell, "-c", script, "hook");
+}
+
 static void add_hook(json_t *pod, const json_t *template, const struct td_mutate_request *request)
 {
-	json_t *command = json_array();
+	json_t *command = new_exit_timer(pod, template);
 	const json_t *item;
 	size_t i;
 
@@ -240,17 +291,13 @@ static void add_sidecar(json_t *pod, const json_t *template)
 static void raise_grace_period(json_t *pod, const json_t *template)
 {
 	json_t *spec = td_json_get_path(pod, "spec");
-	int64_t former_s = DEFAULT_GRACE_S;
-	int64_t wanted_s = 0;
 	char former[24];
 
-	(void)td_json_get_int(spec, GRACE_FIELD, &former_s);
-	(void)td_json_get_int(template, "spec." GRACE_FIELD, &wanted_s);
-	if (former_s >= wanted_s)
+	if (!needs_more_grace(pod, template))
 		return;
-	td_snprintf_utf8(former, sizeof(former), "%" PRId64, former_s);
+	td_snprintf_utf8(former, sizeof(former), "%" PRId64, grace_period_s(pod));
 	annotate(pod, ANNOTATION_FORMER_GRACE, former);
-	(void)json_object_set_new(spec, GRACE_FIELD, json_integer(wanted_s));
+	(void)json_object_set_new(spec, GRACE_FIELD, json_integer(grace_period_s(template)));
 }
 
 /* Merges a list of the template's spec, such as volumes, into the pod's. If both have an item of

@@ -305,6 +305,40 @@ static void update_keeps_the_immutable_fields(void **state)
 	json_decref(old);
 }
 
+#define TICDC_WITH(members) "{'spec': {'containers': [{'name': 'ticdc', " members "}]}}"
+#define OWN_HOOK(program) "'lifecycle': {'preStop': {'exec': {'command': ['" program "']}}}"
+#define TIMER(script) "'metadata': {'annotations': {'drain.ticdc.dev/exit-timer': '" script "'}}"
+#define PLAIN "['curl', 'ns/p-0 ns/p-0']"
+#define TIMED(shell) "['" shell "', '-c', 'text', 'hook', 'curl', 'ns/p-0 ns/p-0']"
+
+static void exit_timer_runs_in_the_shell_that_the_pod_shows(void **state)
+{
+	static const char timer[] = "{" TIMER("text") "}";
+	static const struct {
+		const char *pod, *template, *hook;
+	} cases[] = {
+		{TICDC_WITH("'command': ['/bin/sh', '-c', 'exec /cdc server']"), timer, TIMED("/bin/sh")},
+		{TICDC_WITH("'command': ['/cdc', 'server'], " OWN_HOOK("/bin/sh")), timer, TIMED("/bin/sh")},
+		{TICDC_WITH("'command': ['bash'], " OWN_HOOK("sh")), timer, TIMED("bash")},
+		{TICDC_WITH("'command': ['/cdc', 'sh'], " OWN_HOOK("/flush")), timer, PLAIN},
+		{TICDC_WITH("'args': ['sh']"), timer, PLAIN},
+		{"{'spec': {'containers': [{'name': 'log', 'command': ['sh']}, {'name': 'ticdc'}]}}", timer, PLAIN},
+		{TICDC_WITH("'command': ['sh']"), "{}", PLAIN},
+		{TICDC_WITH("'command': ['sh']"), "{" TIMER("") "}", PLAIN},
+		{TICDC_WITH("'command': ['sh']"), "{" TIMER("text") ", 'spec': {'terminationGracePeriodSeconds': 30}}",
+		 PLAIN},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *pod = new_pod(cases[i].pod);
+
+		assert_int_equal(create(pod, cases[i].template, &real), TD_MUTATION_INJECTED);
+		assert_json(td_json_get_path(container(pod, "ticdc"), "lifecycle.preStop.exec.command"), cases[i].hook);
+		json_decref(pod);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -318,6 +352,7 @@ int main(void)
 		cmocka_unit_test(probe_of_a_later_injector_keeps_it_too),
 		cmocka_unit_test(former_grace_period_that_is_no_number_is_ignored),
 		cmocka_unit_test(update_keeps_the_immutable_fields),
+		cmocka_unit_test(exit_timer_runs_in_the_shell_that_the_pod_shows),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
