@@ -6,6 +6,7 @@ import os
 import signal
 import time
 
+import lost_rows
 from harness import Cluster, wait_for
 
 WORK = ("maintainers", "dispatchers", "triggers", "preparing")
@@ -16,12 +17,14 @@ QUICK_BALANCE = ("--balance-ms", "2000")  # classic: a restarted capture gets ta
 
 @contextlib.contextmanager
 def cluster_of(family, early_allowed=False, kind=Cluster, **options):
-    """A Cluster; at its end nothing may have been released early, and no sanitizer may have complained."""
+    """A Cluster; at its end nothing may have been released early, no rows may have been put at risk, and no sanitizer may have complained."""
     cluster = kind(family, **options)
     try:
         yield cluster
         early = cluster.early_releases()
         assert early_allowed or not early, f"early release: {early}"
+        provoked = lost_rows.provoked(cluster)
+        assert not provoked, f"ticdc-drain restarted a maintainer beside a table that cannot close: {provoked}"
     except BaseException:
         cluster.keep = True
         raise

@@ -7,7 +7,8 @@
     python3 tests/e2e/run.py --valgrind        one full drain with every sidecar under valgrind
 
 After each scenario, besides its own claims: no capture was told to stop while it held work (unless the scenario is about a
-release by policy), and no sanitizer said a word. The logs of a scenario that fails stay in its temporary directory, whose name is
+release by policy), no rows were put at risk (lost_rows.py), and no sanitizer said a word.
+The logs of a scenario that fails stay in its temporary directory, whose name is
 printed; with KEEP=1 those of every scenario.
 PARALLEL=n: how many at a time.
 """

@@ -49,6 +49,8 @@ class _Handler(BaseHTTPRequestHandler):
         found = routes.match(self._cluster, request)
         with self._cluster.lock:
             self._cluster.judge.request(self._capture.address, found[0] if found else "other")
+            if request.path == "/metrics":
+                self._cluster.restarts.note_metrics_request(self._capture)
         response = routes.serve(self._cluster, self._capture, request)
         if response.action == "hang":
             self._hang(response.fault)

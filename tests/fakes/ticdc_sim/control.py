@@ -7,7 +7,7 @@ import json
 from http.server import BaseHTTPRequestHandler
 from urllib.parse import urlsplit
 
-from . import faults, incidents
+from . import faults, incidents, stalls
 
 
 def serve_connection(sock, cluster):
@@ -62,6 +62,8 @@ def set_fault(cluster, fault):
         incidents.at_once(cluster, fault)
     elif enabled == (name != "basic_placement"):  # the one knob that is on by default, so its fault is to be off
         cluster.faults.add(fault)
+        if name == "connection_hangs" and fault.get("ago_ms"):
+            stalls.backdate(cluster, fault)
     else:
         cluster.faults.remove(name)
     return {}
@@ -100,7 +102,7 @@ class _Handler(BaseHTTPRequestHandler):
         if call == ("GET", "/sim/work"):
             return work(cluster)
         if call == ("GET", "/sim/judge"):
-            return cluster.judge.report()
+            return {**cluster.judge.report(), "impending_restarts": cluster.restarts.impending()}
         if call == ("GET", "/sim/costs"):
             return cluster.judge.costs()
         if call == ("GET", "/sim/fault"):

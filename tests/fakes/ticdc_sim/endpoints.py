@@ -227,6 +227,8 @@ def _begin_move_table(cluster, capture, request, changefeed_id, table_id, wait):
     running = cluster.span_operators.get(span.key)
     if not running:
         return cluster.move_span(changefeed, span, destination), False
+    if running.kind == "remove":
+        raise errors.operator_is_nil("unexpected existing operator type: remove")
     if running.kind == "add" and not wait:
         raise errors.operator_is_nil("add operator is running")
     return running, running.kind == "add"
@@ -243,8 +245,11 @@ def move_maintainer(cluster, capture, request, changefeed_id):
         running = cluster.maintainer_operators.get(changefeed_id)
         if running or not changefeed.running():
             raise errors.operator_is_nil("the changefeed is stopped or has an operator")
-        operator = None if changefeed.maintainer == destination.id else cluster.move_maintainer(changefeed, destination)
-    if operator and wait:
+        if changefeed.maintainer == destination.id:
+            return answer({})
+        cluster.restarts.note_move_request(changefeed)
+        operator = cluster.move_maintainer(changefeed, destination)
+    if wait:
         _wait_for(cluster, capture, operator)
     return answer({})
 
@@ -299,6 +304,7 @@ def process_metrics(cluster, capture, request):
         fault = cluster.faults.take("metrics_fail", capture)
         if fault:
             return Response(fault.get("status", 500), b"An error has occurred while serving metrics", "text/plain; charset=utf-8")
+        cluster.restarts.note_metrics_response(capture)
         return Response(200, metrics.render(cluster, capture), "text/plain; version=0.0.4; charset=utf-8; escaping=underscores")
 
 

@@ -46,8 +46,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "rest": {"changefeed", "state", "ms"},  # at once as well: stopped or finished, while its dispatchers close for so long
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
-    "sink_hangs": {"changefeeds"},  # it takes nothing, and says no error: their checkpoints stand still
-    "connection_hangs": {"changefeeds"},  # this and the next two: see stalls.py
+    "sink_hangs": {"changefeeds"},  # it takes nothing, and says no error: their checkpoints stand still, but their tables can close
+    "connection_hangs": {"changefeeds", "ago_ms"},  # this and the next two: see stalls.py
     "queue_blocks": {"changefeeds"},
     "exits_late": {"ms"},
     "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py

@@ -4,9 +4,10 @@ Claims: vector series appear with their first use and stay at 0; the broker gaug
 ticdc_event_service_dispatcher_count drifts negative, because triggers are decremented and never incremented. The histograms are noise.
 """
 
+from collections import Counter
 from decimal import Decimal
 
-from . import closing, stalls
+from . import closing, own_checkpoints
 
 _OLD_NAMES = {
     "ticdc_dispatchermanager_table_dispatcher_count": "ticdc_dispatchermanager_table_event_dispatcher_count",
@@ -92,9 +93,10 @@ def _dispatchers(cluster, capture):
     yield ("ticdc_ddl_exec_running", "gauge", "Total count of running ddl.",
            [("", labels(cf.id), int(closing.runs_ddl(cluster, cf, capture))) for cf in running])
     tables, triggers = _counts(capture.dispatchers, 2), _counts(capture.triggers, 1)
+    checkpoints = {cf.id: _NO_CHECKPOINT for cf in running}
+    checkpoints.update((name, float(int(ms) << 18)) for name, ms in own_checkpoints.of(cluster, capture).items())
     yield ("ticdc_dispatchermanager_checkpoint_ts", "gauge", "The checkpoint of a changefeed's dispatchers here",
-           [("", labels(cf.id), float(int(stalls.local_checkpoint_ms(cluster, cf)) << 18) if (cf.id, 0) in tables else _NO_CHECKPOINT)
-            for cf in running])
+           [("", labels(name), tso) for name, tso in checkpoints.items()])
     kinds = [(cf.id, mode) for cf in running for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
     yield ("ticdc_dispatchermanager_table_dispatcher_count", "gauge", "The number of table event dispatchers",
            _by_type(kinds + [k for k in tables if k not in kinds] + crowd, tables))
@@ -105,11 +107,11 @@ def _dispatchers(cluster, capture):
 
 
 def _moves(cluster, capture):
-    """claim_a_maintainer_counts_its_unfinished_moves. TiCDC exports a series only from its first move on."""
-    moves = _counts([op.span.key for op in cluster.span_operators.values() if op.kind == "move"], 2)
+    """claim_a_maintainer_counts_its_unfinished_moves. TiCDC exports a series only from its first operator on."""
+    unfinished = Counter((op.changefeed.id, op.span.mode, op.kind) for op in cluster.span_operators.values())
     yield ("ticdc_maintainer_created_count", "gauge", "number of created operators",
-           [("", {**labels(cf.id), "mode": _MODES[mode], "type": "move"}, moves.get((cf.id, mode), 0))
-            for cf in cluster.changefeeds.values() if cf.id in capture.maintainers for mode in cf.modes])
+           [("", {**labels(cf.id), "mode": _MODES[mode], "type": kind}, unfinished[cf.id, mode, kind])
+            for cf in cluster.changefeeds.values() if cf.id in capture.maintainers for mode, kind in sorted(cf.operator_kinds)])
 
 
 def _counts(keys, mode_at):

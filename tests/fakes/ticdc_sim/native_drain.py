@@ -85,6 +85,7 @@ class NativeDrain:
         self._completed = None
         self.session = _Session(target, self._epoch, tracked, self._cluster.now())
         self._cluster.judge.event("session_start", target=target.id, epoch=self._epoch, tracked=len(tracked))
+        self._cluster.restarts.note_drain_request(target)
         self._broadcast()
 
     def remaining(self):
@@ -142,6 +143,7 @@ class NativeDrain:
             if running >= _MAINTAINERS_MAX or not nodes:
                 return
             if changefeed.maintainer == session.target.id and changefeed.running() and cluster.replicating(changefeed):
+                cluster.restarts.note_drained_maintainer(changefeed, session.target)
                 cluster.move_maintainer(changefeed, cluster.least_maintainers(nodes))
                 running += 1
 

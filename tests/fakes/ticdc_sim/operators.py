@@ -3,7 +3,8 @@
 A move: the origin stops, the belief changes to the destination, the destination is created later. For a maintainer, bootstrap comes
 later still. Until then the closed maintainer lists its tables and refuses their moves (QuiesceExcept in maintainer_controller.go), and then
 its successor lists only some. A maintainer can also stay when it is asked to leave (closing.py).
-A destination that leaves before the origin stopped ends the move where it was; after that the work is absent.
+If the destination leaves, the work is absent once the origin has stopped (OnNodeRemove in operator_move.go). Only a maintainer that has not
+stopped yet stays where it was.
 A process that is dead but still holds its key does not answer, so an operator waits for it.
 
 A table stands still for all of its move: the origin is told to stop first, and takes half of move_ms to close it. The move ends
@@ -12,6 +13,7 @@ Until then it holds the checkpoint at the origin's last report.
 See claim_a_native_move_stops_the_table_before_it_arrives.
 """
 
+import copy
 import zlib
 
 from . import closing
@@ -34,6 +36,7 @@ class SpanOperator:
         self.kind = "move" if span.node else "add"
         self.origin = span.node
         self.destination = destination.id
+        self.began_ms = cluster.unix_ms()
         now = cluster.now()
         self._stop_ms = now + cluster.durations.move_ms * 0.5
         self._create_ms = now + cluster.durations.move_ms
@@ -53,19 +56,30 @@ class SpanOperator:
 
     def step(self, now):
         """True when over, however it ended."""
-        return self._create(now) if self.stopped else self._stop(now)
+        if self.stopped:
+            return self._create(now)
+        if self.close(now):
+            self.span.node = self.destination
+        return False
+
+    def as_removal(self):
+        """Returns an operator that goes on closing the table, and then leaves it absent."""
+        removal = copy.copy(self)
+        removal.kind, removal.destination = "remove", ""
+        return removal
+
+    def close(self, now):
+        """Does the origin's part, which needs no maintainer. True when the table has closed."""
+        self._stop(now)
+        return self.stopped
 
     def _stop(self, now):
-        origin, destination = self.cluster.registered(self.origin), self.cluster.registered(self.destination)
-        if not destination:
-            return True
+        origin = self.cluster.registered(self.origin)
         if now < self._stop_ms or (origin and not origin.up):
-            return False
+            return
         if origin:
             origin.drop_dispatcher(self.span.key, self.cluster.broker_end_ms(origin))
         self.stopped = True
-        self.span.node = self.destination
-        return False
 
     def _create(self, now):
         destination = self.cluster.registered(self.destination)

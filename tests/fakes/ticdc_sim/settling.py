@@ -6,7 +6,7 @@ dead process that still holds its key blocks both.
 
 from collections import Counter
 
-from . import classic, closing, incidents, stalls
+from . import classic, closing, incidents, own_checkpoints, stalls
 
 _LAG_MS = 400
 _CATCH_UP_MS = 2000  # in each look, 200 ms apart: what was missed is replicated ten times as fast as time passes
@@ -46,6 +46,7 @@ def bootstrap_maintainers(cluster, now):
             continue
         if node and not changefeed.bootstrapped and changefeed.id in node.maintainers and now >= changefeed.bootstrap_ms:
             changefeed.adopt_truth(members)
+            cluster.restarts.note_start(changefeed, cluster.removals.restore(changefeed))
 
 
 def take_over(cluster):
@@ -94,11 +95,15 @@ def look_at_homes(cluster):
         if changefeed.redo:
             changefeed.redo.step(cluster, moving)
     homeless = {key for key in wanted if not homes[key]}
-    absent = {key[0] for key in homeless - moving.keys()}
-    absent.update(cluster.faults.changefeeds("sink_hangs", "sink_fails"), closing.stalled(cluster), stalls.stalled(cluster))
+    waiting = {key[0] for key in homeless - moving.keys()} | stalls.stalled(cluster)  # for a part of their work
+    halted = cluster.faults.changefeeds("sink_hangs", "sink_fails") | closing.stalled(cluster)
     if classic.is_halted(cluster):
-        absent.update(cluster.changefeeds)
-    _advance_checkpoints(cluster, {cf.id for cf in running} - absent, _CATCH_UP_MS, moving.values())
+        halted.update(cluster.changefeeds)
+    before = {cf.id: cf.checkpoint_ms for cf in running}
+    upstream_ms = cluster.unix_ms() - _LAG_MS
+    _advance_checkpoints(cluster, before.keys() - waiting - halted, _CATCH_UP_MS, moving.values())
+    advancing = {cf.id for cf in running if cf.checkpoint_ms > before[cf.id]}
+    own_checkpoints.step(cluster, waiting - halted, advancing, upstream_ms)
     _advance_checkpoints(cluster, closing.creeping(cluster), most_ms=1)
     cluster.judge.replication([key for key in homeless | moving.keys() if key[1:] in cluster.changefeeds[key[0]].spans],
                               max((cluster.unix_ms() - cf.checkpoint_ms for cf in running), default=0))

@@ -1,7 +1,8 @@
 """Stalls whose cause is in one process, so that its end cures them. Each fault names that process as its capture.
 
 - connection_hangs: the process cannot flush the rows of these changefeeds. Their checkpoints stand still while it has
-  tables of them. Those cannot leave, because a table closes only after its rows are flushed.
+  tables of them. Those cannot leave, because a table closes only after its rows are flushed. With `ago_ms`, the
+  hang began that much earlier, which spares a test the wait.
 - queue_blocks: the process waits for a sink to open, which blocks a control queue that these changefeeds share
   (dispatcher_orchestrator.go). A new maintainer of theirs cannot start. Their rows flow, but no table moves.
 - exits_late: after SIGTERM the process stops its tables and gives up its office, but stays registered for `ms`.
@@ -28,18 +29,27 @@ def cannot_start(cluster, changefeed):
                                                for capture in cluster.captures)
 
 
+def hung_in(cluster, capture):
+    """Returns the changefeeds that have a table in this process whose rows it cannot flush."""
+    return {name for name in _named(cluster, "connection_hangs", capture)
+            if any(key[0] == name for key in capture.dispatchers)}
+
+
 def stalled(cluster):
     """Returns the changefeeds whose checkpoints stand still for these faults."""
-    hung = {name for capture in cluster.captures for name in _named(cluster, "connection_hangs", capture)
-            if any(key[0] == name for key in capture.dispatchers)}
+    hung = {name for capture in cluster.captures for name in hung_in(cluster, capture)}
     return hung | {changefeed.id for changefeed in cluster.changefeeds.values() if cannot_start(cluster, changefeed)}
 
 
 def local_checkpoint_ms(cluster, changefeed):
-    """Returns how far the tables that stay in their processes have replicated."""
-    if cannot_start(cluster, changefeed):
-        return cluster.unix_ms()
-    return min(cluster.unix_ms(), changefeed.checkpoint_ms + changefeed.held_ms)
+    """Returns how far the tables that stay in healthy processes have replicated."""
+    return min(cluster.unix_ms(), max(changefeed.ahead_ms, changefeed.checkpoint_ms + changefeed.held_ms))
+
+
+def backdate(cluster, fault):
+    """Sets the checkpoints back to when the connection began to hang."""
+    for name in fault["changefeeds"]:
+        cluster.changefeeds[name].checkpoint_ms = cluster.unix_ms() - fault["ago_ms"]
 
 
 def exit_delay_ms(cluster, capture):

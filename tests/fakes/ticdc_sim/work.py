@@ -51,6 +51,8 @@ class Changefeed:
                       for mode in self.modes for table, count in parts.items() for part in range(count)}
         self.checkpoint_ms = int(created * 1000)  # all before is replicated
         self.held_ms = 0  # by how much its moving tables hold the checkpoint back, while its other tables replicate
+        self.ahead_ms = 0  # how far its healthy tables are while the checkpoint is behind them, or 0: see own_checkpoints.py
+        self.operator_kinds = set()  # (mode, kind) of the operators that its maintainer has had
         self.report = None  # (epoch, dispatchers on the target, moves off it): the maintainer's last status about a drain
         self.drain_limit = None  # (epoch, {mode: concurrent moves})
 
@@ -76,4 +78,5 @@ class Changefeed:
         """Bootstrap: every node told what it runs for this changefeed."""
         for span in self.spans.values():
             span.node = next((c.id for c in captures if span.key in c.dispatchers), "")
+        self.operator_kinds.clear()
         self.bootstrapped = True

@@ -1,0 +1,40 @@
+"""How far the dispatchers of one process have replicated, in the new architecture. Times are unix milliseconds.
+
+It is the minimum over a changefeed's dispatchers there, with table 0 and the tables that still scan, and without redo
+dispatchers (aggregateDispatcherHeartbeats in dispatcher_manager.go). So it advances in a healthy process while another
+process holds the changefeed's checkpoint back. A paused changefeed keeps it until its dispatchers have closed.
+"""
+
+from . import stalls
+
+_CURRENT_MS = 3000  # tables with at most this lag keep up with the upstream
+
+
+def of(cluster, capture):
+    """Returns {changefeed id: checkpoint} for the changefeeds that have dispatchers in this process."""
+    names = {name for name, _, mode, _ in capture.dispatchers if not mode} | {name for name, _ in capture.triggers}
+    hung = stalls.hung_in(cluster, capture)
+    found = {name: changefeed.checkpoint_ms if name in hung else stalls.local_checkpoint_ms(cluster, changefeed)
+             for name, changefeed in cluster.changefeeds.items() if name in names}
+    for key, operator in cluster.span_operators.items():
+        is_scanning_here = operator.destination == capture.id and key in capture.dispatchers
+        if is_scanning_here and not operator.span.mode:
+            start_ms = max(operator.reported_ms, operator.changefeed.checkpoint_ms)
+            found[key[0]] = min(found[key[0]], start_ms)
+    return found
+
+
+def step(cluster, waiting, advancing, upstream_ms):
+    """Lets healthy tables run ahead of their changefeed's checkpoint, until that has caught up.
+
+    waiting: the changefeeds whose checkpoints wait for only a part of their work. advancing: those that have advanced.
+    """
+    sick = stalls.stalled(cluster)
+    for name, changefeed in cluster.changefeeds.items():
+        is_current = upstream_ms - stalls.local_checkpoint_ms(cluster, changefeed) <= _CURRENT_MS
+        runs_ahead = name in waiting and (is_current or name in sick)
+        catches_up = name in advancing and changefeed.ahead_ms
+        if runs_ahead or catches_up:
+            changefeed.ahead_ms = min(upstream_ms, changefeed.redo.position_ms()) if changefeed.redo else upstream_ms
+        if changefeed.checkpoint_ms >= changefeed.ahead_ms:
+            changefeed.ahead_ms = 0
