@@ -786,6 +786,49 @@ class PodTest(PodCase):
         self.assertEqual((self.first("exited")["code"], self.first("prestop-end")["code"]), (139, 137))
 
 
+class ExitTimerTest(PodCase):
+    WRAPPER = ["sh", "-c", "exit 9 # kube-sim must not run a script that looks for exit-within=", "hook"]
+    ARMS = ["echo", "Drained\nexit-within=30"]
+
+    def pod_with_hook(self, command):
+        self.pod([container("cdc", lifecycle={"preStop": {"exec": {"command": command}}})], grace=600)
+
+    def ignore_sigterm_after(self, command):
+        self.pod_with_hook(command)
+        self.control("cdc", "ignore-sigterm")
+        self.delete()
+        self.first("sigterm")
+
+    def assert_has_no_timer(self, command):
+        self.ignore_sigterm_after(command)
+        self.assert_comes_after(600, "sigkill")
+        self.assertEqual(self.timeline("exit-timer"), [])
+
+    def test_timer_ends_a_container_that_ignores_sigterm(self):
+        self.ignore_sigterm_after(self.WRAPPER + self.ARMS)
+        self.assert_comes_after(30, "exit-timer")
+        self.first("removed")
+
+    def test_timer_needs_the_wrapper(self):
+        self.assert_has_no_timer(self.ARMS)
+
+    def test_timer_needs_the_order(self):
+        self.assert_has_no_timer([*self.WRAPPER, "echo", "Drained"])
+
+    def test_timer_needs_a_hook_that_succeeds(self):
+        self.assert_has_no_timer([*self.WRAPPER, "sh", "-c", '"$@"; exit 1', "sh", *self.ARMS])
+
+    def test_timer_spares_a_successor(self):
+        self.pod_with_hook(self.WRAPPER + self.ARMS)
+        self.control("cdc", "liveness-kill")
+        self.first("exited")
+        self.eventually(lambda: self.kube.clock.move(0.125) or len(self.timeline("started")) == 2, "restart")
+        self.kube.clock.move(30)
+        self.delete()
+        self.first("removed")
+        self.assertEqual(self.timeline("exit-timer"), [])
+
+
 class RolloutTest(PodCase):
     """What a rollout meets: policies, budgets, quotas, new images, and what makes the pods."""
 

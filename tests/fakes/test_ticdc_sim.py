@@ -981,6 +981,15 @@ class Processes(unittest.TestCase):
             self.until(lambda: self.symptom(address) == symptom)
             self.assertIsNone(process.poll())
 
+    def test_a_deadlocked_capture_ignores_sigterm(self):
+        _, control_address = self.run_sim("cluster", "--family", "N1")
+        address = (f"127.{100 + os.getpid() % 100}.3.1", 8300)
+        process, name = self.run_sim("capture", "--control", control_address, "--listen", "%s:%d" % address)
+        self.json(control_address, "POST", "/sim/fault", {"name": "deadlock", "capture": name})
+        self.until(lambda: self.symptom(address) == "no response")
+        process.terminate()
+        self.assertRaises(subprocess.TimeoutExpired, process.wait, 1)
+
     def symptom(self, address):
         try:
             client = socket.create_connection(address, timeout=0.2)

@@ -159,6 +159,19 @@ class Maintainers(unittest.TestCase):
         self.assertIn(0, sim.table_ids())
 
 
+class Deadlocks(unittest.TestCase):
+    def test_its_work_stalls_until_the_process_is_killed_and_its_lease_has_ended(self):
+        sim = Native()
+        process = sim.cluster.by_address(sim.origin)
+        sim.fault("deadlock", capture=sim.origin)
+        sim.sleep(60)
+        self.assertIn(process.id, sim.listed())
+        self.assertGreater(sim.lag(HEALTHY), 60)
+        sim.cluster.lose_capture(process)
+        self.assertAlmostEqual(sim.took(lambda: process.id not in sim.listed()), 15000, delta=100)
+        sim.until(sim.has_recovered)
+
+
 class KafkaSinks(unittest.TestCase):
     def setUp(self):
         self.sim = test_ticdc_sim_classic.Classic((12, 12))

@@ -21,6 +21,7 @@ real API server too.
     garbage    deletes objects whose owner pod is gone
     processes  child processes that cannot outlive kube-sim
     container  one container: start, restart, preStop hook, stop
+    exit_timer the timer that TiCDC's hook leaves behind
     pod        one pod: start order, stop order, status
     kubelet    one worker per pod object; re-creates pods that ask for it
     makers     StatefulSets and TiCDCGroups, and their pods

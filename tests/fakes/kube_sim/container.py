@@ -21,6 +21,7 @@ import subprocess
 import threading
 import uuid
 
+from . import exit_timer
 from .store import rfc3339
 
 # Seconds; the kubelet has 10 s to 5 min. As there, the pause outlasts the 5 s that a helper waits for a restart.
@@ -232,6 +233,7 @@ class Container:
         command = self.spec.get("lifecycle", {}).get("preStop", {}).get("exec", {}).get("command")
         if not command:
             return
+        command, has_timer = exit_timer.unwrap(command)
         self._note("prestop-begin")
         try:
             with self.pod.changed:
@@ -243,11 +245,11 @@ class Container:
             self.pod.emit_event("Warning", "FailedPreStopHook", "PreStopHook failed")
             return
         done, abandoned = threading.Event(), threading.Event()
-        threading.Thread(target=self._follow_hook, args=(hook, done, abandoned), daemon=True).start()
+        threading.Thread(target=self._follow_hook, args=(hook, has_timer, done, abandoned), daemon=True).start()
         if not self.pod.wait(done.is_set, deadline):
             abandoned.set()
 
-    def _follow_hook(self, hook, done, abandoned):
+    def _follow_hook(self, hook, has_timer, done, abandoned):
         output = b""
 
         def copy_output():
@@ -261,13 +263,29 @@ class Container:
         copier.start()
         code = self.pod.processes.wait(hook)
         copier.join(1)  # a process that left the hook's group may hold the pipe open for ever
-        self._note("prestop-end", code=code, output=output.decode("utf-8", "replace"))
+        text = output.decode("utf-8", "replace")
+        if has_timer and code == 0:
+            self._arm_timer(exit_timer.seconds_in(text))
+        self._note("prestop-end", code=code, output=text)
         if code != 0 and not abandoned.is_set() and not self._hook_again_at:
             self.pod.emit_event("Warning", "FailedPreStopHook", "PreStopHook failed")
         with self.pod.changed:
             self.hook = None
             done.set()
             self.pod.changed.notify_all()
+
+    def _arm_timer(self, seconds):
+        """The timer ends with its container, so it spares a successor."""
+        if seconds is None:
+            return
+        process, due = self.process, self._clock.monotonic() + seconds
+
+        def run():
+            with self.pod.changed:
+                if not self.pod.wait(lambda: self.process is not process, lambda: due):
+                    self._signal(signal.SIGKILL, "exit-timer")
+
+        threading.Thread(target=run, daemon=True).start()
 
     # ---- telling ----
 

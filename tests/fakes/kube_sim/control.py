@@ -24,7 +24,7 @@
     POST   /sim/pods/NS/POD/CONTAINER/liveness-kill
     POST   /sim/pods/NS/POD/CONTAINER/restart         start an ended container although its pod terminates
 
-Timeline events: created started exited oom killed prestop-begin prestop-end sigterm sigkill liveness-kill delete-requested
+Timeline events: created started exited oom killed prestop-begin prestop-end sigterm sigkill exit-timer liveness-kill delete-requested
 kubelet-restart node-lost new-image removed recreated.
 """
 

@@ -19,6 +19,7 @@ class Capture:
         self.kill = kill  # ends the process that holds the socket
         self.disconnect = disconnect  # disconnect(how) takes that socket off the network; see incidents.LOSSES
         self.silent = False  # lost in a way that leaves requests without a response
+        self.deadlocked = False  # it is not up, but renews its lease
         self.awaits_work = False  # the balance has yet to give this new process its first tables
         self.responds_ms = 0.0  # its port is open from the start, but requests wait until then
         self.id = new_id(rng)

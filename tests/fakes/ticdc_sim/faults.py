@@ -42,6 +42,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "fence": set(),
     "lease_lost": set(),  # at once as well: it says Stopping, closes its tables, answers for up to a second, and ends
     "lose": {"how"},  # at once as well, and its container goes on running; how: one of incidents.LOSSES, default vanish
+    "deadlock": set(),  # at once as well: it does and answers nothing, ignores SIGTERM, and keeps its lease until it is killed
     "version": {"version"},  # at once as well: of this process, not of its successor. Three versions stop a classic owner: see classic.py
     "rest": {"changefeed", "state", "ms"},  # at once as well: stopped or finished, while its dispatchers close for so long
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together

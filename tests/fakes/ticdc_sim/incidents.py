@@ -8,8 +8,9 @@ from functools import partial
 from . import stalls
 from .capture import new_id
 
-AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "balance_together", "version")
-# vanish: its node is dead, and no packet gets a reply. freeze: the kernel still accepts connections. refuse: its port is closed.
+AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "deadlock", "balance_together", "version")
+# vanish: its node is dead, and no packet gets a reply. freeze: the kernel still accepts connections, and SIGTERM does nothing.
+# refuse: its port is closed.
 LOSSES = ("vanish", "freeze", "refuse")
 
 
@@ -48,6 +49,15 @@ def _lose(cluster, capture, how):
     capture.silent = how != "refuse"
     cluster.lose_capture(capture)
     capture.disconnect(how)
+
+
+def _deadlock(cluster, capture):
+    """It stays registered, so no other capture takes its work over."""
+    cluster.note_stop(capture, "deadlock")
+    capture.up = False
+    capture.silent = capture.deadlocked = True
+    capture.clear()
+    capture.disconnect("freeze")
 
 
 def _pause_etcd(cluster, ms):
@@ -102,7 +112,7 @@ def _change_id(cluster, capture):
     cluster.register_later(capture)
 
 
-_AT_ONCE = {"id_change": _change_id, "fence": _fence, "lease_lost": _lose_lease}
+_AT_ONCE = {"deadlock": _deadlock, "id_change": _change_id, "fence": _fence, "lease_lost": _lose_lease}
 
 
 def step(cluster, now):

@@ -76,7 +76,8 @@ class _Relay:
             self._plug = socket.socket()
             self._plug.setblocking(False)
             self._plug.connect_ex(self._listener.getsockname())
-        select.select([self._wakeup, self._session], [], [])
+        signals = [] if how == "freeze" else [self._wakeup]  # a frozen process handles none
+        select.select([*signals, self._session], [], [])
         return 1
 
     def _relay(self, client):
