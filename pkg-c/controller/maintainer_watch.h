@@ -1,4 +1,4 @@
-/* The controller's own look for a stuck maintainer (ticdc/stuck_probe.h) in the pod that it is to
+/* The controller's own look for a stuck maintainer (health/stuck_probe.h) in the pod that it is to
  * restart. It reads that pod's metrics for as long as TiCDC drains it and maintainers may remain.
  */
 #ifndef TD_CONTROLLER_MAINTAINER_WATCH_H
@@ -6,7 +6,7 @@
 
 #include "controller/plan/snapshot.h"
 #include "controller/queue/queue.h"
-#include "ticdc/stuck_probe.h"
+#include "health/stuck_probe.h"
 
 /* To initialize the struct, set `queue`, and zero the rest. */
 struct td_maintainer_watch {

@@ -9,7 +9,7 @@
 #include "controller/plan/history.h"
 #include "controller/queue/queue.h"
 #include "controller/plan/snapshot.h"
-#include "ticdc/checkpoints.h"
+#include "health/checkpoints.h"
 
 struct td_ticdc_probe;
 

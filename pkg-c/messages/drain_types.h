@@ -12,6 +12,11 @@
 #define TD_UNDRAINED_EFFECT                                                                        \
 	"Other pods resume any work that was left, so check the changefeeds' lag"
 
+/* What must come before any advice that stops a pod past the guard (coordinator/guard.h). */
+#define TD_SAFE_ORDER                                                                              \
+	"To lose no rows, first pause any stalled changefeed, or stop the sick pod first "         \
+	"(docs/operations.md#the-safe-order)"
+
 /* The way out for a terminating pod whose TiCDC may outlive SIGTERM. A kubelet that has begun to
  * stop a pod does not kill it sooner for a shorter grace period. The manual and the plugin have the
  * command, because the plugin lets no shell syntax from a message through. */

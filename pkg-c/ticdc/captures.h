@@ -21,6 +21,8 @@ struct td_probed_capture {
 	struct td_capture_status status;
 	/* The counts are set only for TD_PROBED_ALIVE, and only with the option `loads`. */
 	struct td_work_counts counts;
+	/* What earlier reads of its metrics have shown. Only health/peer_watch.h sets these. */
+	bool may_be_still, is_empty;
 };
 
 struct td_captures_probe_options {

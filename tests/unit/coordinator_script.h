@@ -25,6 +25,7 @@ struct script {
 	struct td_work_counts counts;
 	bool has_wave_tables;
 	const char *stuck_changefeed, *blocked_changefeed, *stalled_changefeeds;
+	struct td_capture_health health;
 	struct td_peers others;
 	struct td_peer_probe peers;
 	bool is_cut_off;   /* from the API server */
@@ -82,6 +83,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.has_wave_tables = s->has_wave_tables,
 		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
 		.stalled_changefeeds = s->stalled_changefeeds,
+		.health = s->health,
 		.peers = s->others,
 		.family = s->family,
 		.remaining = s->left,

@@ -351,11 +351,11 @@ static void a_predecessor_left_when_the_last_report_of_my_pods_name_says(void **
 	(void)state;
 	for (size_t i = 0; i < COUNT(drains); i++)
 		informer.objects[i] = (struct td_kube_object){.name = "a", .value = &drains[i]};
-	assert_int_equal(td_drainrequest_previous_pod_deleted_wall_ms(&informer, "ticdc-1", "u-1"), 20);
+	assert_int_equal(td_drainrequest_of_previous_pod(&informer, "ticdc-1", "u-1")->began_wall_ms, 20);
 	informer.objects[1].value = &request;
-	assert_int_equal(td_drainrequest_previous_pod_deleted_wall_ms(&informer, "ticdc-1", "u-1"), 10);
+	assert_int_equal(td_drainrequest_of_previous_pod(&informer, "ticdc-1", "u-1")->began_wall_ms, 10);
 	informer.count = 0;
-	assert_int_equal(td_drainrequest_previous_pod_deleted_wall_ms(&informer, "ticdc-1", "u-1"), 0);
+	assert_null(td_drainrequest_of_previous_pod(&informer, "ticdc-1", "u-1"));
 }
 
 /* By that id a sidecar that has just started again knows that the totals so far are those of its own process. */

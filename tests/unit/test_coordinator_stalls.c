@@ -24,7 +24,7 @@ static void the_wait_counts_from_when_work_last_left(void **state)
 
 static void other_waits_go_on_beside_stalled_work(void **state)
 {
-	enum { HOLD, REQUEST, QUEUED, NO_DESTINATION, PEER_EXITS_SLOWLY, METRICS_FAIL, CASES };
+	enum { HOLD, REQUEST, QUEUED, NO_DESTINATION, LISTS_FAIL, METRICS_FAIL, CASES };
 	struct script s;
 
 	(void)state;
@@ -36,7 +36,7 @@ static void other_waits_go_on_beside_stalled_work(void **state)
 		s.left = 1;
 		s.others.has_marked = i == QUEUED;
 		s.others.available = i != NO_DESTINATION;
-		s.others.has_unresponsive = i == PEER_EXITS_SLOWLY;
+		s.fails[TD_REQUEST_CHECKPOINTS] = i == LISTS_FAIL ? "500" : NULL;
 		s.others.starting = 1;
 		s.fails[TD_REQUEST_COUNTS] = i == METRICS_FAIL ? "500" : NULL;
 		script_want(&s);
@@ -145,18 +145,77 @@ static void an_owner_that_is_emptied_and_refilled_notices_the_recovery_too(void 
 	assert_in_range(s.now_ms - began_ms, 115000, 125000);
 }
 
-static void a_classic_pod_waits_for_the_scans_of_a_pod_that_has_gone(void **state)
+static void fall_behind(struct script *s, int64_t behind_ms)
+{
+	s->health = (struct td_capture_health){.slowest = "default/orders", .behind_ms = behind_ms};
+}
+
+static void the_clock_bounds_each_wait(void **state)
+{
+	enum { NATIVE, CLASSIC, NOT_BEGUN, OWNER, CASES };
+	struct script s;
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		script_begin(&s, i == CLASSIC ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE);
+		s.left = i == NOT_BEGUN ? 1 : 10;
+		if (i == OWNER)
+			delete_owner(&s);
+		else
+			script_delete(&s);
+		fall_behind(&s, 69000);
+		script_pass(&s, 100000);
+		assert_int_equal(s.core.ending, TD_ENDING_NONE);
+		fall_behind(&s, 70000);
+		script_pass(&s, 3100);
+		assert_int_equal(s.core.ending, TD_ENDING_FALLS_BEHIND);
+		fall_behind(&s, 0);
+		script_pass(&s, 10000);
+		assert_string_equal(td_core_stall(&s.core), "default/orders");
+	}
+}
+
+static void lists_that_fail_count_as_standing_still(void **state)
 {
 	struct script s;
 
 	(void)state;
-	script_begin(&s, TD_FAMILY_CLASSIC);
-	s.stalled_changefeeds = "default/orders";
-	s.goal.peers_terminating = 1;
+	script_begin(&s, TD_FAMILY_NATIVE);
 	script_drain(&s);
-	s.goal.peers_terminating = 0;
-	script_want(&s);
-	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 70000), 60000, 61000);
+	s.fails[TD_REQUEST_CHECKPOINTS] = "500";
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 80000), 70000, 76000);
+	assert_string_equal(td_core_stall(&s.core), "");
+	assert_string_equal(s.core.last_error, "");
+}
+
+static void a_sidecar_that_is_cut_off_leaves_its_helper_time(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.goal.has_other_writer = true;
+	script_drain(&s);
+	s.fails[TD_REQUEST_CHECKPOINTS] = "bad certificate";
+	s.fails[TD_REQUEST_STATUS] = "bad certificate";
+	s.fails[TD_REQUEST_COUNTS] = "bad certificate";
+	script_pass(&s, 200000);
+	assert_int_equal(s.core.ending, TD_ENDING_NONE);
+}
+
+static void the_last_pod_gets_time_to_drain_into_a_new_pod(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.others = (struct td_peers){.registered = true, .coordinator = "other", .starting = 1, .new_pod = "ticdc-1"};
+	script_delete(&s);
+	script_pass(&s, 1000);
+	fall_behind(&s, 70000);
+	script_pass(&s, 100000);
+	s.others.available = 1;
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 30000), 19000, 20100);
 }
 
 int main(void)
@@ -171,7 +230,10 @@ int main(void)
 		cmocka_unit_test(an_owner_lets_the_balancer_finish),
 		cmocka_unit_test(an_owner_resigns_after_a_recovery_only_if_its_moves_get_nowhere),
 		cmocka_unit_test(an_owner_that_is_emptied_and_refilled_notices_the_recovery_too),
-		cmocka_unit_test(a_classic_pod_waits_for_the_scans_of_a_pod_that_has_gone),
+		cmocka_unit_test(the_clock_bounds_each_wait),
+		cmocka_unit_test(lists_that_fail_count_as_standing_still),
+		cmocka_unit_test(a_sidecar_that_is_cut_off_leaves_its_helper_time),
+		cmocka_unit_test(the_last_pod_gets_time_to_drain_into_a_new_pod),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

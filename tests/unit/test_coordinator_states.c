@@ -509,6 +509,7 @@ static void no_drain_is_requested_beside_a_drained_terminating_pod(void **state)
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 	s.goal.peers_terminating = 0;
 	script_want(&s);
+	script_pass(&s, 20); /* the guard's reads */
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 1);
 }
 
@@ -1477,6 +1478,7 @@ static void a_restart_of_the_sidecar_adds_no_round(void **state)
 
 	(void)state;
 	begin_hand_off(&s);
+	script_pass(&s, 10); /* the guard's reads */
 	assert_int_equal(s.core.hand_off.begun, s.core.hand_off.rounds + 1);
 	td_core_snapshot(&s.core, &memory);
 	td_core_init(&s.core, &memory, s.now_ms);

@@ -177,6 +177,42 @@ static void a_successor_is_new_stays_and_has_neither_joined_nor_crashed(void **s
 	}
 }
 
+static void only_a_draining_or_terminating_pod_has_precedence(void **state)
+{
+	static const char stays[] = POD_AT(1, "");
+	static const char stops[] = POD_AT(1, STOPS_AT("10:00"));
+	static const struct {
+		const char *pod;
+		struct td_probed_capture peer;
+		unsigned precedence;
+	} cases[] = {
+		{stays, {.may_be_still = true}, 0},
+		{stays, {.status.liveness = TD_STOPPING}, 0},
+		{stays, {.status.liveness = TD_DRAINING, .is_empty = true}, 0},
+		{stays, {.status.liveness = TD_DRAINING}, TD_PRECEDENCE_DRAINING},
+		{stops, {.may_be_still = true}, TD_PRECEDENCE_STILL},
+		{stops, {.reachability = TD_PROBED_DOWN}, TD_PRECEDENCE_EXITING},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct td_probed_capture peer = cases[i].peer;
+		struct td_node node;
+		struct td_nodes nodes = {.at = &node};
+		struct cluster cluster;
+		struct td_peers peers;
+
+		peer.capture = (struct td_capture){.id = "peer", .address = "127.0.1.1:8300"};
+		cluster_start(&cluster, cases[i].pod, "", on_changed, NULL);
+		(void)cluster_run(&cluster, 100);
+		assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, false, &nodes,
+					       &peers));
+		assert_int_equal(peers.first_to_stop.precedence, cases[i].precedence);
+		assert_int_equal(peers.has_unfinished_drain, cases[i].precedence == TD_PRECEDENCE_DRAINING);
+		cluster_stop(&cluster);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -185,6 +221,7 @@ int main(void)
 		cmocka_unit_test(a_terminating_peer_takes_work_unless_it_stops_before_the_local_pod),
 		cmocka_unit_test(terminating_pods_come_before_requests_and_names_break_ties),
 		cmocka_unit_test(a_successor_is_new_stays_and_has_neither_joined_nor_crashed),
+		cmocka_unit_test(only_a_draining_or_terminating_pod_has_precedence),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -263,12 +263,21 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 
 	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
 	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
+	if (facts->pod->drain.awaits_changefeed) {
+		append(message,
+		       "Repair or pause each stalled changefeed, and drains run again. See the "
+		       "DrainRequest %s",
+		       facts->pod->drain.name);
+		return;
+	}
 	if (facts->pod->drain.awaits_resignation)
 		append(message, "The pod is still TiCDC's coordinator. See its DrainRequest %s. ",
 		       facts->pod->drain.name);
 	else
 		append(message, "Check the sink of each stalled changefeed. ");
 	append(message,
+	       TD_SAFE_ORDER
+	       ". "
 	       "Only if you cannot wait, replace the pod undrained: kubectl delete pod %s "
 	       "--grace-period=5",
 	       facts->pod->name);

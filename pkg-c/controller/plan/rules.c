@@ -306,6 +306,8 @@ bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod
 {
 	const struct td_standstill *standstill = &snapshot->ticdc.standstill;
 
+	if (pod->drain.awaits_changefeed)
+		return standstill->since_wall_ms;
 	/* A resignation rightly waits for the drain of a terminating pod. */
 	if (pod->drain.awaits_resignation)
 		return standstill->since_wall_ms && !has_held_pod(snapshot);

@@ -1,5 +1,5 @@
 /* Keeps the last checkpoint of each changefeed, and when it last advanced. */
-#include "ticdc/checkpoints.h"
+#include "health/checkpoints.h"
 
 #include "base/clock.h"
 #include "base/memory.h"
@@ -41,16 +41,58 @@ int64_t td_checkpoint_unchanged_ms(const struct td_checkpoints *checkpoints,
 	return checkpoints->listed_ms - checkpoint->seen_ms;
 }
 
+bool td_checkpoint_is_unchanged(const struct td_checkpoints *checkpoints,
+				const struct td_checkpoint *checkpoint)
+{
+	return td_checkpoint_unchanged_ms(checkpoints, checkpoint) >= TD_REPLICATING_MS;
+}
+
+/* The time without a change also counts as age, because PD's clock may be ahead of this node's. */
+static int64_t age_ms(const struct td_checkpoints *checkpoints,
+		      const struct td_checkpoint *checkpoint)
+{
+	return td_max_ms(checkpoints->listed_wall_ms - checkpoint->value_wall_ms,
+			 td_checkpoint_unchanged_ms(checkpoints, checkpoint));
+}
+
+bool td_checkpoint_is_still(const struct td_checkpoints *checkpoints,
+			    const struct td_checkpoint *checkpoint)
+{
+	bool has_advanced = checkpoint->advanced_after_ms >= checkpoints->listed_ms - TD_STALL_MS;
+
+	return !has_advanced && age_ms(checkpoints, checkpoint) >= TD_REPLICATING_MS;
+}
+
+bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
+			      const struct td_checkpoint *checkpoint)
+{
+	return td_checkpoint_is_still(checkpoints, checkpoint) &&
+	       td_checkpoint_is_unchanged(checkpoints, checkpoint) &&
+	       age_ms(checkpoints, checkpoint) >= TD_STALL_MS;
+}
+
 bool td_checkpoint_replicated_since(const struct td_checkpoint *checkpoint, int64_t wall_ms)
 {
 	return checkpoint->value_wall_ms >= wall_ms - TD_REPLICATING_MS ||
 	       checkpoint->advanced_after_wall_ms >= wall_ms - TD_REPLICATING_MS;
 }
 
+/* Returns the new behind_ms. It compares only differences, so the clocks need not agree. */
+static int64_t behind_ms(const struct td_checkpoint *known, const struct td_changefeed *changefeed,
+			 int64_t elapsed_ms)
+{
+	int64_t advance_ms = td_max_ms(changefeed->checkpoint_wall_ms - known->value_wall_ms, 0);
+
+	if (changefeed->lacks_sink)
+		return 0;
+	return td_max_ms(known->behind_ms + elapsed_ms - advance_ms, 0);
+}
+
 static struct td_checkpoint follow(const struct td_checkpoints *before,
 				   const struct td_changefeed *changefeed, int64_t sent_ms)
 {
 	const struct td_checkpoint *known = search(before, changefeed->name);
+	int64_t elapsed_ms = sent_ms - before->listed_ms;
 	struct td_checkpoint next = {
 		.value_wall_ms = changefeed->checkpoint_wall_ms,
 		.seen_ms = sent_ms,
@@ -59,8 +101,10 @@ static struct td_checkpoint follow(const struct td_checkpoints *before,
 		.absent_wall_ms = before->count ? before->listed_wall_ms : TD_NEVER_MS,
 	};
 
-	if (known)
+	if (known) {
 		next = *known;
+		next.behind_ms = behind_ms(known, changefeed, elapsed_ms);
+	}
 	if (changefeed->checkpoint_wall_ms > next.value_wall_ms) {
 		bool stood_still = td_checkpoint_unchanged_ms(before, &next) > 0;
 
@@ -71,6 +115,9 @@ static struct td_checkpoint follow(const struct td_checkpoints *before,
 		next.advanced_after_ms = before->listed_ms;
 		next.advanced_after_wall_ms = before->listed_wall_ms;
 	}
+	if (elapsed_ms > TD_GAP_MS)
+		next.seen_ms = sent_ms;
+	next.lacks_sink = changefeed->lacks_sink;
 	next.name = td_strdup(changefeed->name);
 	return next;
 }
@@ -94,4 +141,23 @@ void td_checkpoints_add_list(struct td_checkpoints *checkpoints,
 	td_checkpoints_done(checkpoints);
 	*checkpoints = (struct td_checkpoints){
 		.at = at, .count = count, .listed_ms = sent_ms, .listed_wall_ms = sent_wall_ms};
+}
+
+void td_checkpoints_add_load(struct td_checkpoints *checkpoints, const struct td_capture_load *load,
+			     int64_t now_ms, int64_t wall_ms)
+{
+	size_t with_tables = load->changefeed_counts[TD_WORK_DISPATCHERS];
+	struct td_changefeed *list = td_alloc(with_tables * sizeof(*list));
+	size_t count = 0;
+
+	for (size_t i = 0; i < with_tables; i++) {
+		const struct td_changefeed changefeed = {
+			.name = load->changefeeds[TD_WORK_DISPATCHERS][i],
+			.checkpoint_wall_ms = load->dispatchers[i].checkpoint_wall_ms};
+
+		if (changefeed.checkpoint_wall_ms)
+			list[count++] = changefeed;
+	}
+	td_checkpoints_add_list(checkpoints, list, count, now_ms, wall_ms);
+	free(list);
 }

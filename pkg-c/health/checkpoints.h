@@ -1,20 +1,22 @@
-/* Follows the changefeeds' checkpoints over successive lists, to tell a changefeed that replicates
- * from one that stands still. Only lists count as evidence, never the time that passes without
- * them. This module does no I/O. */
-#ifndef TD_TICDC_CHECKPOINTS_H
-#define TD_TICDC_CHECKPOINTS_H
+/* Follows the changefeeds' checkpoints over successive lists, and defines what "still" and
+ * "stalled" mean for the sidecar and the controller. Only lists count as evidence, never the time
+ * that passes without them. This module does no I/O. */
+#ifndef TD_HEALTH_CHECKPOINTS_H
+#define TD_HEALTH_CHECKPOINTS_H
 
 #include "ticdc/client.h"
 
 /* A changefeed counts as replicating if its checkpoint lags by at most this time, or has advanced
  * within this time. */
 #define TD_REPLICATING_MS 10000
+/* A longer time between two observations is a gap, in which TiCDC may have been suspended. */
+#define TD_GAP_MS 15000
 
 struct td_checkpoint {
 	/* The changefeed, as "keyspace/name". */
 	char *name;
 	int64_t value_wall_ms;
-	/* The time of the first list that showed this value. */
+	/* The time of the first list that showed this value, or that followed a gap. */
 	int64_t seen_ms;
 	/* A lower bound for when the checkpoint last advanced: the time of the last list that still
 	 * showed the old value. TD_NEVER_MS if no advance has been seen. */
@@ -26,6 +28,10 @@ struct td_checkpoint {
 	/* The time of the last list before the changefeed appeared, or TD_NEVER_MS if the first
 	 * list had it. */
 	int64_t absent_wall_ms;
+	/* By how much the lag exceeds its lowest value in these lists. */
+	int64_t behind_ms;
+	/* True if the changefeed does not run, as after a failure. */
+	bool lacks_sink;
 };
 
 /* The struct starts zeroed. */
@@ -51,6 +57,10 @@ void td_checkpoints_add_list(struct td_checkpoints *checkpoints,
 			     const struct td_changefeed *changefeeds, size_t count, int64_t sent_ms,
 			     int64_t sent_wall_ms);
 
+/* Records the checkpoints in a capture's metrics, which cover only that capture's own tables. */
+void td_checkpoints_add_load(struct td_checkpoints *checkpoints, const struct td_capture_load *load,
+			     int64_t now_ms, int64_t wall_ms);
+
 /* Returns the checkpoint of the changefeed, or NULL if the last list did not have it. */
 const struct td_checkpoint *td_checkpoints_find(const struct td_checkpoints *checkpoints,
 						const char *name);
@@ -58,6 +68,21 @@ const struct td_checkpoint *td_checkpoints_find(const struct td_checkpoints *che
 /* Returns for how long the lists have shown the checkpoint unchanged. */
 int64_t td_checkpoint_unchanged_ms(const struct td_checkpoints *checkpoints,
 				   const struct td_checkpoint *checkpoint);
+
+/* True if the lists have shown the checkpoint unchanged for TD_REPLICATING_MS. */
+bool td_checkpoint_is_unchanged(const struct td_checkpoints *checkpoints,
+				const struct td_checkpoint *checkpoint);
+
+/* True if the checkpoint is "still": it is TD_REPLICATING_MS old, and has not been seen to advance
+ * within TD_STALL_MS. An advance counts for so long, because two sinks that write once a minute, at
+ * different times, would otherwise never pass together. */
+bool td_checkpoint_is_still(const struct td_checkpoints *checkpoints,
+			    const struct td_checkpoint *checkpoint);
+
+/* True if the checkpoint is "stalled": it is still, is TD_STALL_MS old, and has been watched for
+ * TD_REPLICATING_MS. */
+bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
+			      const struct td_checkpoint *checkpoint);
 
 /* True if the changefeed has replicated at wall_ms or later. A changefeed that lags is recognized
  * only if the lists have shown it advance. */

@@ -10,8 +10,8 @@
  *
  * The checkpoint is no evidence, because it can advance while a lagging table catches up.
  * Only successful responses are evidence. The sidecar and the controller each have a probe. */
-#ifndef TD_TICDC_STUCK_PROBE_H
-#define TD_TICDC_STUCK_PROBE_H
+#ifndef TD_HEALTH_STUCK_PROBE_H
+#define TD_HEALTH_STUCK_PROBE_H
 
 #include "ticdc/client.h"
 

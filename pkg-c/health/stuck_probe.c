@@ -1,7 +1,7 @@
 /* The probe examines one maintainer at a time, so its cost does not grow with their number. Table 0
  * never returns to the list of a closing maintainer, so that list is read only at the start and at
  * the end of the wait. */
-#include "ticdc/stuck_probe.h"
+#include "health/stuck_probe.h"
 
 #include "base/text.h"
 

@@ -2,7 +2,7 @@
 #include "ticdc_peer.h"
 
 #include "base/text.h"
-#include "drain/sink_probe.h"
+#include "health/sink_probe.h"
 
 #define TSO_PER_MS 262144
 #define KAFKA "{'sink_uri':'kafka://broker:9092/topic?sasl-gssapi-password=secret'}"
@@ -11,7 +11,6 @@
 struct test {
 	struct peer *peer;
 	struct td_context context;
-	struct td_checkpoint_poll poll;
 	struct td_sink_probe *probe;
 	struct td_buf list;
 	/* The list of changefeeds, the details of "orders", and those of all other changefeeds. */
@@ -35,8 +34,7 @@ static void start_test(struct test *test, struct peer *peer, const char *details
 			  {"GET /api/v2/changefeeds/orders?*", 200, JSON, details},
 			  {"GET /api/v2/changefeeds/*", 200, JSON, MYSQL}},
 	};
-	test->poll.context = &test->context;
-	test->probe = td_sink_probe_new(&test->poll, on_done, peer);
+	test->probe = td_sink_probe_new(&test->context, on_done, peer);
 	td_buf_init(&test->list, 1 << 16);
 	peer->rules = test->rules;
 }
@@ -44,7 +42,6 @@ static void start_test(struct test *test, struct peer *peer, const char *details
 static void stop_test(struct test *test)
 {
 	td_sink_probe_free(test->probe);
-	td_checkpoint_poll_done(&test->poll);
 	td_buf_done(&test->list);
 }
 

@@ -1,9 +1,10 @@
 /* Only the details of a changefeed name its sink, so a round needs a request for each changefeed
  * that stalls. Each round gets a new list, because a resignation rests on its result. */
-#include "drain/sink_probe.h"
+#include "health/sink_probe.h"
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "health/checkpoints.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,11 +24,10 @@ struct lookup {
 };
 
 struct td_sink_probe {
-	struct td_checkpoint_poll *poll;
+	const struct td_context *context;
 	td_sink_probe_fn done;
 	void *userdata;
 	struct td_timer *timeout;
-	/* The poll forgets its checkpoints with each watch, so the probe keeps its own. */
 	struct td_checkpoints checkpoints;
 	/* The result of the last round that TiCDC has answered, and when that round began. */
 	char blocked[TD_NAME_MAX];
@@ -68,7 +68,7 @@ static void on_sink(bool is_kafka, const struct td_error *err, void *userdata);
 
 static void look_up_next(struct td_sink_probe *probe, struct lookup *lookup)
 {
-	const struct td_context *context = probe->poll->context;
+	const struct td_context *context = probe->context;
 
 	if (probe->requested == probe->stalled.count)
 		return;
@@ -121,8 +121,6 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	}
 	td_checkpoints_add_list(&probe->checkpoints, changefeeds, count, probe->began_ms,
 				probe->began_wall_ms);
-	td_checkpoint_poll_offer(probe->poll, changefeeds, count, probe->began_ms,
-				 probe->began_wall_ms);
 	find_stalled(probe, changefeeds, count);
 	probe->blocked_ms = probe->began_ms;
 	if (!td_strv_contains((const char *const *)stalled->at, stalled->count, probe->blocked))
@@ -138,7 +136,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 
 void td_sink_probe_start(struct td_sink_probe *probe)
 {
-	const struct td_context *context = probe->poll->context;
+	const struct td_context *context = probe->context;
 
 	end_round(probe);
 	probe->began_ms = td_loop_now_ms(context->loop);
@@ -148,15 +146,15 @@ void td_sink_probe_start(struct td_sink_probe *probe)
 	td_timer_arm(probe->timeout, ROUND_MS);
 }
 
-struct td_sink_probe *td_sink_probe_new(struct td_checkpoint_poll *poll, td_sink_probe_fn done,
+struct td_sink_probe *td_sink_probe_new(const struct td_context *context, td_sink_probe_fn done,
 					void *userdata)
 {
 	struct td_sink_probe *probe = td_alloc(sizeof(*probe));
 
-	probe->poll = poll;
+	probe->context = context;
 	probe->done = done;
 	probe->userdata = userdata;
-	probe->timeout = td_timer_new(poll->context->loop, finish, probe);
+	probe->timeout = td_timer_new(context->loop, finish, probe);
 	return probe;
 }
 

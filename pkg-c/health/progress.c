@@ -1,5 +1,5 @@
 /* Judges each changefeed's checkpoint against the times of the rollout. */
-#include "controller/plan/progress.h"
+#include "health/progress.h"
 
 #include "base/clock.h"
 

@@ -6,14 +6,18 @@
  * A changefeed that was lagging even before the old pod terminated is ignored, unless that pod
  * stopped because the changefeed's maintainer was stuck.
  *
+ * If the old pod was released for a stall, a changefeed whose checkpoint stays unchanged is
+ * ignored, too. The sick pod may come later in the rolling restart, and waiting would put off its
+ * cure.
+ *
  * With a slow sink or a wrong clock, the lag never gets below the limit. So the wait also ends when
  * the changefeeds stop catching up. This is measured in "laps": a lap that begins at 12:00 ends
  * when the checkpoint reaches 12:00. While the backlog shrinks, each lap is shorter than the
  * last. */
-#ifndef TD_SIDECAR_REPLICATION_LAG_H
-#define TD_SIDECAR_REPLICATION_LAG_H
+#ifndef TD_HEALTH_REPLICATION_LAG_H
+#define TD_HEALTH_REPLICATION_LAG_H
 
-#include "ticdc/client.h"
+#include "health/checkpoints.h"
 
 struct td_replication_lag {
 	/* When the previous pod of this name was deleted. Defaults to this pod's start. The pod
@@ -25,6 +29,8 @@ struct td_replication_lag {
 	/* True if the stuck maintainer's pod has yet to be restarted. A budget may put that off
 	 * until this pod is Ready, so this pod must not wait for the changefeed meanwhile. */
 	bool stuck_pod_stays;
+	/* True if the previous pod was released for a stall. */
+	bool follows_stall;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
 	/* When this pod started. */
@@ -36,7 +42,12 @@ struct td_replication_lag {
 	int64_t lap_ms;
 	/* The duration of the previous lap (see lap_ms), or INT64_MAX during the first lap. */
 	int64_t last_lap_ms;
+	/* What the lists have shown so far, and since when they have failed. */
+	struct td_checkpoints checkpoints;
+	struct td_streak unlisted;
 };
+
+void td_replication_lag_done(struct td_replication_lag *lag);
 
 /* True if the pod can stop waiting for the changefeeds to catch up. `changefeeds` and `err` are the
  * result of listing the running changefeeds. `text` receives a message about the lag or the error,

@@ -1,5 +1,5 @@
 /* Whom a new pod waits for. My pod started at second 0, its predecessor began to leave 20 s before. */
-#include "sidecar/replication_lag.h"
+#include "health/replication_lag.h"
 
 #include "base/hash.h"
 #include "base_test.h"
@@ -8,85 +8,82 @@
 
 static const struct td_error fine = {.code = TD_OK};
 
-struct test {
+static struct test {
 	struct td_replication_lag catch_up;
 	char text[TD_TEXT_MAX];
-};
+} test;
 
-static struct test begin(void)
+static void begin(void)
 {
-	return (struct test){.catch_up = {.predecessor_wall_ms = (WALL_S - 20) * 1000LL,
+	td_replication_lag_done(&test.catch_up);
+	test = (struct test){.catch_up = {.predecessor_wall_ms = (WALL_S - 20) * 1000LL,
 					  .lag_ms = 10000,
 					  .until_ms = 300000,
 					  .last_lap_ms = INT64_MAX}};
 }
 
 /* The checkpoints are seconds, too. */
-static bool is_over(struct test *test, int64_t now_s, int64_t orders_s, int64_t search_s)
+static bool is_over(int64_t now_s, int64_t orders_s, int64_t search_s)
 {
 	const struct td_changefeed changefeeds[] = {
 		{.name = "default/orders", .checkpoint_wall_ms = (WALL_S + orders_s) * 1000},
 		{.name = "default/search", .checkpoint_wall_ms = (WALL_S + search_s) * 1000}};
 
-	return td_replication_lag_wait_is_over(&test->catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
-					       (WALL_S + now_s) * 1000, test->text);
+	return td_replication_lag_wait_is_over(&test.catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
+					       (WALL_S + now_s) * 1000, test.text);
 }
 
 static void nobody_waits_while_all_replicate(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
-	assert_true(is_over(&test, 5, 4, 3));
+	begin();
+	assert_true(is_over(5, 4, 3));
 	assert_string_equal(test.text, "");
-	test = begin();
+	begin();
 	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &fine, 5000, (WALL_S + 5) * 1000LL, test.text));
 	assert_string_equal(test.text, "");
 }
 
 static void who_was_behind_before_delays_nobody(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
-	assert_true(is_over(&test, 5, 4, -31));
-	test = begin();
-	assert_false(is_over(&test, 5, 4, -30));
+	begin();
+	assert_true(is_over(5, 4, -31));
+	begin();
+	assert_false(is_over(5, 4, -30));
 }
 
 static void who_stands_still_is_waited_for_however_little_it_is_behind(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
-	assert_false(is_over(&test, 5, 4, -1)); /* 6 s: TiCDC has not noticed yet that a capture is gone */
+	begin();
+	assert_false(is_over(5, 4, -1)); /* 6 s: TiCDC has not noticed yet that a capture is gone */
 	assert_string_equal(test.text, "1 changefeed is behind. The slowest is default/search, with a lag of 6 s");
-	assert_false(is_over(&test, 20, 19, -1));
-	assert_true(is_over(&test, 25, 24, 20));
+	assert_false(is_over(20, 19, -1));
+	assert_true(is_over(25, 24, 20));
 }
 
 static void who_catches_up_is_waited_for_until_it_is_near(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
-	assert_false(is_over(&test, 5, -20, -15));
+	begin();
+	assert_false(is_over(5, -20, -15));
 	assert_string_equal(test.text, "2 changefeeds are behind. The slowest is default/orders, with a lag of 25 s");
-	assert_false(is_over(&test, 40, -20, 39));
+	assert_false(is_over(40, -20, 39));
 	for (int64_t now_s = 42; now_s < 90; now_s += 2) /* twice as fast as time */
-		assert_false(is_over(&test, now_s, -20 + 2 * (now_s - 40), now_s - 1));
-	assert_true(is_over(&test, 90, -20 + 2 * 50, 89));
+		assert_false(is_over(now_s, -20 + 2 * (now_s - 40), now_s - 1));
+	assert_true(is_over(90, -20 + 2 * 50, 89));
 	assert_string_equal(test.text, "");
 }
 
 /* A slow sink; or TiDB's clock is behind mine. */
 static void who_follows_at_a_distance_is_waited_for_twice_that_long(void **state)
 {
-	struct test test = begin();
 	int64_t now_s = 5;
 
 	(void)state;
-	while (!is_over(&test, now_s, now_s - 25, now_s - 24))
+	begin();
+	while (!is_over(now_s, now_s - 25, now_s - 24))
 		now_s += 2;
 	assert_in_range(now_s, 50, 54);
 	assert_string_equal(test.text, "2 changefeeds are behind. The slowest is default/orders, with a lag of 25 s");
@@ -94,19 +91,17 @@ static void who_follows_at_a_distance_is_waited_for_twice_that_long(void **state
 
 static void a_clock_that_is_ahead_delays_nobody(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
-	assert_true(is_over(&test, 5, 65, 64));
+	begin();
+	assert_true(is_over(5, 65, 64));
 }
 
 static void when_the_time_is_over_it_is_said_who_is_behind(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
-	assert_false(is_over(&test, 299, 298, -15));
-	assert_true(is_over(&test, 300, 299, -15));
+	begin();
+	assert_false(is_over(299, 298, -15));
+	assert_true(is_over(300, 299, -15));
 	assert_string_equal(test.text, "1 changefeed is behind. The slowest is default/search, with a lag of 315 s");
 }
 
@@ -114,9 +109,9 @@ static void an_error_is_no_news_unless_it_is_for_ever(void **state)
 {
 	const struct td_error later = {.code = TD_ERR_HTTP, .http_status = 500, .text = "wait a moment"};
 	const struct td_error never = {.code = TD_ERR_HTTP, .http_status = 404, .text = "no such route"};
-	struct test test = begin();
 
 	(void)state;
+	begin();
 	assert_false(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &later, 299000, 0, test.text));
 	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &later, 300000, 0, test.text));
 	assert_non_null(strstr(test.text, "wait a moment"));
@@ -128,23 +123,37 @@ static void an_error_is_no_news_unless_it_is_for_ever(void **state)
 
 static void the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
+	begin();
 	test.catch_up.stuck_changefeed = td_hash_string("default/orders");
-	assert_false(is_over(&test, 5, -90, 3));
-	assert_true(is_over(&test, 9, 8, -90));
+	assert_false(is_over(5, -90, 3));
+	assert_true(is_over(9, 8, -90));
 }
 
 static void that_changefeed_is_not_awaited_while_the_stuck_pod_stays(void **state)
 {
-	struct test test = begin();
-
 	(void)state;
+	begin();
 	test.catch_up.stuck_changefeed = td_hash_string("default/orders");
 	test.catch_up.stuck_pod_stays = true;
-	assert_false(is_over(&test, 5, -1, -1));
-	assert_true(is_over(&test, 9, -1, 8));
+	assert_false(is_over(5, -1, -1));
+	assert_true(is_over(9, -1, 8));
+}
+
+static void after_a_stall_only_changefeeds_that_advance_are_waited_for(void **state)
+{
+	static const struct td_error failure = {.code = TD_ERR_HTTP, .http_status = 500};
+
+	(void)state;
+	begin();
+	test.catch_up.follows_stall = true;
+	assert_false(is_over(5, -20, -1));
+	assert_false(is_over(15, -5, -1));
+	assert_true(is_over(18, 17, -1));
+
+	for (int64_t at_ms = 20000; at_ms <= 40000; at_ms += 5000)
+		assert_int_equal(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &failure, at_ms, at_ms, test.text),
+				 at_ms == 40000);
 }
 
 int main(void)
@@ -160,6 +169,7 @@ int main(void)
 		cmocka_unit_test(an_error_is_no_news_unless_it_is_for_ever),
 		cmocka_unit_test(the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind),
 		cmocka_unit_test(that_changefeed_is_not_awaited_while_the_stuck_pod_stays),
+		cmocka_unit_test(after_a_stall_only_changefeeds_that_advance_are_waited_for),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

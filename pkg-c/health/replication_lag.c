@@ -1,5 +1,5 @@
 /* Decides from the changefeeds' checkpoints whether replication has caught up. */
-#include "sidecar/replication_lag.h"
+#include "health/replication_lag.h"
 
 #include "base/hash.h"
 #include "base/text.h"
@@ -14,6 +14,20 @@ struct laggards {
 	const struct td_changefeed *slowest;
 };
 
+void td_replication_lag_done(struct td_replication_lag *lag)
+{
+	td_checkpoints_done(&lag->checkpoints);
+}
+
+/* True if the changefeed may be waiting for the restart of another pod. */
+static bool awaits_cure(const struct td_replication_lag *lag, const char *changefeed)
+{
+	const struct td_checkpoint *checkpoint = td_checkpoints_find(&lag->checkpoints, changefeed);
+
+	return lag->follows_stall && checkpoint &&
+	       td_checkpoint_is_unchanged(&lag->checkpoints, checkpoint);
+}
+
 static struct laggards find_laggards(const struct td_replication_lag *lag,
 				     const struct td_changefeed *changefeeds, size_t count,
 				     int64_t started_wall_ms, int64_t wall_ms)
@@ -26,6 +40,8 @@ static struct laggards find_laggards(const struct td_replication_lag *lag,
 		bool was_stuck = td_hash_string(changefeeds[i].name) == lag->stuck_changefeed;
 
 		if (was_stuck ? lag->stuck_pod_stays : lagged_before)
+			continue;
+		if (awaits_cure(lag, changefeeds[i].name))
 			continue;
 		found.count +=
 			checkpoint_ms < started_wall_ms || checkpoint_ms < wall_ms - lag->lag_ms;
@@ -60,14 +76,20 @@ bool td_replication_lag_wait_is_over(struct td_replication_lag *lag,
 				     char text[TD_TEXT_MAX])
 {
 	int64_t to_wall_ms = wall_ms - now_ms;
-	struct laggards behind =
-		find_laggards(lag, changefeeds, count, to_wall_ms + lag->started_ms, wall_ms);
+	struct laggards behind;
 
 	text[0] = '\0';
+	td_streak_update(&lag->unlisted, err->code != TD_OK, now_ms);
 	if (err->code != TD_OK) {
+		/* A sick pod can also keep a new coordinator from listing the changefeeds. */
+		bool is_in_vain =
+			lag->follows_stall && now_ms - lag->unlisted.since_ms >= TD_ELECTION_MS;
+
 		(void)td_strlcpy_utf8(text, TD_TEXT_MAX, err->text);
-		return now_ms >= lag->until_ms || is_permanent(err);
+		return now_ms >= lag->until_ms || is_permanent(err) || is_in_vain;
 	}
+	td_checkpoints_add_list(&lag->checkpoints, changefeeds, count, now_ms, wall_ms);
+	behind = find_laggards(lag, changefeeds, count, to_wall_ms + lag->started_ms, wall_ms);
 	if (!behind.count)
 		return true;
 	(void)snprintf(text, TD_TEXT_MAX,

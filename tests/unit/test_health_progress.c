@@ -1,7 +1,7 @@
 /* Which changefeeds hold a rollout back. */
 #include "base_test.h"
 
-#include "controller/plan/progress.h"
+#include "health/progress.h"
 
 /* The changefeeds are listed every 5 s. The rollout begins at 100 s, and its last drain at 160 s.
  * That pod's replacement is Ready at 180 s, and available at 190 s. */
@@ -107,7 +107,8 @@ static void only_lasting_empty_lists_show_that_all_changefeeds_are_paused(void *
 	struct td_progress progress;
 
 	(void)state;
-	list(&checkpoints, &stuck, 1, START_S);
+	for (int at_s = START_S; at_s <= 195; at_s += 5)
+		list(&checkpoints, &stuck, 1, at_s);
 	list(&checkpoints, NULL, 0, 195);
 	assert_int_equal(assess(&checkpoints, 195, &progress), WAITS);
 	list(&checkpoints, &stuck, 1, 210);
@@ -144,8 +145,8 @@ static void three_changefeeds_are_named_and_the_others_counted(void **state)
 	struct td_progress progress;
 
 	(void)state;
-	list(&checkpoints, feeds, 5, START_S);
-	list(&checkpoints, feeds, 5, 210);
+	for (int at_s = START_S; at_s <= 210; at_s += 5)
+		list(&checkpoints, feeds, 5, at_s);
 	assert_int_equal(assess(&checkpoints, 210, &progress), STALLS);
 	assert_string_equal(progress.stuck.text, "a, b, c and 2 more");
 	td_checkpoints_done(&checkpoints);

@@ -1,5 +1,5 @@
 /* When a drain stands still, and which changefeeds are blamed for it. */
-#include "messages/standstill.h"
+#include "health/standstill.h"
 
 #include "controller/plan/history.h"
 #include "coordinator_script.h"
@@ -36,11 +36,9 @@ static void the_core_counts_from_when_work_last_left(void **state)
 static void assess(struct td_standstill *standstill, struct td_capture_load load, const struct td_checkpoints *checkpoints)
 {
 	static const struct td_dispatcher_counts dispatchers[4];
-	struct td_stall_watch watch = {0};
 
 	load.dispatchers = dispatchers;
-	td_standstill_assess(standstill, &watch, &load, checkpoints, DRAIN_MS, DRAIN_MS + 150000);
-	td_stall_watch_done(&watch);
+	td_standstill_assess(standstill, &load, checkpoints, DRAIN_MS);
 }
 
 static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **state)
@@ -104,6 +102,34 @@ static void lag_that_was_not_watched_before_the_drain_is_no_block(void **state)
 	assert_int_equal(blocked_ms_of_unwatched(61000), 90000);
 }
 
+static void all_work_is_stalled_only_if_each_part_is_known_to_be(void **state)
+{
+	enum { STALLED, ADVANCES, UNLISTED, UNNAMED_TABLE, UNNAMED_MAINTAINER, CASES };
+	static const char *const names[] = {"orders", "search"};
+	static const struct td_dispatcher_counts dispatchers[] = {{.all = 2}, {.all = 3}};
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		const struct td_capture_load load = {
+			.counts = {.maintainers = i == UNNAMED_MAINTAINER, .dispatchers = 5 + (i == UNNAMED_TABLE)},
+			.changefeeds[TD_WORK_DISPATCHERS] = names,
+			.changefeed_counts[TD_WORK_DISPATCHERS] = 2,
+			.dispatchers = dispatchers};
+		struct td_changefeed list[] = {{.name = "orders", .checkpoint_wall_ms = 1000},
+					       {.name = "search", .checkpoint_wall_ms = 1000}};
+		struct td_checkpoints checkpoints = {0};
+		struct td_standstill standstill = {0};
+
+		for (int64_t at_ms = DRAIN_MS; at_ms <= DRAIN_MS + 10000; at_ms += 5000) {
+			list[1].checkpoint_wall_ms += i == ADVANCES;
+			td_checkpoints_add_list(&checkpoints, list, i == UNLISTED ? 1 : 2, at_ms, at_ms);
+		}
+		td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+		assert_int_equal(standstill.is_all_stalled, i == STALLED);
+		td_checkpoints_done(&checkpoints);
+	}
+}
+
 static void a_drain_begins_with_its_first_request(void **state)
 {
 	struct td_pod_snapshot pod = {.drain = {.phase = TD_DRAIN_RUNNING, .work_key = 1, .created_wall_ms = DRAIN_MS}};
@@ -130,6 +156,7 @@ int main(void)
 		cmocka_unit_test(the_core_counts_from_when_work_last_left),
 		cmocka_unit_test(only_a_changefeed_that_stopped_before_the_drain_blocks_it),
 		cmocka_unit_test(lag_that_was_not_watched_before_the_drain_is_no_block),
+		cmocka_unit_test(all_work_is_stalled_only_if_each_part_is_known_to_be),
 		cmocka_unit_test(a_drain_begins_with_its_first_request),
 	};
 

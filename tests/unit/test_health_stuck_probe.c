@@ -1,7 +1,7 @@
 /* Which maintainers count as stuck, against a scripted TiCDC whose metrics are read every second. */
 #include "ticdc_peer.h"
 
-#include "ticdc/stuck_probe.h"
+#include "health/stuck_probe.h"
 
 #define NEVER_S (-1)
 #define WATCHED_S 100

@@ -4,18 +4,18 @@
  *
  * A round lists the changefeeds, and reads the sinks of those that stall. It never fails: what
  * TiCDC does not tell in time counts as not blocked, so the resignation goes ahead. */
-#ifndef TD_DRAIN_SINK_PROBE_H
-#define TD_DRAIN_SINK_PROBE_H
+#ifndef TD_HEALTH_SINK_PROBE_H
+#define TD_HEALTH_SINK_PROBE_H
 
-#include "drain/checkpoint_poll.h"
+#include "api/context.h"
 
 struct td_sink_probe;
 
 /* `changefeed` is the blocked changefeed, or "". */
 typedef void (*td_sink_probe_fn)(const char *changefeed, void *userdata);
 
-/* `poll` must outlive the probe. */
-struct td_sink_probe *td_sink_probe_new(struct td_checkpoint_poll *poll, td_sink_probe_fn done,
+/* `context` must outlive the probe. */
+struct td_sink_probe *td_sink_probe_new(const struct td_context *context, td_sink_probe_fn done,
 					void *userdata);
 /* Accepts NULL, and returns NULL. */
 struct td_sink_probe *td_sink_probe_free(struct td_sink_probe *probe);

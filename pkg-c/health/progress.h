@@ -1,11 +1,11 @@
 /* Decides whether the changefeeds still replicate during a rollout. The rollout waits for a recent
  * advance of each changefeed that replicated when it began. It does not wait for a changefeed that
  * was stuck before, and a changefeed may lag as long as it advances. This module does no I/O. */
-#ifndef TD_CONTROLLER_PROGRESS_H
-#define TD_CONTROLLER_PROGRESS_H
+#ifndef TD_HEALTH_PROGRESS_H
+#define TD_HEALTH_PROGRESS_H
 
 #include "messages/message.h"
-#include "ticdc/checkpoints.h"
+#include "health/checkpoints.h"
 
 struct td_progress_input {
 	/* When the rollout began. After a restart, the controller knows only this time. It then

@@ -1,0 +1,119 @@
+/* Implements stalls.h. health/ says what has stalled, and this file what follows from that. */
+#include "coordinator/stalls.h"
+
+#include "coordinator/guard.h"
+#include "coordinator/polling.h"
+
+/* Returns the time on the clock. While the lists fail, all checkpoints count as standing still.
+ * But a sidecar that cannot reach its TiCDC at all may itself be at fault. */
+static int64_t behind_ms(const struct td_core *core)
+{
+	const struct td_poll *lists = &core->polls[TD_REQUEST_CHECKPOINTS];
+	int64_t since_ms = td_max_ms(lists->failing_ms, core->polls[TD_REQUEST_STATUS].failed_ms);
+
+	if (!td_core_is_failing(core, TD_REQUEST_CHECKPOINTS))
+		return core->health.behind_ms;
+	return core->health.behind_ms + td_max_ms(lists->failed_ms - since_ms, 0);
+}
+
+void td_stalls_watch(struct td_core *core)
+{
+	bool is_over = core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED ||
+		       td_state_is_terminal(core->state);
+
+	/* The message about a standstill names the changefeeds that do not advance. */
+	if (td_core_standstill_ms(core) >= SLOW_MS)
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, CHECKPOINTS_POLL_MS);
+	if (is_over || !core->desired.pod_terminating || !core->status.id[0])
+		return;
+	/* A short drain needs no clock. */
+	if (td_elapsed(core, core->desired.since_ms, CHECKPOINTS_POLL_MS))
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, CHECKPOINTS_POLL_MS);
+	if (behind_ms(core) >= TD_STALL_MS - RECOVERY_MS)
+		td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
+}
+
+static bool allows_release(const struct td_core *core)
+{
+	return core->desired.pod_terminating && !core->desired.waits_for_stalled;
+}
+
+/* True if the pod has no destination, or has only just got it. The last pod runs all that still
+ * replicates, so a stall does not release it. */
+static bool is_last_pod(struct td_core *core)
+{
+	return !td_elapsed(core, core->alone_ms, RECOVERY_MS);
+}
+
+/* True if the last request of this kind has succeeded, and not before a gap. */
+static bool is_current(const struct td_core *core, enum td_request_kind kind)
+{
+	return !td_core_is_failing(core, kind) &&
+	       core->clock.now_ms - core->polls[kind].received_ms < TD_STALE_MS;
+}
+
+bool td_stalls_hold_all_work(struct td_core *core)
+{
+	/* TiCDC's balancer refills an owner every minute. So its stalled tables get their time
+	 * while the others leave, and not afterwards. */
+	int64_t since_ms = td_core_stops_as_owner(core) ? core->entered_ms : core->work_left_ms;
+
+	if (!allows_release(core) || !core->stalled_changefeeds[0])
+		return false;
+	if (!is_current(core, TD_REQUEST_COUNTS) || !is_current(core, TD_REQUEST_CHECKPOINTS))
+		return false;
+	/* A conflict of versions has an ending of its own, which names the cause. */
+	if (td_core_has_version_conflict(core))
+		return false;
+	return td_observed_for(core, TD_REQUEST_COUNTS, since_ms, TD_LEAVE_MS) &&
+	       !is_last_pod(core);
+}
+
+/* True if another pod is stopping, or has just stopped. If that was the sick pod, the drain can
+ * soon begin. */
+static bool expects_cure(struct td_core *core)
+{
+	bool has_pod_gone = core->peer_gone_ms > core->desired.since_ms;
+
+	return core->desired.peers_terminating ||
+	       (has_pod_gone && !td_elapsed(core, core->peer_gone_ms, RECOVERY_MS));
+}
+
+bool td_stalls_hold_tables(struct td_core *core)
+{
+	const struct td_capture_health *health = &core->health;
+
+	if (!allows_release(core))
+		return false;
+	/* A sick pod does not wait for the replacement of a pod that may be waiting for it. */
+	if (health->own.is_stalled && is_current(core, TD_REQUEST_COUNTS))
+		return !is_last_pod(core) || td_guard_may_hold_peer(core);
+	if (!health->listed.is_stalled || !is_current(core, TD_REQUEST_CHECKPOINTS))
+		return false;
+	return td_core_is_guarded(core) && !expects_cure(core) && !is_last_pod(core);
+}
+
+bool td_stalls_cost_too_much(struct td_core *core)
+{
+	const struct td_poll *lists = &core->polls[TD_REQUEST_CHECKPOINTS];
+	int64_t tried_ms = td_max_ms(lists->received_ms, lists->failed_ms);
+
+	if (!allows_release(core) || core->clock.now_ms - tried_ms >= TD_STALE_MS)
+		return false;
+	return behind_ms(core) >= TD_STALL_MS && !is_last_pod(core) &&
+	       td_elapsed(core, core->pod_ahead_ms, RECOVERY_MS);
+}
+
+const char *td_core_stall(const struct td_core *core)
+{
+	const struct td_capture_health *health = &core->health;
+	const struct td_stall *guarding = td_core_guarding_stall(core);
+
+	if (core->ending == TD_ENDING_WORK_STALLED)
+		return core->stalled_changefeeds;
+	if (core->ending == TD_ENDING_TABLES_STALLED)
+		return health->own.is_stalled ? health->own.changefeed : health->listed.changefeed;
+	if (core->ending == TD_ENDING_FALLS_BEHIND)
+		return health->behind_ms >= TD_STALL_MS ? health->slowest : "";
+	return guarding && guarding->is_stalled ? guarding->changefeed : NULL;
+}

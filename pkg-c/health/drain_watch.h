@@ -1,0 +1,49 @@
+/* Judges replication for one drain. It combines the capture's metrics with TiCDC's list of the
+ * changefeeds, in whichever order they arrive. This module does no I/O. */
+#ifndef TD_HEALTH_DRAIN_WATCH_H
+#define TD_HEALTH_DRAIN_WATCH_H
+
+#include "health/checkpoints.h"
+
+/* The struct starts zeroed. Only drain_watch.c writes to it. */
+struct td_drain_watch {
+	/* The capture, and when its drain was requested. */
+	char capture[TD_ID_MAX];
+	int64_t since_ms;
+
+	/* The checkpoints in TiCDC's lists, and when a list last arrived or failed. */
+	struct td_checkpoints listed;
+	int64_t tried_ms;
+
+	/* The other members come from the capture's metrics, and are zero until has_load is set. */
+	bool has_load;
+	bool is_classic;
+	struct td_strv with_tables;
+	struct td_checkpoints own;
+	char moving[TD_NAME_MAX];
+};
+
+void td_drain_watch_done(struct td_drain_watch *watch);
+
+/* Forgets what another process, a new drain or a gap has outdated. Call it before each
+ * observation is added. */
+void td_drain_watch_expire(struct td_drain_watch *watch, const char *capture, int64_t since_ms,
+			   int64_t now_ms);
+
+void td_drain_watch_add_load(struct td_drain_watch *watch, const struct td_capture_load *load,
+			     int64_t now_ms, int64_t wall_ms);
+
+/* Records the result of td_ticdc_list_checkpoints(). Returns false if the list has failed in a way
+ * that may come from a stall. A TiCDC that lacks the list, or withholds it, counts as healthy. */
+bool td_drain_watch_add_list(struct td_drain_watch *watch, const struct td_changefeed *changefeeds,
+			     size_t count, const struct td_error *err, int64_t now_ms,
+			     int64_t wall_ms);
+
+/* Finds a running changefeed whose checkpoint in `own` is stalled, or else still. `own` follows
+ * the metrics of this capture or of another. */
+void td_drain_watch_judge_own(const struct td_drain_watch *watch, const struct td_checkpoints *own,
+			      struct td_stall *ret);
+
+void td_drain_watch_judge(const struct td_drain_watch *watch, struct td_capture_health *ret);
+
+#endif

@@ -1,0 +1,101 @@
+/* A capture may be still until its first read has ended. If that read fails, the capture does not
+ * count as still, or two pods that cannot reach each other would wait for each other. */
+#include "health/peer_watch.h"
+
+#include "base/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct td_watched_peer {
+	struct td_watched_peer *next;
+	struct td_loop *loop;
+	char capture[TD_ID_MAX];
+	int64_t wanted_ms;
+	struct td_ticdc_call *call;
+
+	/* True once a read has succeeded or failed. */
+	bool has_result;
+	bool is_empty;
+	struct td_checkpoints own;
+};
+
+static void remove_peer(struct td_watched_peer **link)
+{
+	struct td_watched_peer *peer = *link;
+
+	*link = peer->next;
+	td_ticdc_cancel(peer->call);
+	td_checkpoints_done(&peer->own);
+	free(peer);
+}
+
+void td_peer_watch_done(struct td_peer_watch *watch)
+{
+	while (watch->first)
+		remove_peer(&watch->first);
+}
+
+void td_peer_watch_expire(struct td_peer_watch *watch)
+{
+	int64_t now_ms = td_loop_now_ms(watch->context->loop);
+
+	for (struct td_watched_peer **link = &watch->first; *link;) {
+		if (now_ms - (*link)->wanted_ms > TD_GAP_MS)
+			remove_peer(link);
+		else
+			link = &(*link)->next;
+	}
+}
+
+static struct td_watched_peer *find(const struct td_peer_watch *watch, const char *capture)
+{
+	struct td_watched_peer *peer = watch->first;
+
+	while (peer && strcmp(peer->capture, capture) != 0)
+		peer = peer->next;
+	return peer;
+}
+
+static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	struct td_watched_peer *peer = userdata;
+
+	peer->call = NULL;
+	peer->has_result = true;
+	peer->is_empty = err->code == TD_OK && !td_work_counts_nonzero(&load->counts);
+	if (err->code == TD_OK)
+		td_checkpoints_add_load(&peer->own, load, td_loop_now_ms(peer->loop),
+					td_loop_wall_ms(peer->loop));
+}
+
+void td_peer_watch_read(struct td_peer_watch *watch, const char *capture, const char *address)
+{
+	const struct td_context *context = watch->context;
+	const struct td_ticdc_endpoint endpoint = {.name = address};
+	struct td_watched_peer *peer = find(watch, capture);
+
+	if (!peer) {
+		peer = td_alloc(sizeof(*peer));
+		*peer = (struct td_watched_peer){.next = watch->first, .loop = context->loop};
+		(void)td_strlcpy_utf8(peer->capture, sizeof(peer->capture), capture);
+		watch->first = peer;
+	}
+	peer->wanted_ms = td_loop_now_ms(context->loop);
+	if (!peer->call)
+		peer->call = td_ticdc_get_load(context->ticdc, &endpoint, capture, on_load, peer);
+}
+
+void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_drain_watch *drain,
+			  struct td_probed_capture *probed)
+{
+	const struct td_watched_peer *peer = find(watch, probed->capture.id);
+	struct td_stall stall;
+
+	probed->is_empty = peer && peer->is_empty;
+	probed->may_be_still = true;
+	if (!peer || !peer->has_result)
+		return;
+	td_drain_watch_judge_own(drain, &peer->own, &stall);
+	probed->may_be_still = stall.changefeed[0];
+}

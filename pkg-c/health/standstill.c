@@ -1,0 +1,75 @@
+/* Compares the changefeeds that remain on a capture with their checkpoints. */
+#include "health/standstill.h"
+
+/* Kubernetes rounds the creation time of a DrainRequest down to a second. */
+#define ROUNDING_MS 1000
+/* A changefeed that was not watched before the drain is assumed to lag by up to this time. */
+#define UNWATCHED_LAG_MS 60000
+
+/* True if lag does not explain why the checkpoint is older than the drain. Only a list from before
+ * the drain tells a changefeed that had stopped from a changefeed that lagged. */
+static bool is_beyond_lag(const struct td_checkpoints *checkpoints,
+			  const struct td_checkpoint *checkpoint, int64_t drain_wall_ms)
+{
+	int64_t seen_wall_ms =
+		checkpoints->listed_wall_ms - td_checkpoint_unchanged_ms(checkpoints, checkpoint);
+
+	return seen_wall_ms <= drain_wall_ms + ROUNDING_MS ||
+	       checkpoint->value_wall_ms < drain_wall_ms - UNWATCHED_LAG_MS;
+}
+
+static void add_changefeed(struct td_standstill *standstill, const char *name,
+			   const struct td_capture_load *load,
+			   const struct td_checkpoints *checkpoints, int64_t drain_wall_ms)
+{
+	const struct td_checkpoint *checkpoint =
+		checkpoints ? td_checkpoints_find(checkpoints, name) : NULL;
+	bool is_unchanged = checkpoint && td_checkpoint_is_unchanged(checkpoints, checkpoint);
+
+	td_name_list_add(&standstill->left, name);
+	if (!checkpoint || !td_checkpoint_is_stalled(checkpoints, checkpoint))
+		standstill->is_all_stalled = false;
+	if (!is_unchanged)
+		return;
+	td_name_list_add(&standstill->stuck, name);
+	if (!load->is_classic && td_strv_contains(load->ddl_changefeeds, load->ddl_count, name))
+		td_name_list_add(&standstill->in_ddl, name);
+	if (td_checkpoint_replicated_since(checkpoint, drain_wall_ms))
+		return;
+	standstill->has_old_checkpoint = true;
+	if (is_beyond_lag(checkpoints, checkpoint, drain_wall_ms))
+		standstill->blocked_ms =
+			td_max_ms(standstill->blocked_ms,
+				  td_checkpoint_unchanged_ms(checkpoints, checkpoint));
+}
+
+/* True if the capture holds work, and its metrics name the changefeeds of all of it. */
+static bool names_all_work(const struct td_capture_load *load)
+{
+	size_t maintainers = load->changefeed_counts[TD_WORK_MAINTAINERS];
+	uint32_t dispatchers = 0;
+
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++)
+		dispatchers += load->dispatchers[i].all;
+	if (!maintainers && !dispatchers)
+		return false;
+	return maintainers == load->counts.maintainers && dispatchers == load->counts.dispatchers;
+}
+
+void td_standstill_assess(struct td_standstill *standstill, const struct td_capture_load *load,
+			  const struct td_checkpoints *checkpoints, int64_t drain_wall_ms)
+{
+	const char *const *with_tables = load->changefeeds[TD_WORK_DISPATCHERS];
+	size_t count = load->changefeed_counts[TD_WORK_DISPATCHERS];
+
+	*standstill = (struct td_standstill){.since_wall_ms = standstill->since_wall_ms,
+					     .is_all_stalled = names_all_work(load)};
+	for (size_t i = 0; i < count; i++)
+		add_changefeed(standstill, with_tables[i], load, checkpoints, drain_wall_ms);
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
+		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
+
+		if (!td_load_holds(load, TD_WORK_DISPATCHERS, name))
+			add_changefeed(standstill, name, load, checkpoints, drain_wall_ms);
+	}
+}

@@ -1,0 +1,237 @@
+/* No drain begins where it could make TiCDC lose rows, and the sick pod stops first. */
+#include "coordinator/holdup.h"
+#include "coordinator_script.h"
+
+#define ORDERS "default/orders"
+
+static const struct td_capture_health healthy;
+static const struct td_capture_health risks[] = {{.moving = ORDERS}, {.own = {ORDERS, false}}, {.listed = {ORDERS, false}}};
+static const struct td_capture_health sick = {.moving = ORDERS, .own = {ORDERS, true}, .listed = {ORDERS, true}};
+static const struct td_capture_health beside_sick_pod = {.moving = ORDERS, .listed = {ORDERS, true}};
+
+static void begin(struct script *s, const struct td_capture_health *health)
+{
+	script_begin(s, TD_FAMILY_NATIVE);
+	s->health = *health;
+}
+
+static void add_terminating_pod(struct script *s, unsigned precedence)
+{
+	s->goal.peers_terminating = 1;
+	s->others.has_terminating = true;
+	s->others.first_to_stop = (struct td_first_to_stop){precedence, "ticdc-1"};
+}
+
+static void no_drain_or_hand_off_begins_until_the_risk_has_passed(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < 2 * sizeof(risks) / sizeof(risks[0]); i++) {
+		bool is_hand_off = i % 2;
+
+		begin(&s, &risks[i / 2]);
+		s.family = is_hand_off ? TD_FAMILY_UNDRAINABLE : TD_FAMILY_NATIVE;
+		s.goal.opted_in_moves = TD_MOVES_HAND_OFF;
+		script_delete(&s);
+		script_pass(&s, 12000);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN] + s.asked[TD_REQUEST_MOVE], 0);
+		assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
+		s.health = healthy;
+		script_pass(&s, 1100);
+		assert_true(s.asked[is_hand_off ? TD_REQUEST_MOVE : TD_REQUEST_DRAIN]);
+	}
+}
+
+static void a_queued_request_is_guarded_each_time(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &healthy);
+	s.left = 1;
+	script_delete(&s);
+	script_pass(&s, 20000);
+	s.health = risks[0];
+	script_pass(&s, 20000);
+	assert_in_range(s.now_ms - s.asked_ms[TD_REQUEST_DRAIN], 19000, 22000);
+}
+
+static void a_classic_drain_and_a_drain_that_has_begun_go_on(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &risks[2]);
+	s.family = TD_FAMILY_CLASSIC;
+	script_delete(&s);
+	script_until(&s, TD_STATE_MOVING, 1000);
+
+	begin(&s, &risks[0]);
+	s.status.liveness = TD_DRAINING;
+	script_delete(&s);
+	script_pass(&s, 2000);
+	assert_true(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void a_read_that_fails_is_awaited_for_ten_seconds_but_clears_no_risk(void **state)
+{
+	static const enum td_request_kind reads[] = {TD_REQUEST_COUNTS, TD_REQUEST_CHECKPOINTS};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		begin(&s, &healthy);
+		s.fails[reads[i]] = "500";
+		script_delete(&s);
+		assert_in_range(script_until(&s, TD_STATE_MOVING, 12000), 10000, 10500);
+
+		begin(&s, &risks[0]);
+		script_delete(&s);
+		script_pass(&s, 1000);
+		s.fails[reads[i]] = "500";
+		script_pass(&s, 60000);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+	}
+}
+
+static void a_stall_releases_only_a_terminating_pod_without_hold(void **state)
+{
+	enum { DELETED, HOLD, REQUEST, CASES };
+	struct script s;
+
+	(void)state;
+	for (int i = 0; i < 2 * CASES; i++) {
+		begin(&s, i < CASES ? &sick : &beside_sick_pod);
+		s.health.behind_ms = 100000;
+		s.goal = (struct td_desired){.since_ms = s.now_ms,
+					     .requested = i % CASES == REQUEST,
+					     .pod_terminating = i % CASES != REQUEST,
+					     .waits_for_stalled = i % CASES == HOLD};
+		script_want(&s);
+		script_pass(&s, 100000);
+		assert_int_equal(s.core.ending, i % CASES == DELETED ? TD_ENDING_TABLES_STALLED : TD_ENDING_NONE);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+		assert_string_equal(td_core_stall(&s.core), ORDERS);
+	}
+}
+
+static void a_pod_with_moves_outlasts_each_pod_of_higher_precedence(void **state)
+{
+	static const struct {
+		const struct td_capture_health *health;
+		enum td_liveness liveness;
+		unsigned other;
+		bool waits;
+	} cases[] = {
+		{&beside_sick_pod, TD_ALIVE, 0, false},
+		{&beside_sick_pod, TD_ALIVE, TD_PRECEDENCE_DEADLINE, true},
+		{&beside_sick_pod, TD_ALIVE, TD_PRECEDENCE_STILL, true},
+		{&sick, TD_ALIVE, TD_PRECEDENCE_DEADLINE, false},
+		{&sick, TD_ALIVE, TD_PRECEDENCE_STILL, false},
+		{&sick, TD_ALIVE, TD_PRECEDENCE_STILL | TD_PRECEDENCE_DEADLINE, true},
+		{&sick, TD_ALIVE, TD_PRECEDENCE_DRAINING, true},
+		{&sick, TD_DRAINING, TD_PRECEDENCE_DRAINING | TD_PRECEDENCE_DEADLINE, false},
+		{&sick, TD_DRAINING, TD_PRECEDENCE_EXITING, true},
+		{&risks[2], TD_ALIVE, TD_PRECEDENCE_DRAINING, false},
+	};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		begin(&s, cases[i].health);
+		s.health.behind_ms = 100000;
+		s.status.liveness = (int)cases[i].liveness;
+		s.goal.deadline_ms = s.now_ms + 200000;
+		add_terminating_pod(&s, cases[i].other);
+		script_delete(&s);
+		script_pass(&s, 200100);
+		assert_int_equal(s.core.state, cases[i].waits ? TD_STATE_TIMED_OUT : TD_STATE_UNDRAINABLE);
+	}
+}
+
+static void the_wait_for_a_pod_holds_back_other_endings_and_outlasts_an_election(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &beside_sick_pod);
+	add_terminating_pod(&s, TD_PRECEDENCE_DRAINING);
+	s.others.available = 0;
+	script_delete(&s);
+	script_pass(&s, 100000);
+	assert_int_equal(s.core.ending, TD_ENDING_NONE);
+	s.others = (struct td_peers){.registered = true};
+	script_pass(&s, 15000);
+	assert_string_equal(td_core_pod_to_outlast(&s.core), "ticdc-1");
+	script_until(&s, TD_STATE_NOWHERE_TO_GO, 10000);
+}
+
+static void a_pod_is_drained_after_the_sick_pod_has_gone(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &beside_sick_pod);
+	s.health.behind_ms = 100000;
+	add_terminating_pod(&s, TD_PRECEDENCE_STILL);
+	script_delete(&s);
+	script_pass(&s, 100000);
+	s.goal.peers_terminating = 0;
+	s.others = (struct td_peers){.registered = true, .coordinator = "other", .available = 1};
+	script_want(&s);
+	script_pass(&s, 15000);
+	s.health = healthy;
+	script_until(&s, TD_STATE_MOVING, 1500);
+}
+
+static void the_sick_pod_of_two_does_not_wait_for_the_replacement_of_the_other(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &sick);
+	add_terminating_pod(&s, TD_PRECEDENCE_DEADLINE);
+	s.others.available = 0;
+	script_delete(&s);
+	script_until(&s, TD_STATE_UNDRAINABLE, 1000);
+}
+
+static void a_coordinator_that_is_short_of_time_does_not_resign_beside_a_drain(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &healthy);
+	add_terminating_pod(&s, TD_PRECEDENCE_DRAINING);
+	s.others.has_marked = true;
+	s.others.has_draining = true;
+	s.others.has_unfinished_drain = true;
+	s.status.is_coordinator = true;
+	s.goal.deadline_ms = s.now_ms + 30000;
+	script_delete(&s);
+	script_pass(&s, 25000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+	assert_true(td_core_needs_peer_health(&s.core));
+	s.others.has_unfinished_drain = false;
+	script_pass(&s, 2100);
+	assert_true(s.asked[TD_REQUEST_RESIGN]);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(no_drain_or_hand_off_begins_until_the_risk_has_passed),
+		cmocka_unit_test(a_queued_request_is_guarded_each_time),
+		cmocka_unit_test(a_classic_drain_and_a_drain_that_has_begun_go_on),
+		cmocka_unit_test(a_read_that_fails_is_awaited_for_ten_seconds_but_clears_no_risk),
+		cmocka_unit_test(a_stall_releases_only_a_terminating_pod_without_hold),
+		cmocka_unit_test(a_pod_with_moves_outlasts_each_pod_of_higher_precedence),
+		cmocka_unit_test(the_wait_for_a_pod_holds_back_other_endings_and_outlasts_an_election),
+		cmocka_unit_test(a_pod_is_drained_after_the_sick_pod_has_gone),
+		cmocka_unit_test(the_sick_pod_of_two_does_not_wait_for_the_replacement_of_the_other),
+		cmocka_unit_test(a_coordinator_that_is_short_of_time_does_not_resign_beside_a_drain),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,183 @@
+/* What "still" and "stalled" mean for a drain, and how far a changefeed has fallen behind. */
+#include "health/drain_watch.h"
+
+#include "base_test.h"
+
+#define ORDERS "default/orders"
+
+static const struct td_error no_error;
+
+static struct {
+	struct td_drain_watch watch;
+	struct td_capture_health health;
+	struct td_changefeed orders;
+	int64_t now_ms, since_ms;
+} test;
+
+static void begin(int64_t age_ms)
+{
+	td_drain_watch_done(&test.watch);
+	test.now_ms = 1000000;
+	test.orders = (struct td_changefeed){.name = ORDERS, .checkpoint_wall_ms = test.now_ms - age_ms};
+}
+
+static bool list(size_t count, const struct td_error *err)
+{
+	bool is_usable;
+
+	td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
+	is_usable = td_drain_watch_add_list(&test.watch, &test.orders, count, err, test.now_ms, test.now_ms);
+	td_drain_watch_judge(&test.watch, &test.health);
+	return is_usable;
+}
+
+/* The capture has the maintainer and a table of `name`, and its metrics count a move of orders. */
+static void read_metrics(const char *name)
+{
+	const struct td_dispatcher_counts dispatchers = {.all = 1, .checkpoint_wall_ms = test.orders.checkpoint_wall_ms};
+	const struct td_move_count moves[] = {{"search", 0}, {"orders", 1}};
+	const struct td_capture_load load = {.changefeeds = {&name, &name},
+					     .changefeed_counts = {1, 1},
+					     .dispatchers = &dispatchers,
+					     .moves = moves,
+					     .move_count = 2};
+
+	td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
+	td_drain_watch_add_load(&test.watch, &load, test.now_ms, test.now_ms);
+	td_drain_watch_judge(&test.watch, &test.health);
+}
+
+/* Observes once a second, while the checkpoint advances by step_ms each time. */
+static void observe(int times, int64_t step_ms)
+{
+	for (int i = 0; i < times; i++) {
+		test.orders.checkpoint_wall_ms += step_ms;
+		read_metrics(ORDERS);
+		assert_true(list(1, &no_error));
+		test.now_ms += 1000;
+	}
+}
+
+static void expect(const char *still, bool is_stalled)
+{
+	assert_string_equal(test.health.own.changefeed, still);
+	assert_string_equal(test.health.listed.changefeed, still);
+	assert_int_equal(test.health.own.is_stalled, is_stalled);
+	assert_int_equal(test.health.listed.is_stalled, is_stalled);
+}
+
+static void a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahead(void **state)
+{
+	(void)state;
+	for (int64_t skew_ms = 0; skew_ms <= 600000; skew_ms += 600000) {
+		begin(-skew_ms);
+		observe(10, 0);
+		expect("", false);
+		observe(1, 0);
+		expect(ORDERS, false);
+		observe(59, 0);
+		expect(ORDERS, false);
+		observe(1, 0);
+		expect(ORDERS, true);
+	}
+}
+
+static void an_old_checkpoint_is_watched_for_10_s_and_an_advance_counts_for_70_s(void **state)
+{
+	(void)state;
+	begin(600000);
+	observe(10, 0);
+	expect(ORDERS, false);
+	observe(1, 0);
+	expect(ORDERS, true);
+	observe(1, 1);
+	observe(69, 0);
+	expect("", false);
+	observe(1, 0);
+	expect(ORDERS, true);
+}
+
+static void a_gap_in_the_observation_is_no_stall(void **state)
+{
+	(void)state;
+	begin(600000);
+	observe(3, 0);
+	test.now_ms += 25000;
+	observe(10, 0);
+	expect(ORDERS, false);
+	assert_int_equal(test.health.behind_ms, 9000);
+}
+
+static void the_clock_counts_from_the_lowest_lag_of_this_drain(void **state)
+{
+	(void)state;
+	begin(600000);
+	observe(20, 5000);
+	observe(100, 300);
+	assert_int_equal(test.health.behind_ms, 70000);
+	assert_string_equal(test.health.slowest, ORDERS);
+	observe(10, 2000);
+	assert_int_equal(test.health.behind_ms, 60000);
+	test.since_ms++;
+	observe(1, 0);
+	assert_int_equal(test.health.behind_ms, 1000);
+}
+
+static void a_paused_or_failed_changefeed_holds_nothing_up(void **state)
+{
+	(void)state;
+	for (size_t count = 0; count <= 1; count++) {
+		begin(600000);
+		observe(80, 0);
+		test.orders.lacks_sink = true;
+		assert_true(list(count, &no_error));
+		expect("", false);
+		assert_int_equal(test.health.behind_ms, 0);
+	}
+}
+
+static void a_list_that_cannot_show_a_changefeed_does_not_pass_it_for_paused(void **state)
+{
+	static const int statuses[] = {401, 403, 404, 500};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(statuses); i++) {
+		const struct td_error err = {.code = TD_ERR_HTTP, .http_status = statuses[i]};
+
+		begin(600000);
+		observe(11, 0);
+		assert_int_equal(list(0, &err), statuses[i] != 500);
+		assert_int_equal(test.health.listed.is_stalled, statuses[i] == 500);
+		assert_true(test.health.own.is_stalled);
+	}
+	read_metrics("tenant/orders");
+	assert_string_equal(test.health.own.changefeed, "tenant/orders");
+}
+
+static void only_work_that_may_be_on_the_capture_counts(void **state)
+{
+	(void)state;
+	begin(600000);
+	assert_true(list(1, &no_error));
+	assert_string_equal(test.health.listed.changefeed, ORDERS);
+	read_metrics("default/search");
+	assert_string_equal(test.health.listed.changefeed, "");
+	assert_string_equal(test.health.moving, "");
+	read_metrics(ORDERS);
+	assert_string_equal(test.health.moving, ORDERS);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahead),
+		cmocka_unit_test(an_old_checkpoint_is_watched_for_10_s_and_an_advance_counts_for_70_s),
+		cmocka_unit_test(a_gap_in_the_observation_is_no_stall),
+		cmocka_unit_test(the_clock_counts_from_the_lowest_lag_of_this_drain),
+		cmocka_unit_test(a_paused_or_failed_changefeed_holds_nothing_up),
+		cmocka_unit_test(a_list_that_cannot_show_a_changefeed_does_not_pass_it_for_paused),
+		cmocka_unit_test(only_work_that_may_be_on_the_capture_counts),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
