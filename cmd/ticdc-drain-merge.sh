@@ -1186,7 +1186,7 @@ $(how_to_set preflight.enabled=true)"
     *) say "$pod was NOT drained: $response" ;;
   esac
   [ "$force" ] || die "The rollout has stopped, and $pod was not replaced. \
-To retry the drain, repeat your kubectl ticdc-drain command. \
+To retry the drain, repeat your kubectl ticdc-drain command. $SAFE_ORDER \
 Only if the pod must go undrained, which stalls its replication, add --force to that command"
 }
 
