@@ -1,0 +1,51 @@
+"""The sidecar arms the timer of TiCDC's hook, which ends a TiCDC that ignores SIGTERM.
+
+kube-sim keeps the timer in the script's place. tests/cluster runs the real script.
+"""
+
+from claims import Stop, cluster_of
+from harness import PODS, Cluster, wait_for
+from scenarios_outages import SMALL, lag_seconds, warning_about
+
+FORMER_GRACE_S = 12
+# The sidecar and kube-sim both recognize the chart's script by this comment's last word.
+WRAPPER = ["sh", "-c", '"$@" # obeys exit-within=', "hook"]
+
+
+class Timed(Cluster):
+    def containers(self, *args, **kwargs):
+        ticdc, sidecar = super().containers(*args, **kwargs)
+        ticdc["lifecycle"]["preStop"]["exec"]["command"][:0] = WRAPPER
+        return ticdc, sidecar
+
+
+def with_raised_grace(stop):
+    annotations = {"drain.ticdc.dev/former-grace-period-seconds": str(FORMER_GRACE_S)}
+    stop.cluster.kube("PATCH", f"{PODS}/{stop.pod}", {"metadata": {"annotations": annotations}})
+    return stop
+
+
+def assert_is_drained_without_timer(stop):
+    stop.drained()
+    assert "exit-within" not in stop.event("prestop-end")["output"], stop.event("prestop-end")
+
+
+def scenario_exit_timer_ends_a_deadlocked_ticdc():
+    with cluster_of("N1", kind=Timed, **SMALL) as cluster:
+        stop = with_raised_grace(Stop(cluster))
+        cluster.fault("deadlock", capture=stop.id)
+        stop.delete().end(100)
+        assert stop.event("prestop-end")["output"].endswith(f"exit-within={FORMER_GRACE_S}\n")
+        warning_about(stop, "TiCDCStillRunning")
+        wait_for("the timer ends TiCDC", lambda: stop.event("exit-timer"), 30)
+        wait_for("all changefeeds have caught up", lambda: lag_seconds(cluster) < 5, 90, 0.5)
+
+
+def scenario_exit_timer_leaves_the_users_own_grace_period():
+    with cluster_of("N1", kind=Timed, **SMALL) as cluster:
+        assert_is_drained_without_timer(Stop(cluster).delete())
+
+
+def scenario_exit_timer_needs_a_deletion():
+    with cluster_of("N1", kind=Timed, **SMALL) as cluster:
+        assert_is_drained_without_timer(with_raised_grace(Stop(cluster)).hooks_only("ticdc", "ticdc-drain"))
