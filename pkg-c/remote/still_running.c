@@ -5,7 +5,9 @@
 #include "remote/still_running.h"
 
 #include "api/drainrequest.h"
+#include "api/exit_timer.h"
 #include "api/pod_endpoint.h"
+#include "base/clock.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -20,6 +22,9 @@
 /* The minimum time that a drained pod gets to stop before the Event TiCDCStillRunning is recorded.
  * Even a normal shutdown takes some seconds. */
 #define PATIENCE_MIN_MS 5000
+/* The pod is read this long before its exit timer, so that the Event comes first. */
+#define TIMER_LEAD_MS 5000
+_Static_assert(TD_PROBE_MS < TIMER_LEAD_MS, "a silent TiCDC gets its Event before the timer");
 #define RETRY_MS 10000
 
 struct lingering_pod {
@@ -27,7 +32,9 @@ struct lingering_pod {
 	struct td_still_running *watch;
 	char name[TD_NAME_MAX], uid[TD_UID_MAX];
 	int64_t since_ms;
-	/* When to read the pod from the API server. INT64_MAX once the read has been sent. */
+	/* The time of the pod's exit timer, or 0 if it has none. */
+	int64_t timer_ms;
+	/* When to read the pod from the API server, or to give up ticdc_call. Else INT64_MAX. */
 	int64_t due_ms;
 	struct td_kube_call *call;
 	struct td_ticdc_call *ticdc_call;
@@ -126,11 +133,19 @@ static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)
 	char message[TD_MESSAGE_MAX];
 
 	describe_cause(ticdc, entry->other_containers, cause);
-	td_snprintf_utf8(message, sizeof(message),
-			 "%s still runs %lld s after its drain. Kubernetes kills it only when the "
-			 "grace period of its first deletion is over. %s. If a changefeed stalls, "
-			 "or you cannot wait, " TD_ABORT_TICDC,
-			 entry->name, waited_s, cause);
+	if (entry->timer_ms)
+		td_snprintf_utf8(message, sizeof(message),
+				 "%s still runs %lld s after its drain. The exit timer will abort "
+				 "TiCDC unless it has exited %lld s after SIGTERM. %s. If the pod "
+				 "stays after that, see docs/drains.md#the-exit-timer",
+				 entry->name, waited_s, (long long)entry->timer_ms / 1000, cause);
+	else
+		td_snprintf_utf8(
+			message, sizeof(message),
+			"%s still runs %lld s after its drain. Kubernetes kills it only when the "
+			"grace period of its first deletion is over. %s. If a changefeed stalls, "
+			"or you cannot wait, " TD_ABORT_TICDC,
+			entry->name, waited_s, cause);
 	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
 	td_event_warn_once(context,
 			   &(struct td_object_reference){"v1", "Pod", entry->name, entry->uid},
@@ -144,6 +159,7 @@ static void on_ticdc_status(const struct td_response *response, const struct td_
 
 	(void)response;
 	entry->ticdc_call = NULL;
+	entry->due_ms = INT64_MAX;
 	/* An HTTP error does not show that TiCDC runs: it can come from the proxy of a mesh. */
 	if (err->code == TD_OK)
 		record(entry, TICDC_RESPONDS);
@@ -160,6 +176,8 @@ static void ask_ticdc(struct lingering_pod *entry, struct td_pod *pod)
 		td_remote_endpoint(context->config, &object, &storage);
 
 	entry->ticdc_call = td_ticdc_get_status(context->ticdc, &ticdc, on_ticdc_status, entry);
+	entry->due_ms = td_loop_now_ms(context->loop) + TD_PROBE_MS;
+	td_still_running_enqueue(entry->watch);
 }
 
 static void on_pod(json_t *object, const struct td_error *err, void *userdata)
@@ -195,13 +213,30 @@ static void read_pod(struct lingering_pod *entry)
 	const struct td_kube_request request = {
 		.verb = TD_KUBE_GET, .resource = &td_pods, .name = entry->name};
 
-	entry->due_ms = INT64_MAX;
 	entry->call = td_kube_start(entry->watch->context->kube, &request, on_pod, entry);
+}
+
+static void take_due_step(struct lingering_pod *entry)
+{
+	entry->due_ms = INT64_MAX;
+	if (!entry->ticdc_call) {
+		read_pod(entry);
+		return;
+	}
+	entry->ticdc_call = td_ticdc_cancel(entry->ticdc_call);
+	record(entry, TICDC_NOT_KNOWN);
+}
+
+/* Returns how long a pod may run after its drain without an Event. */
+static int64_t patience_ms(const struct td_pod *pod, int64_t timer_ms)
+{
+	if (timer_ms)
+		return td_max_ms(timer_ms - TIMER_LEAD_MS, timer_ms / 2);
+	return td_max_ms(pod->former_grace_ms, PATIENCE_MIN_MS);
 }
 
 static void add_if_new(struct td_still_running *watch, const struct td_kube_object *pod)
 {
-	int64_t patience_ms = td_pod_of(pod)->former_grace_ms;
 	struct lingering_pod *entry;
 
 	LIST_FOREACH (entry, &watch->pods, link)
@@ -212,8 +247,9 @@ static void add_if_new(struct td_still_running *watch, const struct td_kube_obje
 	(void)td_strlcpy_utf8(entry->name, sizeof(entry->name), pod->name);
 	(void)td_strlcpy_utf8(entry->uid, sizeof(entry->uid), pod->uid);
 	entry->since_ms = td_loop_now_ms(watch->context->loop);
-	entry->due_ms =
-		entry->since_ms + (patience_ms > PATIENCE_MIN_MS ? patience_ms : PATIENCE_MIN_MS);
+	if (td_pod_of(pod)->has_exit_timer)
+		entry->timer_ms = td_exit_within_ms(td_pod_of(pod), watch->context->config);
+	entry->due_ms = entry->since_ms + patience_ms(td_pod_of(pod), entry->timer_ms);
 	LIST_INSERT_HEAD(&watch->pods, entry, link);
 }
 
@@ -240,7 +276,7 @@ static void reconcile(void *userdata)
 		if (!lingers(context, td_pod_find(context->pods, entry->name, entry->uid)))
 			remove_entry(entry);
 		else if (td_clock_reached_or_wake(&clock, entry->due_ms))
-			read_pod(entry);
+			take_due_step(entry);
 	}
 	td_timer_arm_for(watch->timer, &clock);
 }

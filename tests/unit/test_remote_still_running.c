@@ -9,6 +9,11 @@
 
 #define FORMER(seconds) TERMINATING "'annotations':{'drain.ticdc.dev/former-grace-period-seconds':'" #seconds "'},"
 #define LINGERS POD(1, TERMINATING, RUNS, RUNS, READY)
+#define TIMED(seconds)                                                                                                      \
+	POD_WITH(1, FORMER(seconds),                                                                                        \
+		 "'containers':[{'name':'ticdc','lifecycle':{'preStop':{'exec':{'command':['exit-within=']}}}},"            \
+		 "{'name':'ticdc-drain'}]",                                                                                 \
+		 STATES(RUNS, RUNS))
 
 struct test {
 	struct cluster cluster;
@@ -53,6 +58,7 @@ static void the_event_comes_when_the_former_grace_period_is_over(void **state)
 		{"no annotation", LINGERS, REPORT(1, CLOSED), 30},
 		{"45 s", POD(1, FORMER(45), RUNS, RUNS, READY), REPORT(1, CLOSED), 45},
 		{"0 s", POD(1, FORMER(0), RUNS, RUNS, READY), REPORT(1, CLOSED), 5},
+		{"before the exit timer", TIMED(45), REPORT(1, CLOSED), 40},
 		{"still draining", LINGERS, REPORT(1, DRAINING), -1},
 		{"its hook still retries", LINGERS,
 		 REPORT(1, "'completionTime':'2026-01-01T10:00:09Z'," HELPED_BY("ticdc-2")), -1},
@@ -103,6 +109,19 @@ static void every_daemon_records_the_same_event_once(void **state)
 		 "'containerStatuses':[{'name':'ticdc'," ticdc "},{'name':'ticdc-drain'," RUNS "},{'name':'log'," RUNS      \
 		 "}],'initContainerStatuses':[{'name':'init'," DOWN "},{'name':'proxy'," RUNS "}]")
 
+/* Returns a socket that refuses connections until it listens. */
+static int bind_loopback(char into[TD_ADDRESS_MAX])
+{
+	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof(address);
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+	assert_int_equal(bind(fd, (struct sockaddr *)&address, len), 0);
+	assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &len), 0);
+	(void)snprintf(into, TD_ADDRESS_MAX, "127.0.0.1:%u", ntohs(address.sin_port));
+	return fd;
+}
+
 static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 {
 	enum port { RESPONDS, REFUSES, FAILS };
@@ -119,16 +138,10 @@ static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 		{LINGERS, REFUSES, "but its container has not ended", false},
 		{LINGERS, FAILS, "TiCDC's container has not ended", true},
 	};
-	/* A socket that is bound, and does not listen, refuses connections. */
-	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	socklen_t len = sizeof(address);
-	int fd = socket(AF_INET, SOCK_STREAM, 0);
 	char refusing[TD_ADDRESS_MAX];
+	int fd = bind_loopback(refusing);
 
 	(void)state;
-	assert_int_equal(bind(fd, (struct sockaddr *)&address, len), 0);
-	assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &len), 0);
-	(void)snprintf(refusing, sizeof(refusing), "127.0.0.1:%u", ntohs(address.sin_port));
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct test test;
 		const char *message;
@@ -158,6 +171,27 @@ static void a_stale_cache_causes_no_event(void **state)
 	stop(&test);
 }
 
+static void a_silent_ticdc_gets_its_event_before_the_exit_timer(void **state)
+{
+	char silent[TD_ADDRESS_MAX];
+	int fd = bind_loopback(silent);
+	struct test test;
+	const char *message;
+
+	(void)state;
+	assert_int_equal(listen(fd, 1), 0);
+	start(&test, TIMED(30), REPORT(1, CLOSED));
+	test.cluster.config.ticdc_address = silent;
+	assert_int_equal(event_comes_s(&test), 27);
+	(void)cluster_run(&test.cluster, 60000);
+	assert_int_equal(json_array_size(test.cluster.events), 1);
+	message = td_json_get_string(json_array_get(test.cluster.events, 0), "message");
+	assert_non_null(strstr(message, "will abort TiCDC unless it has exited 30 s after SIGTERM"));
+	assert_null(strstr(message, "#ticdc-does-not-exit-after-sigterm"));
+	stop(&test);
+	close(fd);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -165,6 +199,7 @@ int main(void)
 		cmocka_unit_test(every_daemon_records_the_same_event_once),
 		cmocka_unit_test(the_event_blames_ticdc_only_if_that_was_checked),
 		cmocka_unit_test(a_stale_cache_causes_no_event),
+		cmocka_unit_test(a_silent_ticdc_gets_its_event_before_the_exit_timer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
