@@ -28,7 +28,7 @@ def scenario_hung_ticdc_is_restarted(name):
 
 
 def scenario_ticdc_ignores_sigterm(name):
-    """Its shell starts it in the background. The pod stays for its whole grace period, and we say why."""
+    """It runs in a shell's background, and the exit timer finds no `cdc server`. The pod stays, and we say why."""
     with World(name, pods=2, grace=600, pod_spec=FORMER_GRACE, start=False, merged=False) as world:
         script = (f"python3 -m ticdc_sim capture --control {world.control} --listen 0.0.0.0:8300 "
                   "--advertise $POD_IP:8300 &\nwait $!")

@@ -33,6 +33,13 @@ def example(world, path=EXAMPLE):
     return [service, statefulset]
 
 
+def new_example(world):
+    """The path of the page's copy for a new StatefulSet."""
+    path = FOLDER / f"{world.namespace}.yaml"
+    guide.run(STEPS["A new StatefulSet"][0], world.namespace, FILE=str(path))
+    return path
+
+
 def without_sidecar(items):
     """The example as the page's reader has it before the installation, and after the removal."""
     service, statefulset = copy.deepcopy(items)
@@ -125,23 +132,24 @@ def policy_of(statefulset):
 
 @runs(on=("1.34",), seconds=90)
 def scenario_example_becomes_parallel(name):
-    """The example still fits an OrderedReady StatefulSet. The page's steps change that policy, and restart no pod."""
+    """Neither today's example nor the steps that change the policy restart a pod of the last release's example."""
     with Alone(name) as world:
         switches_keep_an_applied_configmap(world)
         world.kubectl("delete", "configmap", "ticdc-drain")
-        new_file = FOLDER / f"{name}.yaml"
-        guide.run(STEPS["A new StatefulSet"][0], name, FILE=str(new_file))
-        existing, new = example(world), example(world, new_file)
+        existing, new = example(world), example(world, new_example(world))
         assert (policy_of(existing[1]), policy_of(new[1])) == (None, "Parallel")
         world.kubectl("apply", "-f", str(ROOT / "manifests" / "rbac.yaml"))
-        world.write(existing)
+        world.write(example(world, CACHE / "last" / "manifests" / "statefulset.yaml"))
         world.follow("Edit your StatefulSet")
         world.wait_settled()
 
         before = world.pods()
+        world.write(existing)
+        world.follow("Edit your StatefulSet")
         world.run(guide.blocks("tasks.md")["Make a StatefulSet Parallel"][0])
         assert policy_of(world.statefulset()) == "Parallel"
-        world.write(new)
+        existing[1]["spec"]["podManagementPolicy"] = "Parallel"
+        world.write(existing)
         world.follow("Edit your StatefulSet")
         wait_for("the pods are adopted", lambda: world.statefulset()["status"].get("updatedReplicas") == 3, 60)
         assert ticdc(world.pods()) == ticdc(before)

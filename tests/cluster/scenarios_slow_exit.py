@@ -1,4 +1,4 @@
-"""A TiCDC that outlives SIGTERM: what a real kubelet ignores, and the manual's command that helps."""
+"""A TiCDC that outlives SIGTERM without an exit timer: what a real kubelet ignores, and the manual's command."""
 
 import time
 
@@ -16,7 +16,7 @@ SHORT_GRACE_S = 5
 # never sees SIGTERM. It exits on SIGABRT even as process 1, as Go's runtime does.
 PREPARE = """
 cd /dev/shm
-ln -s /usr/bin/python3 cdc
+ln -sf /usr/bin/python3 cdc
 echo 'import signal; signal.pause()' >cli
 echo 'import os, runpy, signal
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
@@ -26,10 +26,14 @@ runpy.run_module("ticdc_sim")' >server
 """
 
 
-def deploy(world, start):
+def start_command(world, start):
     """`start` is the end of the start script, with {} for TiCDC's command."""
     server = f"./cdc server capture --control {world.control} --listen 0.0.0.0:8300 --advertise $POD_IP:8300"
-    world.ticdc = {"command": ["/bin/sh", "-c", PREPARE + start.format(server)], "args": []}
+    return ["/bin/sh", "-c", PREPARE + start.format(server)]
+
+
+def deploy(world, start):
+    world.ticdc.update(command=start_command(world, start), args=[])
     world.early_allowed = True
     world.deploy()
 
@@ -51,7 +55,8 @@ def assert_outlives_grace(world, pod, grace_s):
 @runs(on=("1.34", "1.37"), seconds=90)
 def scenario_slow_exit_of_process_1(name):
     """A shorter grace period kills nothing, whether it comes while the hook waits or after SIGTERM."""
-    with World(name, pods=2, grace=600, move_ms=600000, start=False, merged=False) as world:
+    own_grace = {"terminationGracePeriodSeconds": 600}
+    with World(name, pods=2, grace=600, move_ms=600000, pod_spec=own_grace, start=False, merged=False) as world:
         deploy(world, "exec {}")
         pod = world.pod("ticdc-1")
         delete(world, pod)

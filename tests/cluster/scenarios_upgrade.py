@@ -9,7 +9,7 @@ from machine import CACHE, FOLDER
 from scenarios_plugin import next_image
 from scenarios_requests import apply, wait_phase
 from scenarios_rollout import Rollout, ticdc
-from scenarios_stops import delete, expect_drained
+from scenarios_stops import delete, expect_drained, hook_of
 from schedule import OWN_CLUSTER, runs
 from world import SYSTEM, SYSTEM_NAMESPACE, World, wait_for
 
@@ -84,9 +84,12 @@ def upgrade_undo_and_upgrade(world, tag):
 
 @runs(when=OWN_CLUSTER, seconds=220)
 def scenario_upgrade_and_go_back(name):
-    """With unchanged values no TiCDC restarts in either direction, and pods are drained afterwards."""
-    with Rollout(name, rollout=None, deploy=False, pods=2) as world:
+    """With unchanged values no TiCDC restarts in either direction, and each sidecar drains with the other's hook."""
+    shell = {"command": ["/bin/sh", "-c", 'exec python3 -m ticdc_sim "$@"', "start"]}
+    with Rollout(name, rollout=None, deploy=False, pods=2, ticdc=shell) as world:
         upgrade_undo_and_upgrade(world, "last")
+        delete_a_pod(world, "the other pod")
+        assert all("exit-within=" in hook_of(pod)[2] for pod in world.pods())
         change_version(world, "tasks.md", "Go back", "last")
         delete_a_pod(world, "after the way back")
         return world.finish()
