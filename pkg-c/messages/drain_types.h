@@ -23,6 +23,9 @@
 #define TD_ABORT_TICDC                                                                             \
 	"abort TiCDC with the command in docs/operations.md#ticdc-does-not-exit-after-sigterm"
 #define TD_SLOW_EXIT_ADVICE "If the pod stays, " TD_ABORT_TICDC
+/* A pod with an exit timer gets this in place of that advice. */
+#define TD_EXIT_TIMER_FORMAT                                                                       \
+	"The exit timer will abort TiCDC unless it has exited %lld s after SIGTERM"
 
 enum td_phase {
 	TD_PHASE_PENDING,

@@ -135,16 +135,15 @@ static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)
 	describe_cause(ticdc, entry->other_containers, cause);
 	if (entry->timer_ms)
 		td_snprintf_utf8(message, sizeof(message),
-				 "%s still runs %lld s after its drain. The exit timer will abort "
-				 "TiCDC unless it has exited %lld s after SIGTERM. %s. If the pod "
-				 "stays after that, see docs/drains.md#the-exit-timer",
-				 entry->name, waited_s, (long long)entry->timer_ms / 1000, cause);
+				 "%s still runs %lld s after its drain. %s. " TD_EXIT_TIMER_FORMAT
+				 ". If the pod stays after that, see docs/drains.md#the-exit-timer",
+				 entry->name, waited_s, cause, (long long)entry->timer_ms / 1000);
 	else
 		td_snprintf_utf8(
 			message, sizeof(message),
 			"%s still runs %lld s after its drain. Kubernetes kills it only when the "
-			"grace period of its first deletion is over. %s. If a changefeed stalls, "
-			"or you cannot wait, " TD_ABORT_TICDC,
+			"grace period of its first deletion is over. %s. " TD_SAFE_ORDER
+			". If a changefeed stalls, or you cannot wait, " TD_ABORT_TICDC,
 			entry->name, waited_s, cause);
 	td_log(TD_LOG_WARN, "still_running", "pod", entry->name, "message", message, NULL);
 	td_event_warn_once(context,

@@ -5,6 +5,7 @@ kube-sim keeps the timer in the script's place. tests/cluster runs the real scri
 
 from claims import Stop, cluster_of
 from harness import PODS, Cluster, wait_for
+from scenarios_drain_limit import set_for_all
 from scenarios_outages import SMALL, lag_seconds, warning_about
 
 FORMER_GRACE_S = 12
@@ -49,3 +50,10 @@ def scenario_exit_timer_leaves_the_users_own_grace_period():
 def scenario_exit_timer_needs_a_deletion():
     with cluster_of("N1", kind=Timed, **SMALL) as cluster:
         assert_is_drained_without_timer(with_raised_grace(Stop(cluster)).hooks_only("ticdc", "ticdc-drain"))
+
+
+def scenario_exit_timer_is_named_in_the_report():
+    with cluster_of("N1", kind=Timed, early_allowed=True, **SMALL) as cluster:
+        set_for_all(cluster, "max-drain-seconds: 0\n")
+        stop = with_raised_grace(Stop(cluster)).delete()
+        stop.undrained("TimedOut", f"exit timer will abort TiCDC unless it has exited {FORMER_GRACE_S} s", timeout=10)

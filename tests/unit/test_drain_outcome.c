@@ -262,6 +262,8 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 			 "holds work of 2 changefeeds: a, b. The checkpoint is stalled for b: check its sink. If you "
 			 "cannot wait, let the pod stop undrained: kubectl delete pod ticdc-1 "
 			 "--grace-period=5. " TD_SLOW_EXIT_ADVICE);
+	test.core.desired.exit_timer_ms = 30000;
+	assert_ends_with(&test, "--grace-period=5");
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 }
 
@@ -471,6 +473,33 @@ static void a_drained_pod_is_deleted_with_its_request_or_kept_as_asked(void **st
 	assert_false(summary(&test)->is_kept);
 }
 
+static void the_abort_is_advised_only_without_an_exit_timer(void **state)
+{
+	static const struct {
+		enum td_core_state state;
+		enum td_ending ending;
+	} cases[] = {
+		{TD_STATE_TIMED_OUT, TD_ENDING_DEADLINE},
+		{TD_STATE_UNRESPONSIVE, TD_ENDING_COORDINATOR_STUCK},
+		{TD_STATE_UNRESPONSIVE, TD_ENDING_COORDINATOR_STAYS},
+		{TD_STATE_UNDRAINABLE, TD_ENDING_WORK_STALLED},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test;
+
+		start(&test, cases[i].state);
+		read_tables(&test, 30, 40);
+		test.core.ending = cases[i].ending;
+		test.ending.is_limited = cases[i].ending == TD_ENDING_DEADLINE;
+		assert_ends_with(&test, TD_ABORT_TICDC);
+		test.core.desired.exit_timer_ms = 45000;
+		assert_ends_with(&test, ". The exit timer will abort TiCDC unless it has exited 45 s after SIGTERM");
+		assert_null(strstr(summary(&test)->message, TD_ABORT_TICDC));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -500,6 +529,7 @@ int main(void)
 		cmocka_unit_test(a_drain_that_has_waited_for_a_marked_pod_names_it_in_its_result),
 		cmocka_unit_test(hold_calls_only_an_overdue_termination_timed_out),
 		cmocka_unit_test(a_drained_pod_is_deleted_with_its_request_or_kept_as_asked),
+		cmocka_unit_test(the_abort_is_advised_only_without_an_exit_timer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

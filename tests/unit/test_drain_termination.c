@@ -294,6 +294,7 @@ static void a_goal_with_any_difference_is_another_one(void **state)
 							   {.since_ms = 1},
 							   {.deadline_ms = 1},
 							   {.extension_ms = 1},
+							   {.exit_timer_ms = 1},
 							   {.peers_terminating = 1},
 							   {.is_down = true},
 							   {.has_other_writer = true},

@@ -154,6 +154,8 @@ static void the_event_blames_ticdc_only_if_that_was_checked(void **state)
 		message = td_json_get_string(json_array_get(test.cluster.events, 0), "message");
 		if (!strstr(message, cases[i].says) || (strstr(message, "with exec") != NULL) != cases[i].advises_exec)
 			fail_msg("row %zu: %s", i, message);
+		message = strstr(message, "docs/operations.md#the-safe-order");
+		assert_non_null(message);
 		assert_non_null(strstr(message, "docs/operations.md#ticdc-does-not-exit-after-sigterm"));
 		stop(&test);
 	}
