@@ -92,10 +92,8 @@ def core_tests(path):
 def controller_tests():
     """[(binary, command)]: first the simulated world, which ends at its first failures and limits the time of each life."""
     named, simulate = BUILD + "/simulate-named", BUILD + "/simulate-controller"
-    units = sorted(os.path.basename(unit)[:-2] for unit in glob.glob("tests/unit/test_controller_*.c"))
-    binaries = ["%s/unit/%s" % (BUILD, unit) for unit in units]
-    return [(named, [named]), (simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])] + [
-        (binary, ["prlimit", "--cpu=%d:" % SECONDS, binary]) for binary in binaries]
+    world = [(named, [named]), (simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])]
+    return world + unit_tests("controller_") + unit_tests("health_")
 
 
 def unit_tests(prefix):
@@ -131,6 +129,8 @@ def tests_of(mutation):
         return unit_tests("drain_")
     if mutation.scenario:
         return [scenario_of(mutation)]
+    if mutation.file.startswith("pkg-c/health/"):
+        return unit_tests("health_")
     is_of_rollout = mutation.file.startswith(("pkg-c/controller/", "pkg-c/api/", "pkg-c/messages/"))
     return controller_tests() if is_of_rollout else core_tests(mutation.file)
 

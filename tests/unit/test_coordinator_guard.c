@@ -74,6 +74,25 @@ static void a_classic_drain_and_a_drain_that_has_begun_go_on(void **state)
 	assert_true(s.asked[TD_REQUEST_DRAIN]);
 }
 
+static void neither_a_stall_elsewhere_nor_old_metrics_end_a_drain_that_has_begun(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &healthy);
+	script_drain(&s);
+	s.health = beside_sick_pod;
+	script_pass(&s, 10000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+	s.fails[TD_REQUEST_COUNTS] = "500";
+	script_pass(&s, 2000);
+	s.health = sick;
+	script_pass(&s, 10000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+	s.fails[TD_REQUEST_COUNTS] = NULL;
+	script_until(&s, TD_STATE_UNDRAINABLE, 2000);
+}
+
 static void a_read_that_fails_is_awaited_for_ten_seconds_but_clears_no_risk(void **state)
 {
 	static const enum td_request_kind reads[] = {TD_REQUEST_COUNTS, TD_REQUEST_CHECKPOINTS};
@@ -223,6 +242,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_drain_or_hand_off_begins_until_the_risk_has_passed),
 		cmocka_unit_test(a_queued_request_is_guarded_each_time),
+		cmocka_unit_test(neither_a_stall_elsewhere_nor_old_metrics_end_a_drain_that_has_begun),
 		cmocka_unit_test(a_classic_drain_and_a_drain_that_has_begun_go_on),
 		cmocka_unit_test(a_read_that_fails_is_awaited_for_ten_seconds_but_clears_no_risk),
 		cmocka_unit_test(a_stall_releases_only_a_terminating_pod_without_hold),

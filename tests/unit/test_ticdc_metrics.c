@@ -250,6 +250,22 @@ static void only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape(void **
 	td_ticdc_metrics_done(&metrics);
 }
 
+static void a_split_counts_as_a_move_but_a_removal_does_not(void **state)
+{
+	static const char text[] = "ticdc_maintainer_created_count{changefeed=\"a\",type=\"remove\"} 9\n"
+				   "ticdc_maintainer_created_count{changefeed=\"a\",type=\"split\"} 2\n";
+	struct td_ticdc_metrics metrics;
+	const struct td_move_count *moves;
+
+	(void)state;
+	td_ticdc_metrics_init(&metrics);
+	td_ticdc_metrics_feed(&metrics, text, strlen(text));
+	moves = (const void *)metrics.moves.data;
+	assert_int_equal(metrics.moves.len, sizeof(*moves));
+	assert_int_equal(moves[0].unfinished, 2);
+	td_ticdc_metrics_done(&metrics);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -260,6 +276,7 @@ int main(void)
 		cmocka_unit_test(metrics_of_the_classic_family_count_tables),
 		cmocka_unit_test(metrics_need_bounded_memory),
 		cmocka_unit_test(only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape),
+		cmocka_unit_test(a_split_counts_as_a_move_but_a_removal_does_not),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,149 @@
+/* What a report says beside a stall, in its message and in the condition ChangefeedStalled. */
+#include "coordinator_script.h"
+
+#include "api/drainrequest.h"
+#include "base_test.h"
+#include "messages/drain_phrases.h"
+#include "messages/drain_status.h"
+
+#define ORDERS "default/orders"
+/* TiCDC allows 128 bytes for a changefeed's name, and a StatefulSet 63 for a pod's. */
+#define LONG_POD "a-stateful-set-whose-name-is-as-long-as-its-pods-labels-allow-1"
+#define LONG_NAME "default/" LONG_POD "-a" LONG_POD
+
+static struct td_drain_status status;
+
+static void delete_pod(struct script *s, int64_t span_ms)
+{
+	static const char *const no_changefeeds[] = {NULL};
+
+	script_delete(s);
+	script_pass(s, span_ms);
+	td_drain_status_compute(&s->core, LONG_POD, no_changefeeds, s->now_ms, &status);
+}
+
+/* Returns where the message has these words, which it must have. */
+static const char *expect(const char *words)
+{
+	const char *place = strstr(status.message, words);
+
+	if (!place)
+		fail_msg("\"%s\" lacks \"%s\"", status.message, words);
+	return place;
+}
+
+/* Writes the report, and reads it as another daemon does. */
+static bool reports_stall(const struct script *s)
+{
+	const struct td_drainrequest_status_input input = {
+		.pod = LONG_POD, .pod_uid = "u", .selector = "app=ticdc", .core = &s->core, .status = &status};
+	json_t *patch = td_drainrequest_status_patch(&input);
+	struct td_drainrequest report = {0};
+
+	td_drainrequest_from_json(patch, &report);
+	json_decref(patch);
+	return report.has_stall;
+}
+
+static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **state)
+{
+	static const struct {
+		struct td_capture_health health;
+		const char *says;
+	} cases[] = {
+		{{.moving = ORDERS}, ORDERS " has unfinished moves"},
+		{{.own = {ORDERS, false}}, ORDERS " stands still in this pod"},
+		{{.listed = {ORDERS, false}}, ORDERS " stands still, so"},
+		{{.own = {"default/search", false}, .listed = {ORDERS, true}}, ORDERS " stands still, so"},
+	};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		script_begin(&s, TD_FAMILY_NATIVE);
+		s.health = cases[i].health;
+		s.goal.waits_for_stalled = true;
+		delete_pod(&s, 5000);
+		expect(cases[i].says);
+		expect(TD_PAUSE_ADVICE);
+		assert_null(strstr(status.message, "delete"));
+		assert_int_equal(reports_stall(&s), s.health.listed.is_stalled);
+	}
+}
+
+static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(void **state)
+{
+	static const struct {
+		struct td_capture_health health;
+		const char *says;
+	} cases[] = {
+		{{.own = {LONG_NAME, true}}, LONG_NAME " has stalled in this pod"},
+		{{.listed = {LONG_NAME, true}}, LONG_NAME " has stalled, so a drain"},
+		{{.slowest = LONG_NAME, .behind_ms = TD_STALL_MS}, LONG_NAME " fell 70 s further behind"},
+	};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		script_begin(&s, TD_FAMILY_NATIVE);
+		s.health = cases[i].health;
+		delete_pod(&s, 5000);
+		expect(cases[i].says);
+		expect(TD_PAUSE_ADVICE);
+		assert_true(expect(TD_SAFE_ORDER) < expect(TD_ABORT_TICDC));
+		assert_true(reports_stall(&s));
+	}
+}
+
+static void failing_lists_are_named_and_classic_needs_no_safe_order(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_CLASSIC);
+	s.fails[TD_REQUEST_CHECKPOINTS] = "500";
+	delete_pod(&s, 80000);
+	expect("TiCDC does not list its changefeeds");
+	assert_null(strstr(status.message, TD_SAFE_ORDER));
+	assert_true(reports_stall(&s));
+}
+
+static void a_waiting_pod_names_the_pod_that_must_stop_first(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.health = (struct td_capture_health){.moving = LONG_NAME, .listed = {LONG_NAME, true}};
+	s.others.first_to_stop = (struct td_first_to_stop){TD_PRECEDENCE_STILL, "ticdc-2"};
+	s.goal.peers_terminating = 1;
+	delete_pod(&s, 5000);
+	expect("ticdc-2 must stop before this pod");
+}
+
+static void a_timeout_beside_a_stall_does_not_blame_the_time(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.health.own = (struct td_stall){ORDERS, false};
+	s.goal.deadline_ms = s.now_ms + 4000;
+	delete_pod(&s, 5000);
+	assert_int_equal(s.core.ending, TD_ENDING_DEADLINE);
+	expect(ORDERS " stands still");
+	assert_int_equal(status.obstacle, TD_OBSTACLE_NONE);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_guarded_drain_names_the_changefeed_and_advises_no_deletion),
+		cmocka_unit_test(a_release_names_the_changefeed_and_the_safe_order_before_the_abort),
+		cmocka_unit_test(failing_lists_are_named_and_classic_needs_no_safe_order),
+		cmocka_unit_test(a_waiting_pod_names_the_pod_that_must_stop_first),
+		cmocka_unit_test(a_timeout_beside_a_stall_does_not_blame_the_time),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
