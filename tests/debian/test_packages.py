@@ -25,6 +25,7 @@ class Packages(unittest.TestCase):
         for folder in "bin", "installed", "tree/tests/debian":
             (self.home / folder).mkdir(parents=True)
         shutil.copy(ROOT / "Makefile", self.tree)
+        shutil.copy(ROOT / "tests/tests.mk", self.tree / "tests")
         # The real lock stays free for the makes that run beside this test.
         script = (ROOT / "tests/debian/packages.sh").read_text().replace("/var/lib/apt", str(self.home))
         (self.tree / "tests/debian/packages.sh").write_text(script)

@@ -1,0 +1,311 @@
+# The targets that test and check the project: tests/README.md. The Makefile includes this file.
+
+.PHONY: test test-more unit simulate fuzz run-fuzz fakes e2e demo bench valgrind lint lint-deps format checks
+
+demo: all ## a live demo on simulators: make demo [FAMILY=native|managed|classic|undrainable]
+	@/usr/bin/python3 tests/e2e/demo.py $(FAMILY)
+
+# Each word is a suite. One build serves those of test; test-more and e2e have their longer forms.
+SUITES = @MAKE='$(MAKE)' /usr/bin/python3 tests/run.py
+# The seeds of simulate-named take turns through its scripts, so this many seeds run each script once.
+SCRIPT_COUNT = $(shell grep -c '^\s*\.name = "' tests/world/mixes/named.c)
+# Every third seed of simulate-restarts takes the next of its scripts.
+RESTART_SEEDS = $(shell expr 3 \* $$(grep -c '^\s*{"' tests/world/mixes/restarts.c))
+test: CHECKS = --smoke
+test: deps ## the everyday tests: units, simulations, charts, and end to end one scenario for each mechanism
+	+$(SUITES) 'checks $(ALL_CORES)' 'unit UNIT_MODES=release' 'simulate SEEDS=500' 'simulate-reports SEEDS=50' \
+	  'simulate-controller SEEDS=30' 'simulate-restarts SEEDS=$(RESTART_SEEDS)' 'simulate-named SEEDS=$(SCRIPT_COUNT)' \
+	  'charts CHECKS=--smoke' 'e2e-smoke E2E_MODE=release'
+test-more: deps ## what make test leaves out of its suites: sanitizers, more seeds, all tests of the charts and the simulators
+	+$(SUITES) 'unit UNIT_MODES=asan' simulate exhaustive 'simulate-reports LIVES_reports=500' \
+	  'simulate-controller LIVES_controller=500' 'simulate-moves ASAN_LIVES=10' 'simulate-restarts ASAN_LIVES=10' \
+	  simulate-named 'simulate-twins ASAN_LIVES=2' charts fakes
+
+UNIT := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(filter tests/unit/test_%,$(wildcard tests/unit/*$(TEST)*.c)))
+
+# The unit tests are half of all code, and optimizing them takes longer than running them.
+$(BUILD)/tests/unit/%.o: override CFLAGS += -O0 -U_FORTIFY_SOURCE
+
+# Unit tests and simulations check the core's invariants after each of these calls.
+CHECKED_CORE := $(BUILD)/tests/unit/checked_core.o
+WRAP_CORE    := $(foreach call,init set_desired capture_restarted handle_response next_request,-Wl,--wrap=td_core_$(call))
+
+$(BUILD)/unit/%: $(BUILD)/tests/unit/%.o $(CHECKED_CORE) $(LIBS)
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) $(WRAP_CORE) $^ $(LDLIBS) -lcmocka -o $@
+
+# The core's own tests stand on the core and on base/ alone.
+CORE_UNIT := $(filter $(BUILD)/unit/test_coordinator_%,$(UNIT))
+$(BUILD)/unit/test_coordinator_%: $(BUILD)/tests/unit/test_coordinator_%.o $(CHECKED_CORE) $(BUILD)/libcoordinator.a $(BUILD)/libbase.a
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) $(WRAP_CORE) $^ $(LDLIBS) -lcmocka -o $@
+
+# All others run in virtual time, but for the loop's own tests, which watch the clock itself.
+$(filter-out $(CORE_UNIT) %/test_net_loop,$(UNIT)): $(BUILD)/tests/unit/virtual_time.o
+$(BUILD)/unit/test_simulation_verdict: $(BUILD)/tests/simulation/verdict.o
+
+# The tests start Python thousands of times, and each start would compile its modules again.
+unexport PYTHONDONTWRITEBYTECODE
+
+FAKES := $(wildcard tests/fakes/test_*.py tests/debian/test_*.py)
+
+UNIT_MODES ?= release asan
+unit: ## unit tests, plain and under ASan + UBSan: make unit [TEST=word]
+	$(if $(UNIT),,$(error no unit test's file name contains "$(TEST)"))
+	@for mode in $(UNIT_MODES); do $(MAKE) --no-print-directory $(ALL_CORES) MODE=$$mode unit-programs || exit; done
+	@/usr/bin/python3 tests/unit/run.py $(foreach mode,$(UNIT_MODES),$(UNIT:$(BUILD)/%=build/$(mode)/%))
+unit-programs: $(UNIT)
+	@:
+# Use all cores, unless you pass -j to make.
+ALL_CORES = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
+
+.PHONY: unit-arm64
+unit-arm64: ## the unit tests for arm64, cross-compiled, under qemu: make unit-arm64 [TEST=word]
+	@$(NEED) $(filter-out lib%,$(PACKAGES)) gcc-aarch64-linux-gnu qemu-user mmdebstrap
+	@sh tests/unit/arm64.sh $(CACHE)/arm64 $(filter lib%,$(PACKAGES))
+
+.PHONY: unit-programs run-simulate run-exhaustive exhaustive
+
+SIMULATE := $(BUILD)/simulate
+$(SIMULATE): $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/simulation/*.c)) $(CHECKED_CORE) $(BUILD)/libcoordinator.a $(BUILD)/libbase.a
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) $(WRAP_CORE) $^ $(LDLIBS) -o $@
+
+# The same seeds each time, so unchanged code cannot start to fail. After a change of the core they explore as much as new seeds would.
+FIRST ?= 1
+run-simulate: $(SIMULATE)
+	@$(SIMULATE) $(if $(SEED),--seed $(SEED),--first $(FIRST) --seeds $(SEEDS))
+simulate: ## TiCDC clusters under seeded faults, each pod with a core: make simulate [FIRST=n SEEDS=n | SEED=n]
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release run-simulate SEEDS=$(or $(SEEDS),3000)
+ifeq ($(SEED)$(SEEDS),)
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=asan run-simulate SEEDS=300
+endif
+exhaustive: ## every pair of faults, at every moment of a drain
+	@$(MAKE) --no-print-directory MODE=release run-exhaustive
+run-exhaustive: $(SIMULATE)
+	@$(SIMULATE) --exhaustive
+
+# tests/world runs real sidecars and controllers. tests/virtual takes the place of their loop and their API server.
+# Each file of tests/world/mixes is a program that chooses the lives.
+MIXES := $(patsubst tests/world/mixes/%.c,%,$(wildcard tests/world/mixes/*.c)) large-twins
+WORLD := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/world/*.c tests/world/judges/*.c tests/virtual/*.c) $(addprefix tests/simulation/,ticdc.c classic.c verdict.c))
+TWINS := $(patsubst %.c,%.o,tests/world/mixes/twins.c $(wildcard tests/world/twins/*.c))
+# simulate-moves and simulate-large-twins have the same world, compiled for changefeeds of hundreds of tables.
+$(BUILD)/large/%.o: %.c | deps
+	@mkdir -p $(@D)
+	$(call say,CC,$<)
+	$(Q)$(CC) $(CPPFLAGS) -DTABLES=200 $(CFLAGS) -MMD -MP -c $< -o $@
+$(BUILD)/simulate-moves: $(BUILD)/large/tests/world/mixes/moves.o $(WORLD:$(BUILD)/%=$(BUILD)/large/%)
+$(BUILD)/simulate-large-twins: $(TWINS:%=$(BUILD)/large/%) $(WORLD:$(BUILD)/%=$(BUILD)/large/%)
+$(filter-out %-moves %-twins,$(MIXES:%=$(BUILD)/simulate-%)): $(BUILD)/simulate-%: $(BUILD)/tests/world/mixes/%.o $(WORLD)
+$(BUILD)/simulate-twins: $(TWINS:%=$(BUILD)/%) $(WORLD)
+$(MIXES:%=$(BUILD)/simulate-%): $(CHECKED_CORE) $(LIBS)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) $(WRAP_CORE) -Wl,--wrap=td_json_parse,--wrap=td_reflector_init $(filter %.o,$^) $(LIBS) $(LDLIBS) -o $@
+
+ASAN_LIVES := 30
+.PHONY: $(MIXES:%=simulate-%)
+simulate-controller: ## the real controller in seeded clusters: make simulate-controller [FIRST=n SEEDS=n | SEED=n]
+simulate-reports: ## helpers and reports under seeded faults: make simulate-reports [FIRST=n SEEDS=n | SEED=n]
+simulate-moves: ## the sidecar's own moves, with large changefeeds: make simulate-moves [FIRST=n SEEDS=n | SEED=n]
+simulate-restarts: ## users ask for restarts, and walk away: make simulate-restarts [FIRST=n SEEDS=n | SEED=n]
+simulate-twins: ## each life with and without ticdc-drain: make simulate-twins [FIRST=n SEEDS=n | SEED=n]
+simulate-large-twins: ## the same with waves, batches and hand-offs: make simulate-large-twins [FIRST=n SEEDS=n | SEED=n]
+simulate-named: ## scripted lives, for what seeds have found: make simulate-named [SCRIPT=words SEEDS=n] [SEED=n]
+$(MIXES:%=simulate-%): simulate-%:
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release build/release/$@
+	@build/release/$@ $(if $(SEED),--seed $(SEED),--first $(FIRST) $(addprefix --seeds ,$(or $(SEEDS),$(LIVES_$*))) $(if $(SEEDS),--all-failures))
+ifeq ($(SEED)$(SEEDS),)
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=asan build/asan/$@
+	@build/asan/$@ --first $(FIRST) --seeds $(ASAN_LIVES)
+endif
+
+.PHONY: costs
+costs: ## stops with work, waiting, requests and moves of the simulations, against their recorded figures: make costs [RECORD=1]
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release $(addprefix build/release/,simulate simulate-reports simulate-controller simulate-moves)
+	@/usr/bin/python3 tests/costs/compare.py build/release $(if $(RECORD),--record)
+
+# The seeds of each harness lie beside it, and its random numbers begin anew each time: the same inputs, unless -seed is another.
+FUZZ_RUNS ?= 100000
+FUZZ := $(patsubst tests/fuzz/%.c,$(BUILD)/fuzz/%,$(wildcard tests/fuzz/*.c))
+$(BUILD)/fuzz/%: $(BUILD)/tests/fuzz/%.o $(LIBS)
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) -fsanitize=fuzzer $^ $(LDLIBS) -o $@
+fuzz: ## fuzz the code that reads outside input, with libFuzzer: make fuzz [FUZZ_RUNS=n]
+	@$(NEED) clang libclang-rt-dev
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=fuzz CC=clang run-fuzz
+run-fuzz: $(FUZZ)
+	@for f in $^; do rm -rf $$f.found && mkdir $$f.found && \
+	  $$f -seed=1 -runs=$(FUZZ_RUNS) -max_total_time=60 -max_len=4096 -artifact_prefix=$$f. $$f.found tests/fuzz/seeds/$${f##*/} >$$f.log 2>&1 || \
+	  { cat $$f.log; exit 1; }; printf '%s: ' $${f##*/}; tail -1 $$f.log; done
+
+fakes: deps ## tests of the simulators themselves, and of make deps
+	@printf '%s\n' $(FAKES) | xargs -P2 -n1 /usr/bin/python3 # they mostly wait
+
+E2E_MODE := asan
+e2e: ## real binaries, built with ASan + UBSan, against the simulators: make e2e [SCENARIO=word] [KEEP=1]
+	@for mode in $(sort $(E2E_MODE) release); do $(MAKE) --no-print-directory $(ALL_CORES) MODE=$$mode all || exit; done
+	@MODE=$(E2E_MODE) /usr/bin/python3 tests/e2e/run.py $(SCENARIO)
+.PHONY: e2e-smoke e2e-repeats
+e2e-smoke: ## one end-to-end scenario for each mechanism
+	@$(MAKE) --no-print-directory e2e SCENARIO=--smoke
+e2e-repeats: ## the scenarios that make e2e leaves out, because they only repeat a test in virtual time
+	@$(MAKE) --no-print-directory e2e SCENARIO=--repeats
+
+.PHONY: contract
+contract: ## what ticdc-drain assumes of TiCDC, on the simulator or on your cdc: make contract [CDC=path PD=host:port [NEWARCH=1]] [CLAIM=word] [JOBS=n]
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release all
+	@exec /usr/bin/python3 tests/contract/run.py --cdc='$(CDC)' --pd='$(PD)' --newarch='$(NEWARCH)' --claim='$(CLAIM)' --jobs='$(JOBS)'
+
+.PHONY: charts
+charts: $(SIDECAR) fetch-clients ## the Helm charts, manifests/ and the kubectl plugin's shorter tests: real helm and kubectl, no cluster
+	@$(NEED) $(CHART_PACKAGES)
+	@/usr/bin/python3 tests/charts/check.py $(CACHE) $(SIDECAR) $(CHECKS)
+.PHONY: plugin
+plugin: $(SIDECAR) fetch-clients ## the kubectl plugin's longer tests: rollouts, checks, older releases, merged and hostile text
+	@$(NEED) busybox
+	@/usr/bin/python3 tests/charts/check.py $(CACHE) $(SIDECAR) --slow
+	@/usr/bin/python3 tests/charts/check_merge.py $(CACHE)
+
+DEBIAN ?= 13
+GOALS  ?= demo test
+.PHONY: test-debian
+test-debian: ## make demo and make test in a bare Debian, as an ordinary user with sudo; needs root: make test-debian [DEBIAN=12] [GOALS=unit] [KEEP=1]
+	@$(NEED) mmdebstrap
+	@sh tests/debian/bare.sh '$(DEBIAN)' make $(GOALS)
+
+# A real Kubernetes, in namespaces of its own. Needs root. KUBERNETES=1.30 and 1.34 come from conda-forge; Go builds 1.37.
+CLUSTER_PACKAGES := runc containernetworking-plugins iptables conntrack ethtool socat iproute2 util-linux buildah skopeo mmdebstrap git
+CLUSTER_PYTHON   := TICDC_DRAIN_CACHE=$(CACHE) /usr/bin/python3
+PLAY_VERSION      = $(or $(KUBERNETES),$(if $(shell command -v micromamba),1.34,1.37))
+.PHONY: cluster-deps cluster-ready cluster-up cluster-down cluster-shell test-cluster test-cluster-smoke test-webhook fetch-api-server
+# .ci/run builds it in the background, and test-webhook may ask for it meanwhile.
+fetch-api-server:
+	@mkdir -p $(CACHE) && flock $(CACHE) sh tests/cluster/fetch_kubernetes.sh $(CACHE) api-server
+fetch-kubernetes-1.37: fetch-clients
+	@sh tests/cluster/fetch_kubernetes.sh $(CACHE) complete
+fetch-kubernetes-%: fetch-clients
+	@sh tests/cluster/fetch_conda.sh $(CACHE) $*
+cluster-deps: deps fetch-clients
+	@[ "$$(id -u)" = 0 ] || { echo "A cluster needs root: namespaces, mounts, a kubelet. Run: sudo make ..." >&2; exit 1; }
+	@$(NEED) $(CLUSTER_PACKAGES)
+# Some scenarios on Kubernetes 1.34 also need Helm 3. Both come from conda-forge.
+$(CACHE)/helm-3/bin/helm:
+	@micromamba create --quiet --yes --prefix $(CACHE)/helm-3 --override-channels --channel conda-forge kubernetes-helm=3.19.0
+cluster-ready: cluster-deps $(if $(shell command -v micromamba),$(CACHE)/helm-3/bin/helm)
+	@versions=$$($(CLUSTER_PYTHON) tests/cluster/run.py --versions $(SCENARIO)) && \
+	  for version in $$versions; do $(MAKE) --no-print-directory fetch-kubernetes-$$version || exit; done
+	@sh tests/cluster/build_images.sh $(CACHE)
+test-cluster: cluster-ready ## every way a pod can stop, in a real Kubernetes: make test-cluster [SCENARIO=word] [KUBERNETES=1.34] [CLUSTERS=2] [STYLE=plain] [KEEP=1]
+	@$(CLUSTER_PYTHON) tests/cluster/run.py $(SCENARIO)
+test-cluster-smoke: cluster-deps fetch-kubernetes-1.34 ## one of those scenarios for each mechanism, on Kubernetes 1.34
+	@sh tests/cluster/build_images.sh $(CACHE) last
+	@KUBERNETES=1.34 CLUSTERS=2 $(CLUSTER_PYTHON) tests/cluster/run.py --smoke
+test-webhook: $(SIDECAR) fetch-kubernetes-1.30 fetch-api-server ## the webhook and the policies make the same pods: API servers of the oldest and of today's Kubernetes, as root
+	@/usr/bin/python3 tests/cluster/alike.py $(CACHE) $(SIDECAR)
+	@/usr/bin/python3 tests/cluster/pod_copies.py $(CACHE) $(SIDECAR) 1.30 1.37
+.PHONY: sweep
+sweep: $(SIDECAR) fetch-kubernetes-1.37 ## delete each object of both charts in turn, and try the cure that the plugin names, as root: make sweep [OBJECT=word]
+	@$(NEED) iproute2 util-linux
+	@unshare --net --pid --fork --kill-child /usr/bin/python3 tests/cluster/sweep.py $(CACHE) $(SIDECAR) $(OBJECT)
+cluster-up: cluster-deps ## a real Kubernetes to play with, with three TiCDC pods in it: make cluster-up [KUBERNETES=1.30|1.34|1.37]
+	@$(MAKE) --no-print-directory fetch-kubernetes-$(PLAY_VERSION)
+	@sh tests/cluster/build_images.sh $(CACHE) current
+	@KUBERNETES=$(PLAY_VERSION) $(CLUSTER_PYTHON) tests/cluster/machine.py up
+	@KUBERNETES=$(PLAY_VERSION) $(CLUSTER_PYTHON) tests/cluster/run.py --play
+cluster-shell: ## a shell in that cluster, with kubectl and helm
+	@$(CLUSTER_PYTHON) tests/cluster/machine.py shell
+cluster-down: ## stop that cluster, and remove all that it leaves behind
+	@$(CLUSTER_PYTHON) tests/cluster/machine.py down
+
+BENCH := $(BUILD)/bench_kube
+$(BENCH): $(BUILD)/tests/bench/bench_kube.o $(LIBS)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) $^ $(LDLIBS) -o $@
+# drain.py and compare_hooks.py mostly wait, so they run side by side.
+.PHONY: bench-costs bench-hooks
+bench-costs:
+	@/usr/bin/python3 tests/bench/drain.py
+bench-hooks:
+	@/usr/bin/python3 tests/bench/compare_hooks.py --picture docs/lag.svg
+bench: $(BENCH) all ## the figures of docs/benchmarks.md: what a sidecar costs, and troubles beside a curl loop and no hook; redraws docs/lag.svg (30 min)
+	@$(BENCH)
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=cover all
+	@$(MAKE) --no-print-directory -j2 --output-sync bench-hooks bench-costs
+	@/usr/bin/python3 tests/bench/large_drains.py
+
+valgrind: all lint-deps ## one full drain with every sidecar under valgrind
+	@MODE=release /usr/bin/python3 tests/e2e/run.py --valgrind
+
+# ---- proof of the tests: what they reach, and what they notice ----
+
+COVER_SEEDS ?= 1000
+COVER_LIVES ?= 300
+
+.PHONY: core-tests controller-tests cover run-cover mutate mutate-rows
+core-tests: $(CORE_UNIT) $(SIMULATE)
+# The controller judges replication with health/, so it shares those tests.
+CONTROLLER_UNIT := $(filter $(BUILD)/unit/test_controller_% $(BUILD)/unit/test_health_%,$(UNIT))
+controller-tests: $(CONTROLLER_UNIT) $(BUILD)/simulate-controller $(BUILD)/simulate-named
+
+cover: ## branches that the tests take: fails below 95 % in the core, or 80 % in the controller or health/
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=cover run-cover
+run-cover: core-tests controller-tests
+	@find $(BUILD) -name '*.gcda' -delete
+	@for t in $(CORE_UNIT) $(CONTROLLER_UNIT); do $$t >$$t.log 2>&1 || { cat $$t.log; exit 1; }; done
+	@for t in "$(SIMULATE) --seeds $(COVER_SEEDS)" "$(BUILD)/simulate-controller --seeds $(COVER_LIVES)" $(BUILD)/simulate-named; do \
+	  $$t >$(BUILD)/seeds.log 2>&1 || { cat $(BUILD)/seeds.log; exit 1; }; done
+	@/usr/bin/python3 tests/lint/cover.py --least 95 $(BUILD)/pkg-c/coordinator
+	@/usr/bin/python3 tests/lint/cover.py --least 80 $(BUILD)/pkg-c/controller
+	@/usr/bin/python3 tests/lint/cover.py --least 80 $(BUILD)/pkg-c/health
+
+mutate: ## break the product on purpose, one way at a time: some test must fail: make mutate [MUTATION=name]
+	@$(MAKE) -s -j$$(nproc) MODE=mutate core-tests controller-tests $(addprefix build/mutate/simulate-,reports restarts twins)
+	@/usr/bin/python3 tests/mutate/mutate.py tests/mutate/mutations,tests/mutate/controller,tests/mutate/reports,tests/mutate/stalls,tests/mutate/units $(MUTATION)
+mutate-rows: fetch-clients ## break the rule behind each situation, one at a time: its scenario must fail: make mutate-rows [MUTATION=name]
+	@$(MAKE) -s -j$$(nproc) MODE=mutate all
+	@TICDC_DRAIN_CACHE=$(CACHE) /usr/bin/python3 tests/mutate/mutate.py tests/mutate/rows $(MUTATION)
+
+.PHONY: nightly
+nightly: ## fresh seeds of each simulation, their costs, e2e-repeats, the contract, arm64, all cluster scenarios, coverage, the mutations, the sweep and a bare Debian, as root: make nightly [FIRST=n] [SEEDS=n]
+	@MAKE='$(MAKE)' sh tests/nightly.sh '$(if $(filter file,$(origin FIRST)),,$(FIRST))' '$(or $(SEEDS),10000)'
+
+# ---- checks ----
+
+C_FOLDERS := cmd/* pkg-c/* pkg-c/*/* $(addprefix tests/,unit simulation virtual world world/* bench fuzz)
+SOURCES   := $(wildcard $(C_FOLDERS:%=%/*.c))
+HEADERS   := $(wildcard $(C_FOLDERS:%=%/*.h))
+LINTED_C  := $(filter-out $(file <tests/lint/older_c),$(SOURCES))
+NEWER_PYTHON   = $(filter-out $(file <tests/lint/older_python),$(shell find tests -name '*.py'))
+LINT_PACKAGES := clang-format clang-tidy cppcheck shellcheck shfmt flake8 valgrind
+
+checks: $(LIBS) ## the core is pure, layers point down, no circles of calls, no uncalled functions, no two types share a name
+	@sh tests/lint/layers.sh
+	@sh tests/lint/type_names.sh
+	@/usr/bin/python3 tests/lint/circles.py $(BUILD)
+	@/usr/bin/python3 tests/lint/uncalled.py
+	sh tests/lint/purity.sh $(BUILD)
+
+lint-deps:
+	@$(NEED) $(PACKAGES) $(LINT_PACKAGES)
+
+lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, shfmt, flake8, and whether the mutations still fit
+	@$(MAKE) --no-print-directory -j$$(nproc) checks
+	$(Q)/usr/bin/python3 tests/lint/width.py $(wildcard cmd/*/*.[ch] pkg-c/*/*.[ch] pkg-c/*/*/*.[ch]) cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
+	$(Q)clang-format --dry-run --Werror $(SOURCES) $(HEADERS)
+	$(Q)shellcheck --severity=warning --exclude=SC3013 cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh .ci/run $(wildcard charts/*/files/*.sh cmd/release/*.sh tests/*.sh tests/*/*.sh)
+	$(Q)shfmt -p -i 2 -ci -d cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
+	$(Q)/usr/bin/flake8 --select=E9,F,W6 tests
+	$(Q)/usr/bin/python3 tests/lint/citations.py
+	$(Q)/usr/bin/python3 tests/lint/sleeps.py $(wildcard tests/e2e/*.py)
+	$(Q)/usr/bin/flake8 --max-line-length 120 $(NEWER_PYTHON)
+	$(Q)/usr/bin/python3 tests/mutate/mutate.py --check tests/mutate/mutations tests/mutate/controller tests/mutate/reports tests/mutate/stalls tests/mutate/units tests/mutate/rows
+	$(Q)cppcheck -j$$(nproc) --quiet --std=c11 --error-exitcode=1 --enable=warning,portability --inline-suppr -Ipkg-c --suppress=varFuncNullUB \
+	  --suppress=missingIncludeSystem $(LINTED_C)
+	$(Q)printf '%s\n' $(LINTED_C) | xargs -P$$(nproc) -I{} clang-tidy --quiet {} -- $(CPPFLAGS) -std=c11
+
+format: ## rewrite the sources with clang-format
+	clang-format -i $(SOURCES) $(HEADERS)
