@@ -51,7 +51,7 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
-            - {name: TICDC_DRAIN_SETTINGS, value: /etc/ticdc-drain/settings.yaml} # docs/injection.md: options that may change while the pod lives
+            - {name: TICDC_DRAIN_SETTINGS, value: /etc/ticdc-drain/settings.yaml} # docs/reference/injection.md: options that may change while the pod lives
           volumeMounts:
             - {name: ticdc-drain-settings, mountPath: /etc/ticdc-drain, readOnly: true}
           ports:

@@ -230,8 +230,8 @@ $(BENCH): $(BUILD)/tests/bench/bench_kube.o $(LIBS)
 bench-costs:
 	@/usr/bin/python3 tests/bench/drain.py
 bench-hooks:
-	@/usr/bin/python3 tests/bench/compare_hooks.py --picture docs/lag.svg
-bench: $(BENCH) all ## the figures of docs/benchmarks.md: what a sidecar costs, and troubles beside a curl loop and no hook; redraws docs/lag.svg (30 min)
+	@/usr/bin/python3 tests/bench/compare_hooks.py --picture docs/internals/lag.svg
+bench: $(BENCH) all ## the figures of docs/internals/benchmarks.md: what a sidecar costs, and troubles beside a curl loop and no hook; redraws docs/internals/lag.svg (30 min)
 	@$(BENCH)
 	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=cover all
 	@$(MAKE) --no-print-directory -j2 --output-sync bench-hooks bench-costs

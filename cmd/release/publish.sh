@@ -1,5 +1,5 @@
 #!/bin/sh
-# Publishes the image and both charts in an OCI registry. `make publish` calls it, and docs/releasing.md describes it.
+# Publishes the image and both charts in an OCI registry. `make publish` calls it, and docs/install.md describes it.
 #
 #     publish.sh FOLDER HELM REGISTRY DOCKER PLATFORMS [DIST [NAMES]]
 #

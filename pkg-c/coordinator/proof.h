@@ -1,8 +1,8 @@
 /* Decides when a capture is proven empty. Only coordinator/ includes this file.
  *
  * First the capture's metrics must show no work. Then TiCDC must respond to a new drain request
- * that no work remains. Both are needed: TiCDC does not count all work (docs/ticdc.md), and an
- * empty capture can get new work until TiCDC treats it as drained. */
+ * that no work remains. Both are needed: TiCDC does not count all work (docs/internals/ticdc.md),
+ * and an empty capture can get new work until TiCDC treats it as drained. */
 #ifndef TD_COORDINATOR_PROOF_H
 #define TD_COORDINATOR_PROOF_H
 

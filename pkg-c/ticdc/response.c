@@ -1,6 +1,6 @@
 /* Parses TiCDC's responses strictly: every field that is used must be present, of the right type
  * and in range. A lenient parser would read an error body, a missing field or an empty list as "no
- * work left", and mistake a running drain for a finished one (docs/ticdc.md).
+ * work left", and mistake a running drain for a finished one (docs/internals/ticdc.md).
  *
  * Fields that are not used are not checked: TiCDC passes on the error texts of its sinks, which can
  * contain any byte. */

@@ -3,7 +3,7 @@
     python3 tests/bench/compare_hooks.py [--rounds N] [--picture FILE] [TROUBLE ...]
 
 In a round the three play at the same time and with the same seed, each in a cluster of its own, so they meet the same
-machine. All figures are from the simulator's record of what happened. docs/benchmarks.md explains them.
+machine. All figures are from the simulator's record of what happened. docs/internals/benchmarks.md explains them.
 """
 
 import argparse

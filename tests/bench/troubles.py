@@ -7,7 +7,8 @@ from collections.abc import Callable
 from claims import Stop, followers, holds, is_moving
 from harness import NAMESPACE, Cluster, wait_for
 
-# The times of the new architecture on a real TiKV (docs/benchmarks.md). The tests keep the simulator's shorter times.
+# The times of the new architecture on a real TiKV (docs/internals/benchmarks.md).
+# The tests keep the simulator's shorter times.
 MEASURED_TIMES = ("--move-ms", "1500", "--maintainer-move-ms", "2000", "--scan-ms", "5", "--stop-ms", "100")
 ERRORS_S = 10
 DEATH_AFTER_S = 0.5  # a drain has begun by then, and has not ended

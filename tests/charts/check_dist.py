@@ -28,8 +28,7 @@ def text_of(path):
 
 def users_pages(root):
     """The pages in docs/, without those that name the folders of the source code."""
-    for_developers = "ARCHITECTURE.md", "benchmarks.md", "remote-drains.md", "tested.md", "ticdc.md"
-    return [page for page in root.glob("docs/**/*.md") if page.name not in for_developers]
+    return [page for page in root.glob("docs/**/*.md") if page.parent.name != "internals" and page.name != "ARCHITECTURE.md"]
 
 
 def paths(text, folder):

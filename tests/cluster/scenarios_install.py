@@ -6,6 +6,8 @@ import guide
 from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
+INSTALLATION = "The system chart", "Look first", "The rollout", "After the rollout"
+
 
 @runs(when=OWN_CLUSTER, seconds=150)
 def scenario_install_guide(name):
@@ -16,7 +18,7 @@ def scenario_install_guide(name):
         works = steps.pop("See that it works")
         plugin, = steps.pop("The plugin")
         said = ""
-        for commands in sum(steps.values(), []):
+        for commands in sum((steps[heading] for heading in INSTALLATION), []):
             if commands.startswith("kubectl get sidecartemplates"):  # a reader is slower than the preflight pod
                 wait_for("all are looked at", lambda: [d.get("status", {}).get("phase") for d in world.items("drainrequests")].count("DryRun") == 3, 60)
                 wait_for("nothing is in the way", lambda: world.get("sidecartemplates", "ticdc-drain").get("status", {}).get("reason") == "Looking", 60)
@@ -24,12 +26,12 @@ def scenario_install_guide(name):
             said += guide.run(commands, name)
         assert said.count("DryRun") >= 3 and " native " in said and " Looking " in said and "WRONG" not in said, said
         world.wait_settled()
-        pods, deleted = (guide.run(commands, name) for commands in works)
+        pods, deleted = (guide.run(commands, name, POD="ticdc-1") for commands in works)
         assert pods.count("2/2") == 3, pods
         assert max(map(len, deleted.splitlines())) <= 100 and "ProvenEmpty" in deleted, deleted
         world.wait_settled()
 
-        dry_run = guide.run(tasks["Drain by hand"][0], name)
+        dry_run = guide.run(tasks["Drain by hand"][1], name, POD="ticdc-1")
         assert "DryRun" in dry_run and " native " in dry_run, dry_run
 
         for commands in tasks["Upgrade"] + tasks["Remove"]:

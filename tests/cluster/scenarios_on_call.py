@@ -43,9 +43,10 @@ def switch_off_and_on(world):
 
 
 def drain_by_hand(world):
-    for page, heading, index in ("operations.md", "Drain a pod by hand", 0), ("tasks.md", "Drain by hand", 1):
+    request, _, pipeline = guide.blocks("tasks.md")["Drain by hand"]
+    for commands in request, pipeline:
         pod = world.pod("ticdc-1")
-        run(world, page, heading, index, POD="ticdc-1")
+        guide.run(commands, world.namespace, POD="ticdc-1")
         world.wait_stopped(pod, 120)
         world.wait_settled()
 

@@ -11,13 +11,13 @@ import time
 import guide
 import registry
 from machine import CACHE, FOLDER
-from pod_maker import PodMaker
 from registry import ROOT
 from schedule import OWN_CLUSTER, runs
-from world import PODS, World, wait_for
+from world import World, wait_for
 
 NEWER = "99.0.0"
-DRY_RUN, ROLLOUT, BUDGET, DELETION = guide.all_blocks("README.md")[:4]
+DRY_RUN, ROLLOUT, DELETION, REMOVAL = guide.all_blocks("README.md")
+BUDGET, = guide.blocks()["A disruption budget"]
 
 
 def run_readme(address, namespace, *blocks):
@@ -25,7 +25,8 @@ def run_readme(address, namespace, *blocks):
     # The option -e alone would overlook a failure in the middle of a chain of &&.
     commands = '[ "$?" = 0 ]\n'.join(blocks)
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, capture_output=True, text=True, timeout=400, check=False,
-                          env={**registry.ENVIRONMENT, "REGISTRY": address, "NS": namespace})
+                          env={**registry.ENVIRONMENT, "REGISTRY": address, "NS": namespace,
+                               "CHART": f"oci://{address}/charts/ticdc-drain"})
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -65,14 +66,6 @@ def budgets(world):
     return {item["metadata"]["name"]: item["status"]["disruptionsAllowed"] for item in items}
 
 
-def expect_no_second_budget(world, address):
-    world.kubectl("create", "pdb", "theirs", f"--selector={PODS}", "--max-unavailable=1")
-    printed = run_readme(address, world.namespace, BUDGET)
-    assert "No budget was added. Existing budgets: poddisruptionbudget.policy/theirs." in printed, printed
-    assert list(budgets(world)) == ["theirs"], budgets(world)
-    world.kubectl("delete", "pdb", "theirs")
-
-
 def expect_recommended_state(world):
     world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=100s")
     template = world.get("sidecartemplates", "ticdc-drain")
@@ -90,7 +83,6 @@ def install_repeat_upgrade_drain(world):
     wait_for_image(world, f"{address}/ticdc-drain:{guide.VERSION}")
     assert {status["imageID"] for status in sidecars(world)} == {pushed_image}, sidecars(world)
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
-    expect_no_second_budget(world, address)
     run_readme(address, world.namespace, BUDGET)
     expect_recommended_state(world)
 
@@ -104,38 +96,27 @@ def install_repeat_upgrade_drain(world):
     assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "a repetition or a new image has replaced pods"
     expect_recommended_state(world)
 
-    # The README deletes the first pod, which the rollout has replaced last. It gets work when the other pod drains.
-    pod, other = world.pods()
-    world.kubectl("delete", "pod", other["metadata"]["name"])
-    world.wait_settled()
+    # The rollout has replaced the highest ordinal first, and has then drained the other pod into it.
+    pod = world.pod("ticdc-1")
     assert world.capture(pod)["truth"]["dispatchers"] > 0
     began = time.time()
-    printed = run_readme(address, world.namespace, BUDGET, DELETION)
-    assert re.search(rf"(?m)^ticdc-0-{pod['metadata']['uid'][:8]} .* Drained ", printed), printed
+    printed = run_readme(address, world.namespace, DELETION)
+    assert re.search(rf"(?m)^ticdc-1-{pod['metadata']['uid'][:8]} .* Drained ", printed), printed
     world.wait_stopped(pod)
     report = world.row("kubectl delete pod", pod, began, grace=600)
     assert (report["phase"], report["reason"]) == ("Drained", "ProvenEmpty"), report
+    world.wait_settled()
+
+    run_readme(address, world.namespace, REMOVAL)
+    assert len(world.pods()) == world.count and not sidecars(world), world.pods()
+    assert not world.items("sidecartemplates")
 
 
-@runs(on=("1.34",), when=OWN_CLUSTER, seconds=200)
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=250)
 def scenario_publish(name):
     """The same commands install, change nothing when they are repeated, and upgrade. No pod stops with work."""
     with World(name, pods=2, install_with=None, start=False) as world:
         install_repeat_upgrade_drain(world)
-        return world.finish()
-
-
-def scenario_readme_with_operator_v2(name):
-    """The README adds no budget, because the chart's default would refuse every eviction of these pods."""
-    with World(name, pods=2, values={"sidecarTemplate.rollout": "Look"}, start=False) as world:
-        maker = PodMaker(world, ["cdc-a", "cdc-b"], world.bare_pod())
-        try:
-            wait_for("all pods ready", world.ready, 120)
-            printed = guide.run(BUDGET, name)
-        finally:
-            maker.close()
-        assert "No budget was added. Existing budgets: none. Owner of the pods: TiCDC." in printed, printed
-        assert not budgets(world)
         return world.finish()
 
 

@@ -76,7 +76,7 @@ def wait_for_template(world):
 
 
 def old_ways(name):
-    """What brought the sidecars in at the time, and the upgrade of docs/older-ways.md for that."""
+    """What brought the sidecars in at the time, and the upgrade of docs/reference/older-ways.md for that."""
     with_plugin = OldWorld(name + "-plugin")
     old_plugin(with_plugin, "rollout", "ticdc")
     yield with_plugin, lambda: (with_plugin.upgrade(), plugin(with_plugin, "upgrade"))
@@ -105,7 +105,7 @@ def scenario_released_rollout(name):
             assert ticdc(world.pods()) == running, (running, ticdc(world.pods()))
             now = world.sidecars()
             assert all(image == "latest" for pod, (image, _) in now.items() if pod != "merged-0"), now
-            # Only the plugin changes a StatefulSet that has the text, and its pods with it: docs/older-ways.md.
+            # Only the plugin changes a StatefulSet that has the text, and its pods with it: docs/reference/older-ways.md.
             assert now["merged-0"] == sidecars["merged-0"] or (world is ways[0][0] and now["merged-0"][0] == "latest"), (sidecars, now)
             rows += world.finish()
     finally:

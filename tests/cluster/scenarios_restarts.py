@@ -35,20 +35,21 @@ class Installed(Rollout):
 
 
 @runs(seconds=200)
-def scenario_restart_as_in_the_readme(name):
+def scenario_restart_as_in_the_manual(name):
     """The pod is kept as long as asked, and its successor takes work."""
     with Installed(name) as world:
         before, pod = world.uids(), world.pod("ticdc-1")
-        guide.run(next(block for block in guide.all_blocks("README.md") if "restartAfterSeconds" in block), name)
-        world.kubectl("wait", "drain/maintenance", "--for=condition=Drained", "--timeout=60s")
-        kept = status(world, "maintenance")
-        due = unix(kept["keptSince"]) + world.get("drainrequests", "maintenance")["spec"]["restartAfterSeconds"]
+        created = guide.run(guide.blocks("tasks.md")["Drain by hand"][0], name, POD="ticdc-1")
+        request = created.split()[0].partition("/")[2]
+        world.kubectl("wait", f"drain/{request}", "--for=condition=Drained", "--timeout=60s")
+        kept = status(world, request)
+        due = unix(kept["keptSince"]) + world.get("drainrequests", request)["spec"]["restartAfterSeconds"]
         assert time.strftime("kept until %Y-%m-%dT%H:%M:%SZ", time.gmtime(due)) in kept["message"], kept
         assert (kept["changefeedsLeft"], kept["tablesLeft"]) == (0, 0), kept
         assert world.status()["reason"] == "Complete"
         world.wait_restarted(pod, before)
         assert world.stop_of(pod)["t"] / 1000 >= due
-        world.wait_pod_gone("maintenance")
+        world.wait_pod_gone(request)
         assert not world.items("events", fieldSelector="reason=DrainedPodStillRuns")
 
         apply(world, "next", podName="ticdc-0")

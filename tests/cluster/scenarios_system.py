@@ -30,7 +30,7 @@ def package():
     return next(FOLDER.glob(f"{SYSTEM}-*.tgz"))
 
 
-def run_documented(words, page="docs/system-chart.md"):
+def run_documented(words, page="docs/install.md"):
     """Runs the only block of commands in the page that has these words."""
     commands, = [block for block in guide.all_blocks(page) if words in block]
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, env={**ENVIRONMENT, "SYSTEM": str(package())},
@@ -186,7 +186,7 @@ def scenario_takeover(name):
 
         with EveryPodGetsASidecar(world, "takeover"):
             expect_usual_command_refused()
-            run_documented("--take-ownership", "docs/older-ways.md")
+            run_documented("--take-ownership", "docs/reference/older-ways.md")
             wait_until_gone("ticdc-drain-webhook")
         expect_objects_of_the_chart()
         assert user_objects(world) == objects
@@ -198,7 +198,7 @@ def scenario_takeover(name):
             else:
                 expect_crd_changed_last()
                 # A repetition must keep the old release's values.
-                run_documented("--take-ownership", "docs/older-ways.md")
+                run_documented("--take-ownership", "docs/reference/older-ways.md")
                 expect_old_values_and_add_pods()
 
         helm("upgrade", "ticdc-drain", CHART, "-n", name, "--reset-then-reuse-values", "--set=image.tag=latest")

@@ -63,7 +63,7 @@ def scenario_webhook(name):
         world.inject()
         with EveryPodGetsASidecar(world, "upgrade of the webhook's chart, takeover"):
             install_old_webhook(CHART, "latest")
-            run_documented("--take-ownership", "docs/older-ways.md")
+            run_documented("--take-ownership", "docs/reference/older-ways.md")
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             operator = pool.submit(scenario_pods_of_a_controller, "webhook-operator")
             roll_out_and_evict(world)

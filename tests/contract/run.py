@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the contract suite: against the simulator, or against a cdc program. See docs/ticdc.md.
+"""Runs the contract suite: against the simulator, or against a cdc program. See docs/internals/ticdc.md.
 
 Each test has a TiCDC cluster of its own. The exit status is 0 if all tests hold, 1 if one fails, 2 if the suite
 cannot run, and 130 after an interrupt.

@@ -25,7 +25,7 @@ _TSO_LOGICAL_BITS = 18
 
 
 def family_of(capture):
-    """Asks the questions of docs/ticdc.md."""
+    """Asks the questions of docs/internals/ticdc.md."""
     if "liveness" not in capture.get("/status"):
         return CLASSIC
     drain = capture.request("PUT", DRAIN, {"capture_id": "unknown"})

@@ -1,4 +1,4 @@
-"""The ways in which a drain looks finished when it is not (docs/ticdc.md, last table), as a table. Each is played like this: a pod
+"""The ways in which a drain looks finished when it is not (docs/internals/ticdc.md, last table), as a table. Each is played like this: a pod
 is deleted while TiCDC, or something in front of it, lies; for some seconds truth holds work, and the gate must be shut; then everything
 heals, and the pod must stop with a proof. Some have several faces. Those with a story of their own are in scenarios_false_finishes.py.
 """

@@ -1,5 +1,5 @@
 # TiCDC of the TidbCluster "basic" (TiDB Operator v1), with TLS between its components.
-# This file starts no rollout, and is for merged text (docs/older-ways.md). A new installation takes rollout-tidb-operator-v1-tls.yaml.
+# This file starts no rollout, and is for merged text (docs/reference/older-ways.md). A new installation takes rollout-tidb-operator-v1-tls.yaml.
 podSelector: app.kubernetes.io/component=ticdc,app.kubernetes.io/instance=basic # only if the namespace has several clusters
 fragment:
   for: tidb-operator-v1 # it also means ticdc.port 8301
