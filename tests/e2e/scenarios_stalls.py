@@ -21,29 +21,29 @@ def hang_kafka(stop):
     wait_for("the changefeed lags", lambda: lag_seconds(stop.cluster) > 11, 30)
 
 
-def is_let_go(stop, changefeed, timeout):
-    """The report names only this changefeed, which recovers once the process has ended."""
-    stop.undrained("Undrainable", f"may cure: default/{changefeed}. ", timeout=timeout)
+def is_let_go(stop, cause, timeout):
+    """The report names this cause, and the changefeed recovers once the process has ended."""
+    stop.undrained("Undrainable", cause, timeout=timeout)
     wait_for("the changefeed has caught up", lambda: lag_seconds(stop.cluster) < 5, 60)
 
 
 def scenario_stall_in_one_connection():
-    """A table leaves before the connection hangs, so only the pod's own checkpoint tells this from slow scans."""
+    """The connection hangs after the drain has begun. The pod's own checkpoint or the clock ends the wait."""
     with cluster_of("N1", early_allowed=True, changefeeds=1, tables=600, grace=600) as cluster:
         stop = Stop(cluster).delete()
         wait_for("a table has left", lambda: stop.truth()["dispatchers"] < stop.before["dispatchers"], 30)
         cluster.fault("connection_hangs", capture=stop.id, changefeeds=[SICK])
         stop.hold(45)
-        is_let_go(stop, SICK, 40)
+        is_let_go(stop, f"changefeed default/{SICK} ", 50)
 
 
 def scenario_stall_by_slow_scans_is_drained():
-    slow = ("--scan-ms", "80000")
-    with cluster_of("N1", changefeeds=1, tables=45, grace=600, sim_args=slow) as cluster:
+    """The drain takes longer than the clock allows a stall, but each round of scans lets the checkpoint advance."""
+    with cluster_of("N1", changefeeds=1, tables=75, grace=600, sim_args=("--scan-ms", "42000")) as cluster:
         stop = Stop(cluster).delete()
-        wait_for("the checkpoint is old", lambda: lag_seconds(cluster) > 70, 90, 1)
-        assert stop.truth()["dispatchers"]
+        stop.hold(78)
         stop.drained()
+        assert stop.stop()["worst_lag_ms"] > 40000, stop.stop()
 
 
 def scenario_stall_behind_a_blocked_queue():
@@ -51,15 +51,16 @@ def scenario_stall_behind_a_blocked_queue():
         stop = Stop(cluster)
         changefeed = changefeed_of(stop)
         cluster.fault("queue_blocks", capture=stop.id, changefeeds=[changefeed])
-        is_let_go(stop.delete(), changefeed, 85)
+        is_let_go(stop.delete(), f"changefeed default/{changefeed} fell 70 s further behind", 95)
 
 
 def scenario_stall_in_a_ddl_is_named():
-    with cluster_of("N1", **SMALL) as cluster:
+    """Without Hold, the clock would interrupt the DDL."""
+    with cluster_of("N1", sidecar_args=("--on-timeout", "Hold"), **SMALL) as cluster:
         stop = Stop(cluster)
         changefeed = changefeed_of(stop)
         cluster.fault("long_ddl", changefeeds=[changefeed])
-        stop.delete().hold(75)
+        stop.delete().hold(80)
         assert stop.said(f"a DDL of default/{changefeed}", f"delete pod {stop.pod}"), stop.status()
         cluster.fault("long_ddl", enabled=False)
         stop.drained()
@@ -72,7 +73,7 @@ def scenario_stall_of_a_classic_owner_that_exits_late():
         stop = Stop(cluster, cluster.ticdc_owner_pod())
         cluster.fault("exits_late", capture=stop.id, ms=10000)
         hang_kafka(stop)
-        is_let_go(stop.delete(), SICK, 100)
+        is_let_go(stop.delete(), f"may cure: default/{SICK}. ", 100)
         assert stop.stop()["truth"]["dispatchers"] == stop.before["dispatchers"] // 2, stop.stop()
         assert not cluster.judge()["resigns"]
 
