@@ -106,7 +106,7 @@ const struct td_option td_options[] = {
 	CHOICE(DAEMON, "all-at-once", all_at_once, 0,
 	       "begin a drain of TiCDC's new architecture by moving the tables in a wave: true for "
 	       "all changefeeds, which risks wrong rows before TiCDC v8.5.8; false for none "
-	       "(default: those with a redo log, from v8.5.8 on)"),
+	       "(default: those with a redo log, in v8.5.8 and later v8.5 releases)"),
 	NUMBER(DAEMON, "replication-wait-seconds", replication_wait_seconds, 0, "300", 0, 300,
 	       "longest time that a new pod waits for the changefeeds to catch up before it "
 	       "becomes Ready; 0 means no wait"),
