@@ -1,4 +1,4 @@
-/* Which rows flow, which tables cannot move, and what the checkpoints show of that. docs/upstream.md and
+/* Which rows flow, which tables cannot move, and what the checkpoints show of that. docs/internals/upstream.md and
  * docs/reference/exceptions.md describe these faults.
  *
  * The faults of sinks hit SICK_FEED, or all changefeeds if they have one downstream:

@@ -257,7 +257,7 @@ static bool are_all_pods_available(void)
 	return !is_pod_missing();
 }
 
-/* The gaps of docs/blind-spots.md. Only the controller's memory has the wish of a request that is deleted, or that has
+/* The blind spots in exceptions.md. Only the controller's memory has the wish of a request that is deleted, or that has
  * ended before it saw the drain begin. */
 static void note_gap(struct wish *wish)
 {

@@ -1,4 +1,4 @@
-/* Collects the comparisons of all workers, and prints the figures that docs/benchmarks.md quotes. */
+/* Collects the comparisons of all workers, and prints the figures that docs/internals/benchmarks.md quotes. */
 #include "twins.h"
 
 #include <stdatomic.h>
