@@ -38,6 +38,7 @@ class CannedApi(http.server.ThreadingHTTPServer):
         self.webhook, self.mirror, self.prefix, self.written = False, "", "", []
         self.policies, self.adds, self.refuse, self.made, self.broken = False, True, lambda pod: None, [], None
         self.forbidden, self.drained, self.logs, self.asked, self.controller = set(), {}, {}, [], lambda: None
+        self.may_patch = lambda path: True
         self.metrics = {}  # by "scheme:pod:port"
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()  # shutdown waits for that poll
 
@@ -127,6 +128,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.server.written.append(url.path)
         if not self.path.startswith(self.server.prefix):
             code, answer = 404, {"reason": "NotFound", "message": "another cluster"}
+        elif self.command == "PATCH" and not self.server.may_patch(url.path):
+            code, answer = 403, {"reason": "Forbidden", "message": 'User "x" cannot patch resource'}
+        elif self.command == "PATCH" and "/configmaps/" in url.path:
+            code, answer = self._patch_configmap(url.path.rpartition("/")[2], json.loads(body))
         elif self.command == "PATCH" and "/sidecartemplates/" in url.path:
             [item] = [item for item in self.server.objects["sidecartemplates"] if item["metadata"]["name"] == url.path.rpartition("/")[2]]
             before = copy.deepcopy(item["spec"])
@@ -168,6 +173,12 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.rfile.readline()
         self.rfile.readline()
         return b"".join(chunks)
+
+    def _patch_configmap(self, name, patch):
+        [item] = [item for item in self.server.objects["configmaps"] if item["metadata"]["name"] == name]
+        if patch.get("metadata", {}).get("resourceVersion") not in (None, item["metadata"].get("resourceVersion")):
+            return 409, {"reason": "Conflict", "message": "the object has been modified"}
+        return 200, _merge(item, patch)
 
     def _patch_pod(self, name, patch):
         """A container whose image changes is started anew."""
