@@ -1,0 +1,84 @@
+"""The plugin's off, on and abort, and the commands that they print, beside a TiCDC that ignores SIGTERM."""
+
+import re
+
+from scenarios_on_call import hook_runs
+from scenarios_plugin import plugin
+from scenarios_slow_exit import SERVER, is_running, start_command
+from scenarios_stops import delete
+from scenarios_switches import OnCall
+from schedule import runs
+from world import wait_for
+
+# The kubelet would take a minute or more without the plugin's prompt.
+DELIVERY_S = 15
+
+
+def switch(world, position, pod_name):
+    """Returns the plugin's output, once the sidecar of that pod has the setting."""
+    def changes():
+        return world.kubectl("logs", pod_name, "-c", "ticdc-drain").count("settings_changed")
+
+    before = changes()
+    said = plugin(world, position)
+    wait_for("the setting has arrived", lambda: changes() > before, DELIVERY_S)
+    return said
+
+
+def assert_abort_refuses(world, pod, reason):
+    said = plugin(world, "abort", pod["metadata"]["name"], check=False)
+    assert reason in said and is_running(world, pod, SERVER), said
+
+
+def abort(world, pod):
+    wait_for("the report is final", lambda: "completionTime" in world.report(pod), 30)
+    wait_for("the hook has returned", lambda: not hook_runs(world, pod) or timer_runs(world, pod), 30)
+    assert is_running(world, pod, SERVER)
+    plugin(world, "abort", pod["metadata"]["name"])
+    world.wait_stopped(pod, 15)
+
+
+def timer_runs(world, pod):
+    """The exit timer keeps the command line of the hook that has left it behind."""
+    return is_running(world, pod, "sleep\0")
+
+
+@runs(on=("1.34",), seconds=120)
+def scenario_off_on_and_abort(name):
+    """No move ends, and the exit timer takes 300 s, so only the plugin can end a pod in time."""
+    own_grace = {"terminationGracePeriodSeconds": 300}
+    with OnCall(name, 4, move_ms=600000, deploy=False, pod_spec=own_grace) as world:
+        world.ticdc.update(command=start_command(world, "exec {}"), args=[])
+        world.early_allowed = True
+        world.start_rollout("image.tag=latest,maxDrainSeconds=400")
+        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.deploy_bare()
+        world.kubectl("scale", "deployment/ticdc-drain-preflight", "--replicas=0")
+        settings = world.text("settings.yaml")
+        _, undrained, draining = world.pods()
+
+        assert_abort_refuses(world, draining, "is not terminating")
+        delete(world, draining)
+        wait_for("the hook waits", lambda: hook_runs(world, draining) and world.report(draining).get("phase"), 60)
+        assert_abort_refuses(world, draining, "no report shows")
+
+        assert "ticdc-2: DrainRequest" in switch(world, "off", "ticdc-1")
+        said_off = plugin(world, "off")
+        assert world.switches() == ("NewPods", "0")
+        delete(world, draining, args=["--grace-period=5"])
+        abort(world, draining)
+        delete(world, undrained)
+        abort(world, undrained)
+        assert "maxDrainSeconds" in world.report(undrained)["message"], world.report(undrained)
+
+        switch(world, "on", "ticdc-0")
+        said_on = plugin(world, "on")
+        assert world.text("settings.yaml") == settings
+        assert world.switches() == ("NewPods", "400")
+
+        for said, advice, switches in ((said_off, "To prevent that", ("NewPods", "0")),
+                                       (said_on, "store your limit", ("NewPods", "400")),
+                                       (said_on, "To resume", ("AllPods", "400"))):
+            world.paste(re.search(f"{advice}.*?: (.*)", said)[1])
+            assert world.switches() == switches, advice
+        return world.finish()
