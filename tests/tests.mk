@@ -170,6 +170,14 @@ plugin: $(SIDECAR) fetch-clients ## the kubectl plugin's longer tests: rollouts,
 	@/usr/bin/python3 tests/charts/check.py $(CACHE) $(SIDECAR) --slow
 	@/usr/bin/python3 tests/charts/check_merge.py $(CACHE)
 
+$(CACHE)/mysql/bin/mysqld:
+	@command -v micromamba >/dev/null || { echo "MySQL comes from conda-forge. Install micromamba: https://mamba.readthedocs.io" >&2; exit 1; }
+	@micromamba create --quiet --yes --prefix $(CACHE)/mysql --override-channels --channel conda-forge mysql-server=9.6 mysql-client=9.6
+.PHONY: test-trial
+test-trial: $(CACHE)/mysql/bin/mysqld ## make trial between two real MySQL servers, with late and missing rows
+	@$(NEED) python3 busybox
+	@PATH="$(CACHE)/mysql/bin:$$PATH" /usr/bin/python3 tests/trial/test_trial.py
+
 DEBIAN ?= 13
 GOALS  ?= demo test
 .PHONY: test-debian
@@ -296,8 +304,8 @@ lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, s
 	@$(MAKE) --no-print-directory -j$$(nproc) checks
 	$(Q)/usr/bin/python3 tests/lint/width.py $(wildcard cmd/*/*.[ch] pkg-c/*/*.[ch] pkg-c/*/*/*.[ch]) cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
 	$(Q)clang-format --dry-run --Werror $(SOURCES) $(HEADERS)
-	$(Q)shellcheck --severity=warning --exclude=SC3013 cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh .ci/run $(wildcard charts/*/files/*.sh cmd/release/*.sh tests/*.sh tests/*/*.sh)
-	$(Q)shfmt -p -i 2 -ci -d cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
+	$(Q)shellcheck --severity=warning --exclude=SC3013 cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh .ci/run $(wildcard charts/*/files/*.sh cmd/*/*.sh tests/*.sh tests/*/*.sh)
+	$(Q)shfmt -p -i 2 -ci -d cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh cmd/trial/trial.sh
 	$(Q)/usr/bin/flake8 --select=E9,F,W6 tests
 	$(Q)/usr/bin/python3 tests/lint/citations.py
 	$(Q)/usr/bin/python3 tests/lint/sleeps.py $(wildcard tests/e2e/*.py)

@@ -24,6 +24,7 @@ jobs:
           - fuzz
           - demo
           - plugin
+          - test-trial
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
