@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "controller/plan/rules.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -25,13 +26,16 @@ bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock 
 	       td_clock_reached_or_wake(clock, actions->next_ms);
 }
 
-/* Says that a pod was deleted past its budget. After a lost response the deletion may have taken
- * place, too, but the controller claims only what it knows. */
-static void record_bypass(const struct td_actions *actions)
+/* Says why a pod was stopped out of the ordinary. After a lost response that may have happened,
+ * too, but the controller claims only what it knows. */
+static void record_stop(const struct td_actions *actions)
 {
 	const struct td_object_reference pod = {"v1", "Pod", actions->pod_name, actions->pod_uid};
+	const char *reason =
+		actions->action == TD_ACTION_DELETE_POD ? "BudgetBypassed" : "RestartedForStall";
 
-	td_events_warn_once(actions->events, &pod, "BudgetBypassed", actions->justification);
+	if (actions->justification[0])
+		td_events_warn_once(actions->events, &pod, reason, actions->justification);
 }
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)
@@ -56,8 +60,8 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		       "the controller tries this step again. If it keeps failing, see what to do: "
 		       "kubectl get sidecartemplates -A",
 		       NULL);
-	if (err->code == TD_OK && actions->action == TD_ACTION_DELETE_POD)
-		record_bypass(actions);
+	if (err->code == TD_OK && td_action_stops_pod(actions->action))
+		record_stop(actions);
 	if (history)
 		td_history_record_action(history, actions->action, err, now_ms);
 	td_prechecks_action_ended(actions->observer->prechecks, now_ms);
@@ -72,7 +76,8 @@ static json_t *delete_options_new(const char *uid)
 }
 
 /* Builds the eviction or the deletion of the pod. */
-static struct td_kube_request build_stop(const struct td_plan *plan)
+static struct td_kube_request build_stop(const struct td_snapshot *snapshot,
+					 const struct td_plan *plan)
 {
 	const struct td_pod_snapshot *pod = plan->pod;
 	struct td_kube_request request = {.resource = &td_pods, .name = pod->name};
@@ -88,13 +93,13 @@ static struct td_kube_request build_stop(const struct td_plan *plan)
 		request.body = td_eviction_new(pod->name, pod->uid);
 		options = json_object_get(request.body, "deleteOptions");
 	}
-	if (pod->maintainers == TD_MAINTAINER_STUCK)
+	if (td_may_cut_grace_period(snapshot, pod))
 		(void)json_object_set_new(options, "gracePeriodSeconds",
 					  json_integer(STUCK_GRACE_S));
 	return request;
 }
 
-static struct td_kube_request build_request(const struct td_context *context,
+static struct td_kube_request build_request(const struct td_observer *observer,
 					    const struct td_sidecartemplate *template,
 					    const struct td_plan *plan)
 {
@@ -106,8 +111,8 @@ static struct td_kube_request build_request(const struct td_context *context,
 			.verb = TD_KUBE_STRATEGIC_MERGE_PATCH,
 			.resource = &td_pods,
 			.name = pod->name,
-			.body = td_image_patch_new(template,
-						   td_informer_get(context->pods, pod->name)),
+			.body = td_image_patch_new(
+				template, td_informer_get(observer->context->pods, pod->name)),
 		};
 	case TD_ACTION_DRAIN:
 		return (struct td_kube_request){
@@ -126,7 +131,7 @@ static struct td_kube_request build_request(const struct td_context *context,
 		};
 	case TD_ACTION_EVICT:
 	case TD_ACTION_DELETE_POD:
-		return build_stop(plan);
+		return build_stop(&observer->snapshot, plan);
 	case TD_ACTION_NONE:
 		break;
 	}
@@ -136,8 +141,7 @@ static struct td_kube_request build_request(const struct td_context *context,
 void td_actions_start(struct td_actions *actions, const struct td_sidecartemplate *template,
 		      const struct td_plan *plan)
 {
-	const struct td_kube_request request =
-		build_request(actions->queue->context, template, plan);
+	const struct td_kube_request request = build_request(actions->observer, template, plan);
 	struct td_observer *observer = actions->observer;
 	struct td_pod_history *history = td_history_find(&observer->history, plan->pod->uid);
 	bool is_repeat =
@@ -151,11 +155,11 @@ void td_actions_start(struct td_actions *actions, const struct td_sidecartemplat
 	 * request even if its response is lost. */
 	if (plan->action != TD_ACTION_UPDATE_IMAGE)
 		td_ledger_commit(&observer->ledger, &observer->snapshot, plan->pod, plan->action);
-	if (td_action_stops_pod(plan->action))
+	if (td_action_stops_pod(plan->action)) {
 		(void)td_strlcpy_utf8(observer->stuck_changefeed, TD_NAME_MAX,
 				      plan->pod->stuck_changefeed);
-	if (plan->action == TD_ACTION_DELETE_POD)
-		td_plan_describe_bypass(&observer->snapshot, plan->pod, actions->justification);
+		td_plan_justify_stop(&observer->snapshot, plan, actions->justification);
+	}
 	if (plan->action == TD_ACTION_DRAIN || plan->action == TD_ACTION_DELETE_REQUEST)
 		history->drain_asked = true;
 	if (plan->action == TD_ACTION_DRAIN)

@@ -22,7 +22,7 @@ struct td_actions {
 	enum td_action action;
 	char pod_name[TD_NAME_MAX];
 	char pod_uid[TD_UID_MAX];
-	/* For TD_ACTION_DELETE_POD: the message of its Event. */
+	/* For an action that stops the pod: the message of its Event, or "". */
 	char justification[TD_PLAN_MESSAGE_MAX];
 	/* How often the same action was sent for the same pod in a row. */
 	unsigned repeats;

@@ -5,7 +5,7 @@
 #define TD_CONTROLLER_OBSERVE_H
 
 #include "controller/dry_run.h"
-#include "controller/maintainer_watch.h"
+#include "controller/draining_watch.h"
 #include "controller/previewer.h"
 #include "controller/plan/history.h"
 #include "controller/plan/ledger.h"
@@ -20,7 +20,7 @@ struct td_observer {
 	const struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	const struct td_ticdc_probe *probe;
-	const struct td_maintainer_watch *maintainer_watch;
+	const struct td_draining_watch *draining_watch;
 	const struct td_dry_run *dry_run;
 	const struct td_previewer *previewer;
 	/* The version of the sidecar that this controller was installed with. The controller
@@ -42,7 +42,7 @@ struct td_observer {
 	struct td_snapshot snapshot;
 	struct td_probe_scope probe_scope;
 	struct td_dry_run_scope dry_run_scope;
-	/* The pod whose maintainers are to be watched, or NULL. */
+	/* The half-drained pod whose metrics are to be watched, or NULL. */
 	const struct td_pod_snapshot *draining_pod;
 
 	/* The storage that the snapshot points into. Its arrays have room for `capacity` pods. */

@@ -30,6 +30,10 @@ struct td_process {
 	 * connection or a bad certificate. That suggests wrong TLS settings. A timeout does not
 	 * count. */
 	bool rejects_request;
+	/* True if TiCDC has said that it has no coordinator. */
+	bool lacks_coordinator;
+	/* See struct td_pod_snapshot. */
+	bool stays_in_office;
 };
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid);
 
@@ -57,7 +61,7 @@ struct td_probe_scope {
 	bool lists_changefeeds;
 	/* True if the rollout waits only for the changefeeds' next advance. */
 	bool expects_progress;
-	/* A pod that a user wants restarted, or NULL. The surveys are then frequent, because no
+	/* A pod that may have to be restarted, or NULL. The surveys are then frequent, because no
 	 * watch shows when TiCDC marks its capture, or loses all other captures. */
 	const struct td_pod_snapshot *kept;
 };

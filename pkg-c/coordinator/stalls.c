@@ -111,9 +111,11 @@ const char *td_core_stall(const struct td_core *core)
 
 	if (core->ending == TD_ENDING_WORK_STALLED)
 		return core->stalled_changefeeds;
-	if (core->ending == TD_ENDING_TABLES_STALLED)
-		return health->own.is_stalled ? health->own.changefeed : health->listed.changefeed;
 	if (core->ending == TD_ENDING_FALLS_BEHIND)
 		return health->behind_ms >= TD_STALL_MS ? health->slowest : "";
+	if (health->own.is_stalled)
+		return health->own.changefeed;
+	if (core->ending == TD_ENDING_TABLES_STALLED)
+		return health->listed.changefeed;
 	return guarding && guarding->is_stalled ? guarding->changefeed : NULL;
 }

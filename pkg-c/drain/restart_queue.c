@@ -23,6 +23,8 @@
 
 /* The groups of the line, from first to last. */
 enum rank {
+	/* The pod's own checkpoint has stalled. No other drain can begin before its restart. */
+	RANK_SICK,
 	/* The drain has begun, or its request takes no turns, like those of a rollout. */
 	RANK_UNSTOPPABLE,
 	/* The restart may repair the pod, and a budget lets no other pod go meanwhile. */
@@ -149,14 +151,16 @@ static bool is_kept(const struct td_context *context, const struct td_kube_objec
 	return request && td_drainrequest_of(request)->is_drained;
 }
 
-static const char *find_pod_away(const struct td_context *context)
+static const char *find_pod_away(const struct td_context *context, const struct td_core *core)
 {
+	/* A pod can be kept without a time limit, which must not put off a cure. */
+	bool awaits_kept_pod = !core->health.own.is_stalled;
 	const struct td_kube_object *pod;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
 		if (is_local(context, pod) || !td_pod_may_serve(td_pod_of(pod)))
 			continue;
-		if (td_pod_is_terminating(pod) || is_kept(context, pod))
+		if (td_pod_is_terminating(pod) || (awaits_kept_pod && is_kept(context, pod)))
 			return pod->name;
 	}
 	return find_missing_pod(context);
@@ -168,6 +172,8 @@ static enum rank rank_of(const struct queued_request *entry, const struct td_cor
 {
 	const struct td_drainrequest *request = td_drainrequest_of(entry->request);
 
+	if (request->has_own_stall && request->restarts_pod)
+		return RANK_SICK;
 	if (request->is_moving || !request->restarts_pod)
 		return RANK_UNSTOPPABLE;
 	if (!td_pod_of(entry->pod)->ready)
@@ -238,7 +244,7 @@ void td_restart_queue_update(struct td_restart_queue *queue, const struct td_con
 	const struct queued_request first = find_first(queue, context, core);
 
 	*ret = (struct td_restart_turn){.is_needed = true};
-	(void)td_strlcpy_utf8(ret->pod_away, TD_NAME_MAX, find_pod_away(context));
+	(void)td_strlcpy_utf8(ret->pod_away, TD_NAME_MAX, find_pod_away(context, core));
 	if (!first.pod || is_local(context, first.pod)) {
 		queue->first[0] = '\0';
 		return;

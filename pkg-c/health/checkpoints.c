@@ -71,6 +71,14 @@ bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
 	       age_ms(checkpoints, checkpoint) >= TD_STALL_MS;
 }
 
+bool td_checkpoints_any_stalled(const struct td_checkpoints *checkpoints)
+{
+	for (size_t i = 0; i < checkpoints->count && !checkpoints->empty_lists; i++)
+		if (td_checkpoint_is_stalled(checkpoints, &checkpoints->at[i]))
+			return true;
+	return false;
+}
+
 bool td_checkpoint_replicated_since(const struct td_checkpoint *checkpoint, int64_t wall_ms)
 {
 	return checkpoint->value_wall_ms >= wall_ms - TD_REPLICATING_MS ||

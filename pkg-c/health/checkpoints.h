@@ -84,6 +84,9 @@ bool td_checkpoint_is_still(const struct td_checkpoints *checkpoints,
 bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
 			      const struct td_checkpoint *checkpoint);
 
+/* True if a checkpoint of the last list is stalled. */
+bool td_checkpoints_any_stalled(const struct td_checkpoints *checkpoints);
+
 /* True if the changefeed has replicated at wall_ms or later. A changefeed that lags is recognized
  * only if the lists have shown it advance. */
 bool td_checkpoint_replicated_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);

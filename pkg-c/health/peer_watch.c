@@ -17,6 +17,7 @@ struct td_watched_peer {
 	/* True once a read has succeeded or failed. */
 	bool has_result;
 	bool is_empty;
+	bool is_caught_up;
 	struct td_checkpoints own;
 };
 
@@ -57,6 +58,14 @@ static struct td_watched_peer *find(const struct td_peer_watch *watch, const cha
 	return peer;
 }
 
+static bool is_caught_up(const struct td_capture_load *load, int64_t wall_ms)
+{
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++)
+		if (wall_ms - load->dispatchers[i].checkpoint_wall_ms >= TD_REPLICATING_MS)
+			return false;
+	return true;
+}
+
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_watched_peer *peer = userdata;
@@ -64,6 +73,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	peer->call = NULL;
 	peer->has_result = true;
 	peer->is_empty = err->code == TD_OK && !td_work_counts_nonzero(&load->counts);
+	peer->is_caught_up = err->code == TD_OK && is_caught_up(load, td_loop_wall_ms(peer->loop));
 	if (err->code == TD_OK)
 		td_checkpoints_add_load(&peer->own, load, td_loop_now_ms(peer->loop),
 					td_loop_wall_ms(peer->loop));
@@ -93,9 +103,11 @@ void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_dra
 	struct td_stall stall;
 
 	probed->is_empty = peer && peer->is_empty;
+	probed->is_caught_up = false;
 	probed->may_be_still = true;
 	if (!peer || !peer->has_result)
 		return;
 	td_drain_watch_judge_own(drain, &peer->own, &stall);
 	probed->may_be_still = stall.changefeed[0];
+	probed->is_caught_up = peer->is_caught_up && !probed->may_be_still;
 }

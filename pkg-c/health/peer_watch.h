@@ -22,7 +22,7 @@ void td_peer_watch_read(struct td_peer_watch *watch, const char *capture, const 
 /* Forgets the captures whose metrics have not been wanted lately. */
 void td_peer_watch_expire(struct td_peer_watch *watch);
 
-/* Sets probed->may_be_still and probed->is_empty. `drain` knows which changefeeds are paused. */
+/* Sets may_be_still, is_empty and is_caught_up. `drain` knows which changefeeds are paused. */
 void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_drain_watch *drain,
 			  struct td_probed_capture *probed);
 

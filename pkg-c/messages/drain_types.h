@@ -12,6 +12,11 @@
 #define TD_UNDRAINED_EFFECT                                                                        \
 	"Other pods resume any work that was left, so check the changefeeds' lag"
 
+/* The finding of health/election_probe.h, as a format that takes the winner's pod. */
+#define TD_UNREGISTERED_WINNER                                                                     \
+	"%s has won TiCDC's election, but has not joined the cluster, so nothing replicates. In "  \
+	"an upgrade to the new architecture, it joins when all classic pods have stopped"
+
 /* What must come before any advice that stops a pod past the guard (coordinator/guard.h). */
 #define TD_SAFE_ORDER                                                                              \
 	"To lose no rows, first pause any stalled changefeed, or stop the sick pod first "         \

@@ -23,6 +23,8 @@ struct td_probed_capture {
 	struct td_work_counts counts;
 	/* What earlier reads of its metrics have shown. Only health/peer_watch.h sets these. */
 	bool may_be_still, is_empty;
+	/* True if each of the capture's own checkpoints is recent, so that its tables can close. */
+	bool is_caught_up;
 };
 
 struct td_captures_probe_options {

@@ -151,6 +151,7 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 					  &op->load.ddl_count);
 	op->load.ddl_changefeeds = op->ddl_names;
 	op->load.is_classic = is_classic;
+	op->load.has_processors = op->metrics.seen[TD_SERIES_TABLES];
 	op->load.moves = (const void *)op->metrics.moves.data;
 	op->load.move_count = op->metrics.moves.len / sizeof(*op->load.moves);
 	sum_dispatchers(op);

@@ -442,6 +442,7 @@ static void serve(struct core_world *w, struct pod *pod, struct call *call)
 	case TD_REQUEST_CHANGEFEEDS: /* none is ever paused */
 	case TD_REQUEST_SINKS:	     /* none is blocked */
 	case TD_REQUEST_CHECKPOINTS: /* all advance */
+	case TD_REQUEST_WINNER:	     /* each is registered */
 	case TD_REQUEST_NETWORK:
 	case TD_REQUEST_PODS:
 	case TD_REQUEST_COUNT:

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *const names[TD_REQUEST_COUNT] = {"status", "counts",	     "sharing", "captures",   "family",
-						    "resign", "drain",	     "move",	"peers",      "network",
-						    "pods",   "changefeeds", "sinks",	"checkpoints"};
+static const char *const names[TD_REQUEST_COUNT] = {"status", "counts",	     "sharing", "captures",    "family",
+						    "resign", "drain",	     "move",	"peers",       "network",
+						    "pods",   "changefeeds", "sinks",	"checkpoints", "winner"};
 
 void trace(const struct core_world *w, const struct pod *pod, const char *format, ...)
 {
@@ -67,6 +67,8 @@ static void say(const struct td_response *a, char *into, size_t size)
 		(void)snprintf(into, size, "none is blocked");
 	else if (a->kind == TD_REQUEST_CHECKPOINTS)
 		(void)snprintf(into, size, "all advance");
+	else if (a->kind == TD_REQUEST_WINNER)
+		(void)snprintf(into, size, "none is unregistered");
 	else if (a->kind == TD_REQUEST_SHARING)
 		(void)snprintf(into, size, a->shares_data ? "data is shared" : "no");
 	else

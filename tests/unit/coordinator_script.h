@@ -26,6 +26,7 @@ struct script {
 	bool has_wave_tables;
 	const char *stuck_changefeed, *blocked_changefeed, *stalled_changefeeds;
 	struct td_capture_health health;
+	const char *winner;
 	struct td_peers others;
 	struct td_peer_probe peers;
 	bool is_cut_off;   /* from the API server */
@@ -84,6 +85,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
 		.stalled_changefeeds = s->stalled_changefeeds,
 		.health = s->health,
+		.winner = s->winner,
 		.peers = s->others,
 		.family = s->family,
 		.remaining = s->left,

@@ -114,6 +114,9 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		.may_not_delete = has(words, "old-role"),
 		.waits_for_slot = has(words, "waits-for-slot"),
 		.stuck_changefeed = "default/orders",
+		.is_awaited = has(words, "awaited"),
+		.has_stalled_tables = has(words, "sick"),
+		.stays_in_office = has(words, "in-office"),
 	};
 	if (has(words, "bare") || has(words, "old"))
 		pod->drift |= TD_DRIFT_SPEC;
@@ -127,6 +130,8 @@ static void make_pod(const char *words, const char *name, struct td_pod_snapshot
 		pod->process = TD_PROCESS_NOT_ASKED;
 	if (has(words, "due"))
 		pod->restart = TD_RESTART_DUE;
+	if (has(words, "left-to-hook"))
+		pod->restart = TD_RESTART_BLOCKED;
 	if (has(words, "awaits-successor"))
 		pod->restart = TD_RESTART_AWAITS_REPLACEMENT;
 	if (has(words, "suspect"))
@@ -205,7 +210,6 @@ static void make_surroundings(const char *words, struct world *world)
 		.surveyed = !has(words, "unsurveyed"),
 		.age_ms = has(words, "old-survey") ? TD_FRESH_CHECK_MS + 1 : 0,
 		.leaderless_ms = has(words, "headless") ? 10000 : -1,
-		.has_destination = !has(words, "no-destination"),
 		.progress = {.is_awaited = has(words, "stuck"),
 			     .is_overdue = has(words, "for-long"),
 			     .stuck.text = "default/orders"},
@@ -540,7 +544,8 @@ static void a_healthy_table_fits_a_terminal(void **state)
 		const struct td_plan plan = {.situation = (enum td_situation)(i / COUNT(examples)), .pod = world.pods};
 		char message[TD_PLAN_MESSAGE_MAX];
 		bool is_emergency = plan.situation == TD_SITUATION_EVICTING_FOR_COORDINATOR ||
-				    plan.situation == TD_SITUATION_EVICTING_FOR_MAINTAINER;
+				    plan.situation == TD_SITUATION_EVICTING_FOR_MAINTAINER ||
+				    plan.situation == TD_SITUATION_EVICTING_FOR_STALL;
 		const char *note;
 		size_t columns;
 
@@ -662,15 +667,14 @@ static void a_budget_keeps_no_pod_that_replication_needs_restarted(void **state)
 		{"a pod that no request restarts stays", NEW, "marked drained by-user empty | terminating with-work", "budget", "WaitingForPod", WAIT, ""},
 		{"TiCDC has no coordinator", ALL, "node-lost | bare marked draining", "headless budget", "Replacing", BYPASS, "no coordinator"},
 		{"a maintainer is stuck", ALL, "- | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
-		{"but another pod is not Ready", ALL, "- | unready | old marked failed stuck", "budget", "Refused!", WAIT, "default/orders stalls"},
-		{"or stops", ALL, "terminating | - | old marked failed stuck", "budget", "Refused!", WAIT, ""},
-		{"unless it waits for the stuck drain", ALL, "terminating with-work waits-for-slot | - | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
-		{"or has tables that may need that maintainer", ALL, "terminating with-work | - | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
-		{"a wait for the slot excuses no unready pod", ALL, "terminating with-work waits-for-slot | - | unready | old marked failed stuck", "budget", "Refused!", WAIT, ""},
-		{"but not if no hook holds it", ALL, "bare terminating with-work | - | old marked failed stuck", "budget", "Refused!", WAIT, ""},
-		{"or has no other destination", ALL, "terminating with-work | old marked failed stuck", "budget no-destination", "Replacing", BYPASS, ""},
-		{"a pod is missing", ALL, "- | old marked failed stuck", "budget missing", "Refused!", WAIT, ""},
-		{"or no capture takes work", ALL, "- | old marked failed stuck", "budget no-destination", "Refused!", WAIT, ""},
+		{"also if another pod is not Ready", ALL, "- | unready | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
+		{"or stops", ALL, "terminating | - | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
+		{"or is missing", ALL, "- | old marked failed stuck", "budget missing", "Replacing", BYPASS, ""},
+		{"a resignation hangs", ALL, "- | old failed in-office", "budget", "Replacing", BYPASS, "no coordinator"},
+		{"a sick pod holds a terminating pod", ALL, "old marked draining sick awaited | terminating with-work | -", "budget", "Replacing", BYPASS, "waits for it"},
+		{"a sick pod alone keeps its rollout waiting", ALL, "old marked draining sick | -", "", "Draining", WAIT, ""},
+		{"a blocked restart goes before that rollout", ALL, "draining by-user left-to-hook | old marked draining", "", "Replacing", EVICT, "hook takes over"},
+		{"but only within the budget", NEW, "draining by-user left-to-hook | terminating with-work", "budget", "Refused!", WAIT, "stands still"},
 		{"the system chart is old", NEW, KEPT "empty due action-fails old-role | terminating with-work", "budget", "Refused!", BYPASS,
 		 "Upgrade the system chart"},
 	};
@@ -691,8 +695,8 @@ static void a_failed_drain_is_repeated_while_its_pod_cannot_be_replaced(void **s
 		{"not before its time", ALL, "unready | bare marked failed", "budget", "Refused!", WAIT, ""},
 		{"not without the checks", ALL, "- | bare marked failed retry-due", "budget unchecked", "Refused!", WAIT, ""},
 		{"not if TiCDC has not begun it", ALL, "- | bare failed retry-due", "budget", "Refused!", WAIT, ""},
-		{"not for a stuck maintainer", ALL, "unready | old marked failed retry-due stuck", "budget", "Refused!", WAIT, "stalls"},
-		{"unless the coordinator is new", ALL, "unready | old marked failed retry-due stuck elected", "budget", "Draining", DELETE, ""},
+		{"not for a stuck maintainer", ALL, "unready | old marked failed retry-due stuck", "quota", "Refused!", WAIT, "stalls"},
+		{"unless the coordinator is new", ALL, "unready | old marked failed retry-due stuck elected", "quota", "Draining", DELETE, ""},
 	};
 	/* clang-format on */
 
@@ -707,9 +711,6 @@ static void a_silent_pod_is_no_destination(void **state)
 		{"although it is Ready", NEW, KEPT "empty due | terminating with-work | unreachable", "budget", "Replacing", BYPASS, ""},
 		{"beside a rollout", ALL, "unreachable | terminating with-work | old marked drained empty", "budget", "Replacing", BYPASS, ""},
 		{"beside a capture that TiCDC has not marked", ALL, "unreachable | terminating with-work | old drained empty", "budget", "Replacing", BYPASS, ""},
-		{"nor for the work of a stuck pod", ALL, "unreachable | old marked failed stuck", "budget no-destination", "Refused!", WAIT, ""},
-		{"which a third pod can take", ALL, "- | unreachable | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
-		{"or a capture outside of the pods", ALL, "unreachable | old marked failed stuck", "budget", "Replacing", BYPASS, ""},
 		{"a fourth pod responds", NEW, KEPT "empty due | terminating with-work | unreachable | -", "budget", "Refused!", WAIT, ""},
 		{"the pod was not asked", NEW, KEPT "empty due | terminating with-work | not-asked", "budget", "Refused!", WAIT, ""},
 		{"all pods are silent", NEW, KEPT "unreachable unreadable due | terminating with-work | unreachable", "budget", "Refused!", WAIT, ""},

@@ -67,6 +67,69 @@ static void the_hold_lasts_as_the_request_says_now(void **state)
 	assert_int_equal(decide_at(test, 3 * HOLD_S), TD_RESTART_NOT_DUE);
 }
 
+static void only_an_emergency_restarts_the_pod_of_a_plain_or_forgotten_request(void **state)
+{
+	enum { STUCK, LEADERLESS, IN_OFFICE, HOLDS_A_POD, EMERGENCIES, STALLED = EMERGENCIES, AWAITED, HINDERS, CASES };
+	struct test *test = *state;
+	struct td_pod_snapshot *pod = &test->pods[0];
+
+	for (int i = 0; i < 2 * CASES; i++) {
+		int kind = i % CASES;
+
+		start(test);
+		test->request = (struct td_drainrequest){.process = "c-1"};
+		test->input.request = i < CASES ? &test->request : NULL;
+		pod->sidecar = TD_SIDECAR_RUNS;
+		assert_int_equal(decide_at(test, 0), TD_RESTART_NOT_DUE);
+		pod->maintainers = kind == STUCK ? TD_MAINTAINER_STUCK : TD_MAINTAINER_NOT_STUCK;
+		test->snapshot.ticdc.leaderless_ms = kind == LEADERLESS ? 10000 : -1;
+		pod->stays_in_office = kind == IN_OFFICE;
+		pod->has_stalled_tables = kind == HOLDS_A_POD || kind == STALLED;
+		pod->is_awaited = kind == HOLDS_A_POD || kind == AWAITED;
+		test->pods[1].waits_for_slot = kind == HINDERS;
+		assert_int_equal(decide_at(test, 1000), kind < EMERGENCIES ? TD_RESTART_DUE : TD_RESTART_NOT_DUE);
+	}
+}
+
+static void start_standstill(struct test *test, int64_t restart_s)
+{
+	start(test);
+	test->request.kept_since_wall_ms = 0;
+	test->request.restart_s = restart_s;
+	test->pods[0].process = TD_PROCESS_ALIVE;
+	test->pods[0].sidecar = TD_SIDECAR_RUNS;
+	test->pods[0].drain = (struct td_drain_snapshot){.work_key = 1, .may_go_to_hook = true};
+	assert_int_equal(decide_at(test, 0), TD_RESTART_NOT_DUE);
+}
+
+static void a_restart_goes_to_the_hook_after_its_time_and_at_least_a_minute(void **state)
+{
+	start_standstill(*state, 0);
+	assert_int_equal(decide_at(*state, 59), TD_RESTART_NOT_DUE);
+	assert_int_equal(decide_at(*state, 60), TD_RESTART_BLOCKED);
+	start_standstill(*state, HOLD_S);
+	assert_int_equal(decide_at(*state, HOLD_S - 1), TD_RESTART_NOT_DUE);
+	assert_int_equal(decide_at(*state, HOLD_S), TD_RESTART_BLOCKED);
+}
+
+static void other_waits_do_not_go_to_the_hook(void **state)
+{
+	enum { PROGRESS, TURN, HEALTHY_POD, NO_HOOK, PLAIN, POD_AWAY, CASES };
+	struct test *test = *state;
+	struct td_pod_snapshot *pod = &test->pods[0];
+
+	for (int i = 0; i < CASES; i++) {
+		start_standstill(test, 0);
+		pod->drain.work_key += i == PROGRESS;
+		pod->drain.awaits_turn = i == TURN;
+		pod->drain.may_go_to_hook = i != HEALTHY_POD;
+		pod->stops_at_once = i == NO_HOOK;
+		test->request.restarts_pod = i != PLAIN;
+		test->pods[1].terminating = i == POD_AWAY;
+		assert_int_equal(decide_at(test, 1000), TD_RESTART_NOT_DUE);
+	}
+}
+
 static void a_new_controller_does_not_begin_the_hold_again(void **state)
 {
 	assert_int_equal(decide_at(*state, HOLD_S - 5), TD_RESTART_NOT_DUE);
@@ -292,6 +355,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(the_hold_lasts_as_the_request_says_now, set_up),
+		cmocka_unit_test_setup(only_an_emergency_restarts_the_pod_of_a_plain_or_forgotten_request, set_up),
+		cmocka_unit_test_setup(a_restart_goes_to_the_hook_after_its_time_and_at_least_a_minute, set_up),
+		cmocka_unit_test_setup(other_waits_do_not_go_to_the_hook, set_up),
 		cmocka_unit_test_setup(a_new_controller_does_not_begin_the_hold_again, set_up),
 		cmocka_unit_test_setup(a_clock_that_is_ahead_does_not_prolong_the_hold, set_up),
 		cmocka_unit_test_setup(a_deleted_request_counts_if_its_mark_follows_soon, set_up),

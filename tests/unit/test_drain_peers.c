@@ -190,6 +190,7 @@ static void only_a_draining_or_terminating_pod_has_precedence(void **state)
 		{stays, {.status.liveness = TD_STOPPING}, 0},
 		{stays, {.status.liveness = TD_DRAINING, .is_empty = true}, 0},
 		{stays, {.status.liveness = TD_DRAINING}, TD_PRECEDENCE_DRAINING},
+		{stays, {.status.liveness = TD_DRAINING, .is_caught_up = true}, 0},
 		{stops, {.may_be_still = true}, TD_PRECEDENCE_STILL},
 		{stops, {.reachability = TD_PROBED_DOWN}, TD_PRECEDENCE_EXITING},
 	};
@@ -208,7 +209,7 @@ static void only_a_draining_or_terminating_pod_has_precedence(void **state)
 		assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, false, &nodes,
 					       &peers));
 		assert_int_equal(peers.first_to_stop.precedence, cases[i].precedence);
-		assert_int_equal(peers.has_unfinished_drain, cases[i].precedence == TD_PRECEDENCE_DRAINING);
+		assert_int_equal(peers.has_unfinished_drain, peer.status.liveness == TD_DRAINING && !peer.is_empty);
 		cluster_stop(&cluster);
 	}
 }

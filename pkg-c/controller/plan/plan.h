@@ -77,6 +77,7 @@ enum td_situation {
 	TD_SITUATION_EVICTING,
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
 	TD_SITUATION_EVICTING_FOR_MAINTAINER,
+	TD_SITUATION_EVICTING_FOR_STALL,
 	TD_SITUATION_ACTION_REFUSED,
 
 	/* In the remaining situations, the rollout changes no more pods. Either all pods are up to
@@ -128,9 +129,10 @@ enum td_health td_situation_health(enum td_situation situation);
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
 		     char into[TD_PLAN_MESSAGE_MAX]);
 
-/* Writes the message of the Event that says why the pod is deleted past a budget. */
-void td_plan_describe_bypass(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-			     char into[TD_PLAN_MESSAGE_MAX]);
+/* Writes the message of the Event that says why the plan stops its pod. It is "" for an ordinary
+ * eviction, which needs no such Event. */
+void td_plan_justify_stop(const struct td_snapshot *snapshot, const struct td_plan *plan,
+			  char into[TD_PLAN_MESSAGE_MAX]);
 
 /* These return the SidecarTemplate's status.pods (how many pods there should be) and status.updated
  * (how many match the template). */

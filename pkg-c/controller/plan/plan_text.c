@@ -93,7 +93,10 @@ static void append_deletion(const struct td_pod_snapshot *pod, char *message)
  * after the first colon for the message of a condition, and prints that only once. */
 static void append_refusal(const struct td_pod_snapshot *pod, const char *cause, char *message)
 {
-	if (pod && (is_drained(pod) || td_replacement_started(pod)))
+	if (pod && pod->restart == TD_RESTART_BLOCKED)
+		append(message,
+		       "the drain of %s stands still, and it cannot be replaced: ", pod->name);
+	else if (pod && (is_drained(pod) || td_replacement_started(pod)))
 		append(message, "%s is %s and gets no work, but cannot be replaced: ", pod->name,
 		       drain_progress(pod));
 	else if (pod)
@@ -144,7 +147,7 @@ static void describe_failed_check(const struct facts *facts, char *message)
 	if (is_started && td_has_stuck_maintainer(pod))
 		append(message, "changefeed %s stalls until %s restarts. ", pod->stuck_changefeed,
 		       pod->name);
-	if (is_started && would_be_recreated) {
+	if (is_started && would_be_recreated && pod->restart != TD_RESTART_BLOCKED) {
 		append(message, "%s is %s and gets no work until it restarts, but %s: ", pod->name,
 		       drain_progress(pod),
 		       is_budget ? "its eviction is refused. Delete it now, which bypasses any "
@@ -311,7 +314,8 @@ static void describe_refused_action(const struct facts *facts, char *message)
 		       ". TiCDC has no coordinator until %s restarts. Delete it now, which "
 		       "bypasses any disruption budget: ",
 		       pod->name);
-	else if (td_has_stuck_maintainer(pod) || (td_pod_looks_empty(pod) && pod->may_not_delete))
+	else if (td_is_emergency(facts->snapshot, pod) ||
+		 (td_pod_looks_empty(pod) && pod->may_not_delete))
 		append(message, ". Replication needs its restart. Delete it now, which bypasses "
 				"any disruption budget: ");
 	else if (td_pod_looks_empty(pod))
@@ -327,21 +331,47 @@ static void describe_stuck_maintainer(const struct facts *facts, char *message)
 	       facts->pod->stuck_changefeed);
 }
 
-void td_plan_describe_bypass(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod,
-			     char into[TD_PLAN_MESSAGE_MAX])
+static void append_cause_of_stop(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *pod, char *message)
 {
-	into[0] = '\0';
-	append(into,
-	       "a PodDisruptionBudget refused the eviction of %s, so the controller has deleted "
-	       "the pod: ",
-	       pod->name);
 	if (td_only_restart_helps(snapshot, pod))
-		append(into, "TiCDC has no coordinator until it restarts");
+		append(message, "TiCDC has no coordinator until it restarts");
 	else if (td_has_stuck_maintainer(pod))
-		append(into, "the maintainer of changefeed %s is stuck in it",
+		append(message, "the maintainer of changefeed %s is stuck in it",
 		       pod->stuck_changefeed);
+	else if (td_holds_terminating_pod(pod))
+		append(message, "its tables have stalled in the middle of its drain, and a "
+				"terminating pod waits for it");
+	else if (pod->restart == TD_RESTART_BLOCKED)
+		append(message,
+		       "the drain for its restart stands still, so its preStop hook takes over");
 	else
-		append(into, "it is empty, and the drain of a terminating pod needs its restart");
+		append(message,
+		       "it is empty, and the drain of a terminating pod needs its restart");
+}
+
+static void describe_stop_for_stall(const struct facts *facts, char *message)
+{
+	append(message, "%s is replaced: ", facts->pod->name);
+	append_cause_of_stop(facts->snapshot, facts->pod, message);
+}
+
+void td_plan_justify_stop(const struct td_snapshot *snapshot, const struct td_plan *plan,
+			  char into[TD_PLAN_MESSAGE_MAX])
+{
+	const struct td_pod_snapshot *pod = plan->pod;
+
+	into[0] = '\0';
+	if (plan->action == TD_ACTION_DELETE_POD)
+		append(into,
+		       "a PodDisruptionBudget refused the eviction of %s, so the controller has "
+		       "deleted the pod: ",
+		       pod->name);
+	else if (td_is_emergency(snapshot, pod) || pod->restart == TD_RESTART_BLOCKED)
+		append(into, "the controller has evicted %s: ", pod->name);
+	else
+		return;
+	append_cause_of_stop(snapshot, pod, into);
 }
 
 /* ---- messages about a rollout that changes no more pods ---- */
@@ -546,10 +576,12 @@ static const struct {
 				   .text = "$pod is empty, and is being replaced"},
 	[TD_SITUATION_EVICTING_FOR_COORDINATOR] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
-		 .text = "TiCDC has no coordinator and no other capture, so $pod is replaced "
+		 .text = "TiCDC has no coordinator until $pod restarts, so it is replaced "
 			 "before it is fully drained"},
 	[TD_SITUATION_EVICTING_FOR_MAINTAINER] = {"Replacing", TD_HEALTH_PROGRESSING,
 						  .describe = describe_stuck_maintainer},
+	[TD_SITUATION_EVICTING_FOR_STALL] = {"Replacing", TD_HEALTH_PROGRESSING,
+					     .describe = describe_stop_for_stall},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},

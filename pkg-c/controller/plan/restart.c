@@ -16,12 +16,16 @@
 
 /* ---- the wish ---- */
 
-static void make_wish(struct td_restart_wish *wish, const struct td_restart_input *input)
+/* `request` is NULL for a drain whose request asks for nothing more, or is not known. */
+static void make_wish(struct td_restart_wish *wish, const struct td_drainrequest *request,
+		      const struct td_restart_input *input)
 {
-	const char *capture = input->request->process[0] ? input->request->process : input->capture;
+	const char *capture = request && request->process[0] ? request->process : input->capture;
 
 	if (!wish->is_wanted || wish->closed.is_running || strcmp(wish->capture, capture) != 0)
 		*wish = (struct td_restart_wish){.is_wanted = true};
+	wish->is_last_resort = !request || !request->restarts_pod;
+	wish->keep_ms = request ? request->restart_s * 1000 : 0;
 	if (!wish->kept.is_running)
 		wish->restarts = input->restarts;
 	(void)td_strlcpy_utf8(wish->capture, sizeof(wish->capture), capture);
@@ -32,22 +36,18 @@ static void make_wish(struct td_restart_wish *wish, const struct td_restart_inpu
 static bool is_time_up(const struct td_restart_wish *wish, const struct td_drainrequest *request,
 		       struct td_clock *clock)
 {
-	int64_t keep_ms = request->restart_s * 1000;
 	int64_t since_ms =
 		request->kept_since_wall_ms + ROUNDING_MS - clock->wall_ms + clock->now_ms;
 
 	return wish->kept.is_running &&
-	       td_clock_reached_or_wake(clock, td_min_ms(since_ms, wish->kept.since_ms) + keep_ms);
+	       td_clock_reached_or_wake(clock,
+					td_min_ms(since_ms, wish->kept.since_ms) + wish->keep_ms);
 }
 
 static void follow_open_request(struct td_restart_wish *wish, const struct td_restart_input *input,
 				struct td_clock *clock)
 {
-	if (!input->request->restarts_pod) {
-		*wish = (struct td_restart_wish){0};
-		return;
-	}
-	make_wish(wish, input);
+	make_wish(wish, input->request, input);
 	td_streak_update(&wish->kept, input->request->kept_since_wall_ms != 0, clock->now_ms);
 	wish->is_time_up = is_time_up(wish, input->request, clock);
 }
@@ -63,6 +63,16 @@ static bool has_left_pod_behind(const struct td_restart_input *input,
 	return pod->process == TD_PROCESS_DRAINED && strcmp(request->process, input->capture) == 0;
 }
 
+/* True if a drain that no open request follows may be why the capture does no work. A sidecar
+ * repeats the drain of its marked capture even without a request. */
+static bool has_trace_of_drain(const struct td_restart_input *input,
+			       const struct td_pod_snapshot *pod)
+{
+	if (pod->process == TD_PROCESS_DRAINED)
+		return input->request || pod->sidecar != TD_SIDECAR_NONE;
+	return input->request && pod->stays_in_office;
+}
+
 static void follow_closed_request(struct td_restart_wish *wish,
 				  const struct td_restart_input *input,
 				  const struct td_pod_snapshot *pod, int64_t now_ms)
@@ -70,15 +80,17 @@ static void follow_closed_request(struct td_restart_wish *wish,
 	bool takes_work;
 	bool is_other_process;
 
-	if (!wish->is_wanted && has_left_pod_behind(input, pod))
-		make_wish(wish, input);
+	if ((!wish->is_wanted || wish->is_last_resort) && has_left_pod_behind(input, pod))
+		make_wish(wish, input->request, input);
+	if (!wish->is_wanted && has_trace_of_drain(input, pod))
+		make_wish(wish, NULL, input);
 	if (!wish->is_wanted)
 		return;
 	/* A request can be gone before the controller has learned which capture it was about. */
 	if (!wish->capture[0] && wish->restarts == input->restarts)
 		(void)td_strlcpy_utf8(wish->capture, sizeof(wish->capture), input->capture);
 	td_streak_update(&wish->closed, true, now_ms);
-	takes_work = pod->process == TD_PROCESS_ALIVE &&
+	takes_work = pod->process == TD_PROCESS_ALIVE && !input->lacks_coordinator &&
 		     input->asked_ms >= wish->closed.since_ms + LATE_MARK_MS;
 	is_other_process = input->capture[0] && strcmp(input->capture, wish->capture) != 0 &&
 			   input->asked_ms >= wish->closed.since_ms;
@@ -98,9 +110,39 @@ static bool is_taken_out(const struct td_restart_wish *wish, const struct td_res
 		       !pod->node_lost;
 	if (!input->capture[0] || strcmp(input->capture, wish->capture) != 0)
 		return false;
+	if (pod->stays_in_office)
+		return true;
 	/* TiCDC does not mark every empty capture. An open request keeps it empty anyway. */
 	return pod->process == TD_PROCESS_DRAINED ||
 	       (wish->kept.is_running && !wish->closed.is_running);
+}
+
+/* True if the request has ended because a classic TiCDC does not respond, and that still holds. */
+static bool has_met_silence(const struct td_restart_wish *wish,
+			    const struct td_restart_input *input, const struct td_pod_snapshot *pod)
+{
+	const struct td_drainrequest *request = input->request;
+
+	if (!request || !request->is_unresponsive || !request->is_classic)
+		return false;
+	return pod->process == TD_PROCESS_UNREACHABLE && wish->restarts == input->restarts;
+}
+
+/* The drain may be the controller's own, which finishes the restart of a request that has ended. */
+static void follow_standstill(struct td_restart_wish *wish, const struct td_restart_input *input,
+			      const struct td_pod_snapshot *pod, struct td_clock *clock)
+{
+	bool is_silent = has_met_silence(wish, input, pod);
+	bool has_turn = pod->drain.work_key && !pod->drain.awaits_turn;
+	bool is_overdue;
+
+	if (!is_silent && wish->work_key != pod->drain.work_key)
+		wish->standstill = (struct td_streak){0};
+	wish->work_key = pod->drain.work_key;
+	td_streak_update(&wish->standstill, has_turn || is_silent, clock->now_ms);
+	is_overdue = td_streak_lasts_or_wake(&wish->standstill,
+					     td_max_ms(wish->keep_ms, TD_STANDSTILL_MS), clock);
+	wish->is_blocked = is_overdue && (pod->drain.may_go_to_hook || is_silent);
 }
 
 void td_restart_follow(struct td_restart_wish *wish, const struct td_restart_input *input,
@@ -111,6 +153,8 @@ void td_restart_follow(struct td_restart_wish *wish, const struct td_restart_inp
 	else
 		follow_closed_request(wish, input, pod, clock->now_ms);
 	wish->is_taken_out = is_taken_out(wish, input, pod);
+	if (wish->is_wanted)
+		follow_standstill(wish, input, pod, clock);
 }
 
 /* ---- when the restart is due ---- */
@@ -138,19 +182,38 @@ static bool hinders_rollout(const struct td_snapshot *snapshot, const struct td_
 	return replaces_pods && td_pod_need(snapshot->mode, next) == TD_NEED_NEW_POD;
 }
 
+static bool has_stopped_replication(const struct td_snapshot *snapshot,
+				    const struct td_pod_snapshot *pod)
+{
+	return pod->maintainers == TD_MAINTAINER_STUCK || pod->stays_in_office ||
+	       td_is_leaderless(snapshot);
+}
+
+static bool is_left_to_hook(const struct td_restart_wish *wish, const struct td_pod_snapshot *pod)
+{
+	return wish->is_blocked && td_hook_checks_again(pod) && !pod->terminating &&
+	       !pod->node_lost;
+}
+
 enum td_restart td_restart_decide(const struct td_restart_wish *wish,
 				  const struct td_snapshot *snapshot,
 				  const struct td_pod_snapshot *pod)
 {
+	bool is_pod_away = td_pod_is_missing(snapshot) || td_find_pod_in_transit(snapshot);
+
+	if (td_holds_terminating_pod(pod))
+		return TD_RESTART_DUE;
+	if (wish->is_taken_out && has_stopped_replication(snapshot, pod))
+		return TD_RESTART_DUE;
+	if (wish->is_last_resort)
+		return TD_RESTART_NOT_DUE;
+	if (is_left_to_hook(wish, pod) && !is_pod_away)
+		return TD_RESTART_BLOCKED;
 	if (!wish->is_taken_out)
 		return TD_RESTART_NOT_DUE;
-	if (wish->closed.is_running || pod->maintainers == TD_MAINTAINER_STUCK)
-		return TD_RESTART_DUE;
-	if (td_hinders_terminating_pod(snapshot, pod) || td_is_leaderless(snapshot))
+	if (wish->closed.is_running || td_hinders_terminating_pod(snapshot, pod))
 		return TD_RESTART_DUE;
 	if (!wish->is_time_up && !hinders_rollout(snapshot, pod))
 		return TD_RESTART_NOT_DUE;
-	if (td_pod_is_missing(snapshot) || td_find_pod_in_transit(snapshot))
-		return TD_RESTART_AWAITS_REPLACEMENT;
-	return TD_RESTART_DUE;
+	return is_pod_away ? TD_RESTART_AWAITS_REPLACEMENT : TD_RESTART_DUE;
 }

@@ -1,7 +1,9 @@
 /* Decides when to restart a pod for a DrainRequest with restartAfterSeconds. Between its drain
  * and its restart, the pod is "kept". A restart that is due counts as a replacement that has begun
- * (rule 2), so the rollout finishes the drain, checks the pod, and evicts it. This module does no
- * I/O. */
+ * (rule 2), so the rollout finishes the drain, checks the pod, and evicts it.
+ *
+ * The pod of any other drain is restarted only in an emergency (rules.h). This module does no I/O.
+ */
 #ifndef TD_CONTROLLER_RESTART_H
 #define TD_CONTROLLER_RESTART_H
 
@@ -13,6 +15,9 @@
  * that the request was about. The struct starts zeroed. */
 struct td_restart_wish {
 	bool is_wanted;
+	/* True if no restart was asked for, so that only an emergency justifies it. */
+	bool is_last_resort;
+	int64_t keep_ms;
 	/* The process, by its capture ID ("" if that is not known) and its container's restart
 	 * count. */
 	char capture[TD_ID_MAX];
@@ -24,6 +29,11 @@ struct td_restart_wish {
 	/* True if the process still runs, and takes no work until it restarts. */
 	bool is_taken_out;
 	bool is_time_up;
+	/* Runs while the drain has its turn, and its progress stays at work_key. */
+	struct td_streak standstill;
+	uint64_t work_key;
+	/* True if that has lasted so long that the pod's hook should take over. */
+	bool is_blocked;
 };
 
 struct td_restart_input {
@@ -32,6 +42,8 @@ struct td_restart_input {
 	/* The capture ID that the pod's TiCDC gave when it was asked at asked_ms, or "". */
 	const char *capture;
 	int64_t asked_ms;
+	/* True if TiCDC then said that it has no coordinator. */
+	bool lacks_coordinator;
 	/* The restart count of TiCDC's container. */
 	int64_t restarts;
 };

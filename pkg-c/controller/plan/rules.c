@@ -33,8 +33,7 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod)
 
 /* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
 
-/* True if the pod's preStop hook would drain any work that the pod has got since its proof. */
-static bool hook_checks_again(const struct td_pod_snapshot *pod)
+bool td_hook_checks_again(const struct td_pod_snapshot *pod)
 {
 	return pod->sidecar == TD_SIDECAR_RUNS && !pod->stops_at_once;
 }
@@ -45,7 +44,7 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod)
 	 * again. So a pod that a user has drained is safe to evict only if its hook checks again. A
 	 * request that restarts its pod is exempt: its deletion asks for the eviction, too. */
 	bool is_unguarded =
-		pod->drain.is_external && !pod->drain.restarts_pod && !hook_checks_again(pod);
+		pod->drain.is_external && !pod->drain.restarts_pod && !td_hook_checks_again(pod);
 
 	if (pod->drain.phase != TD_DRAIN_DONE)
 		return false;
@@ -76,7 +75,7 @@ static bool sidecar_vouches(const struct td_pod_snapshot *pod)
 {
 	bool is_unreachable =
 		pod->process == TD_PROCESS_UNREACHABLE && pod->drain.load == TD_LOAD_UNREADABLE;
-	bool sidecar_works = hook_checks_again(pod) && pod->ready;
+	bool sidecar_works = td_hook_checks_again(pod) && pod->ready;
 
 	return is_unreachable && sidecar_works && pod->drain.is_open &&
 	       pod->drain.is_served_locally;
@@ -140,7 +139,7 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 		td_only_sidecar_fails(snapshot, snapshot->checks.conditions[type]);
 	/* In an emergency, replication goes on only if this pod restarts. The pod is then replaced
 	 * even if the new pod gets no working sidecar. */
-	bool is_emergency = td_only_restart_helps(snapshot, pod) || td_has_stuck_maintainer(pod);
+	bool is_emergency = td_is_emergency(snapshot, pod);
 
 	if (type == TD_CONDITION_POD_ADMITTED)
 		return !(is_emergency && only_lacks_sidecar);
@@ -182,18 +181,26 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 
 /* ---- rule 2: a drain that has begun is finished first ---- */
 
+bool td_restart_is_due(const struct td_pod_snapshot *pod)
+{
+	return pod->restart == TD_RESTART_DUE || pod->restart == TD_RESTART_BLOCKED;
+}
+
 bool td_replacement_started(const struct td_pod_snapshot *pod)
 {
 	bool has_own_request = pod->drain.phase != TD_DRAIN_NONE && !pod->drain.is_external;
 
-	if (pod->restart == TD_RESTART_DUE || (has_own_request && pod->drain.is_open))
+	if (td_restart_is_due(pod) || (has_own_request && pod->drain.is_open))
 		return true;
 	/* Only a response from after the request's deletion can show that the drain is over. */
 	if (pod->drain_asked && pod->drain.phase == TD_DRAIN_NONE && pod->process_is_outdated)
 		return true;
 	/* TiCDC does not undo a drain when the controller's DrainRequest fails or is deleted. If
-	 * the capture is still draining or drained, the pod must still be replaced. */
-	return (has_own_request || pod->drain_asked) && pod->process == TD_PROCESS_DRAINED;
+	 * the capture is still draining or drained, or its resignation hangs, the pod must still be
+	 * replaced. */
+	if (!has_own_request && !pod->drain_asked)
+		return false;
+	return pod->process == TD_PROCESS_DRAINED || pod->stays_in_office;
 }
 
 bool td_is_leaderless(const struct td_snapshot *snapshot)
@@ -203,14 +210,42 @@ bool td_is_leaderless(const struct td_snapshot *snapshot)
 
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	bool is_half_drained = td_replacement_started(pod) && pod->process == TD_PROCESS_DRAINED;
+	bool is_last_candidate = pod->process == TD_PROCESS_DRAINED && td_is_leaderless(snapshot);
 
-	return is_half_drained && td_is_leaderless(snapshot);
+	return td_replacement_started(pod) && (is_last_candidate || pod->stays_in_office);
 }
 
 bool td_has_stuck_maintainer(const struct td_pod_snapshot *pod)
 {
 	return pod->maintainers == TD_MAINTAINER_STUCK && td_replacement_started(pod);
+}
+
+bool td_holds_terminating_pod(const struct td_pod_snapshot *pod)
+{
+	return pod->is_awaited && pod->has_stalled_tables && !pod->terminating;
+}
+
+bool td_is_emergency(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	return td_only_restart_helps(snapshot, pod) || td_has_stuck_maintainer(pod) ||
+	       td_holds_terminating_pod(pod);
+}
+
+/* True if the pod may have precedence even over a draining pod (coordinator/guard.h). */
+static bool may_stop_first(const struct td_pod_snapshot *pod)
+{
+	bool is_exiting = pod->terminating && pod->process == TD_PROCESS_ABSENT && pod->is_listed;
+	bool is_draining = pod->process == TD_PROCESS_DRAINED && pod->drain.phase != TD_DRAIN_DONE;
+
+	return is_exiting || is_draining;
+}
+
+bool td_may_cut_grace_period(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (&snapshot->pods[i] != pod && may_stop_first(&snapshot->pods[i]))
+			return false;
+	return td_has_stuck_maintainer(pod);
 }
 
 /* True if the pod can take work. Kubernetes shows a pod on a dead node as Ready for a while, so a
@@ -267,22 +302,6 @@ static bool has_held_pod(const struct td_snapshot *snapshot)
 	return false;
 }
 
-/* True if all other pods exist and are Ready, and TiCDC lists another capture that takes work. A
- * terminating pod counts as Ready until its drain has ended, because that drain may wait for the
- * stuck maintainer: for the slot, or for moves of its tables. */
-static bool others_can_take_over(const struct td_snapshot *snapshot,
-				 const struct td_pod_snapshot *stuck)
-{
-	for (size_t i = 0; i < snapshot->count; i++) {
-		const struct td_pod_snapshot *pod = &snapshot->pods[i];
-		bool is_leaving = pod->terminating && !is_held_by_hook(pod);
-
-		if (pod != stuck && (!pod->ready || is_leaving))
-			return false;
-	}
-	return !td_pod_is_missing(snapshot) && snapshot->ticdc.has_destination;
-}
-
 bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
 	const struct td_condition *eviction =
@@ -290,16 +309,12 @@ bool td_must_bypass_budget(const struct td_snapshot *snapshot, const struct td_p
 
 	if (!eviction || eviction->cause != TD_CAUSE_BUDGET || !td_replacement_started(pod))
 		return false;
-	if (td_only_restart_helps(snapshot, pod))
+	if (td_is_emergency(snapshot, pod))
 		return true;
-	if (td_has_stuck_maintainer(pod) && others_can_take_over(snapshot, pod))
-		return true;
-	/* A terminating pod without a hook stops at once, so no restart can help it. */
-	if (!has_held_pod(snapshot))
+	if (pod->restart == TD_RESTART_BLOCKED)
 		return false;
-	if (td_has_stuck_maintainer(pod))
-		return strands_terminating_pod(snapshot, pod);
-	return td_hinders_terminating_pod(snapshot, pod);
+	/* A terminating pod without a hook stops at once, so no restart can help it. */
+	return has_held_pod(snapshot) && td_hinders_terminating_pod(snapshot, pod);
 }
 
 bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)

@@ -22,6 +22,9 @@ bool td_pod_is_broken(const struct td_pod_snapshot *pod);
 
 /* ---- rule 1: a pod is evicted only while it has no TiCDC work ---- */
 
+/* True if the pod's preStop hook would drain any work that the pod has when it is evicted. */
+bool td_hook_checks_again(const struct td_pod_snapshot *pod);
+
 /* True if the pod's DrainRequest says Drained, but an eviction cannot rely on that. For example,
  * TiCDC has restarted since, has work again, or has another coordinator. The pod must then be
  * drained again. */
@@ -60,7 +63,9 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 
 /* ---- rule 2: a drain that has begun is finished first ---- */
 
-/* True if the controller has begun to drain this pod, or the restart that a user has asked for is
+bool td_restart_is_due(const struct td_pod_snapshot *pod);
+
+/* True if the controller has begun to drain this pod, or its restart is
  * due. TiCDC gives a drained capture no more work, so the controller must go on and replace the
  * pod. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
@@ -68,14 +73,24 @@ bool td_replacement_started(const struct td_pod_snapshot *pod);
 /* True if TiCDC has for some time had no coordinator, and no capture that could be elected. */
 bool td_is_leaderless(const struct td_snapshot *snapshot);
 
-/* True if TiCDC needs this pod to restart before it can elect a coordinator. The controller has
- * begun to drain the pod, which bars its capture from elections, and no other capture can be
- * elected. */
+/* True if TiCDC needs this pod to restart before it can elect a coordinator. Either its drain bars
+ * the capture from elections, and no other capture can be elected, or its resignation hangs. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
-/* True if the controller is replacing the pod, and has itself seen a stuck maintainer in it. Only
- * this and td_only_restart_helps() let a pod be evicted while it may still have work. */
+/* True if the controller is replacing the pod, and has itself seen a stuck maintainer in it. */
 bool td_has_stuck_maintainer(const struct td_pod_snapshot *pod);
+
+/* True if the tables of this half-drained pod cannot close, and a terminating pod waits for that.
+ */
+bool td_holds_terminating_pod(const struct td_pod_snapshot *pod);
+
+/* True for any of those three "emergencies". The pod is then restarted with its work, whatever its
+ * request and a budget say. */
+bool td_is_emergency(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+/* True if the pod has a stuck maintainer, and need not outlast another pod so as not to lose rows.
+ * Only such a pod gets less than its grace period. */
+bool td_may_cut_grace_period(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if a terminating pod waits for the drained pod, or has no other destination. */
 bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,

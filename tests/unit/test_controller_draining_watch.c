@@ -2,7 +2,7 @@
 #include "base_test.h"
 #include "controller_caches.h"
 
-#include "controller/maintainer_watch.h"
+#include "controller/draining_watch.h"
 
 static const struct td_config config = {
 	.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
@@ -31,14 +31,14 @@ static void reconcile(struct td_clock *clock, void *userdata)
 }
 
 /* True if the watch reads the metrics a few seconds later, with the pod's drain in this phase. */
-static bool reads_in(struct td_maintainer_watch *watch, enum td_drain_phase phase)
+static bool reads_in(struct td_draining_watch *watch, enum td_drain_phase phase)
 {
 	static struct td_clock clock;
 	const struct td_pod_snapshot pod = {.name = "a", .drain.phase = phase};
 	int before = reads;
 
 	clock.now_ms += 3000;
-	td_maintainer_watch_run(watch, &pod, "capture", &clock);
+	td_draining_watch_run(watch, &pod, "capture", &clock);
 	return reads > before;
 }
 
@@ -46,7 +46,7 @@ static void a_maintainer_that_arrives_later_is_watched_when_the_drain_fails(void
 {
 	struct caches caches = {.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}, 'status': {'podIP': '127.0.0.2'}}"};
 	struct td_queue queue;
-	struct td_maintainer_watch watch = {.queue = &queue};
+	struct td_draining_watch watch = {.queue = &queue};
 
 	(void)state;
 	caches_start(&caches);

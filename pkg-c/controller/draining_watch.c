@@ -1,5 +1,5 @@
-/* Feeds a td_stuck_probe with reads of one pod's metrics. */
-#include "controller/maintainer_watch.h"
+/* Feeds the judges of health/ with reads of one pod's metrics. */
+#include "controller/draining_watch.h"
 
 #include "api/pod_endpoint.h"
 #include "base/text.h"
@@ -14,7 +14,7 @@
 static_assert(2 * READ_PERIOD_MS < FINDING_VALID_MS, "a single read may fail");
 
 /* Fills in the endpoint of the watched pod's TiCDC. Returns false if the pod has no address. */
-static bool find_endpoint(const struct td_maintainer_watch *watch, struct td_pod_endpoint *storage,
+static bool find_endpoint(const struct td_draining_watch *watch, struct td_pod_endpoint *storage,
 			  struct td_ticdc_endpoint *ret)
 {
 	const struct td_context *context = watch->queue->context;
@@ -28,7 +28,7 @@ static bool find_endpoint(const struct td_maintainer_watch *watch, struct td_pod
 
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
-	struct td_maintainer_watch *watch = userdata;
+	struct td_draining_watch *watch = userdata;
 	const struct td_context *context = watch->queue->context;
 	struct td_pod_endpoint storage;
 	struct td_ticdc_endpoint endpoint;
@@ -39,27 +39,31 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 		return;
 	watch->read_ms = td_loop_now_ms(context->loop);
 	watch->has_none = !load->counts.maintainers;
+	td_checkpoints_add_load(&watch->own, load, watch->read_ms, td_loop_wall_ms(context->loop));
 	td_stuck_probe_observe(&watch->probe, context->ticdc, &endpoint, load, watch->read_ms);
 }
 
-static void switch_to(struct td_maintainer_watch *watch, const char *pod, const char *capture)
+static void switch_to(struct td_draining_watch *watch, const char *pod, const char *capture)
 {
 	td_ticdc_cancel(watch->call);
 	td_stuck_probe_done(&watch->probe);
-	*watch = (struct td_maintainer_watch){.queue = watch->queue, .sent_ms = TD_NEVER_MS};
+	td_checkpoints_done(&watch->own);
+	*watch = (struct td_draining_watch){.queue = watch->queue, .sent_ms = TD_NEVER_MS};
 	(void)td_strlcpy_utf8(watch->pod, sizeof(watch->pod), pod);
 	(void)td_strlcpy_utf8(watch->capture, sizeof(watch->capture), capture);
 }
 
 /* True if there is nothing to watch. A new coordinator can place a maintainer on a capture that
  * was empty. If that maintainer gets stuck, the drain fails, and the watch resumes. */
-static bool is_idle(const struct td_maintainer_watch *watch, const struct td_pod_snapshot *pod)
+static bool is_idle(const struct td_draining_watch *watch, const struct td_pod_snapshot *pod)
 {
-	return !pod || (watch->has_none && pod->drain.phase != TD_DRAIN_FAILED);
+	if (!pod)
+		return true;
+	return watch->has_none && !pod->is_awaited && pod->drain.phase != TD_DRAIN_FAILED;
 }
 
-void td_maintainer_watch_run(struct td_maintainer_watch *watch, const struct td_pod_snapshot *pod,
-			     const char *capture, struct td_clock *clock)
+void td_draining_watch_run(struct td_draining_watch *watch, const struct td_pod_snapshot *pod,
+			   const char *capture, struct td_clock *clock)
 {
 	struct td_pod_endpoint storage;
 	struct td_ticdc_endpoint endpoint;
@@ -77,12 +81,13 @@ void td_maintainer_watch_run(struct td_maintainer_watch *watch, const struct td_
 					on_load, watch);
 }
 
-void td_maintainer_watch_report(const struct td_maintainer_watch *watch, const char *capture,
-				int64_t now_ms, struct td_pod_snapshot *pod)
+void td_draining_watch_report(const struct td_draining_watch *watch, const char *capture,
+			      int64_t now_ms, struct td_pod_snapshot *pod)
 {
 	if (!capture[0] || strcmp(watch->capture, capture) != 0 ||
 	    now_ms - watch->read_ms > FINDING_VALID_MS)
 		return;
+	pod->has_stalled_tables = td_checkpoints_any_stalled(&watch->own);
 	pod->stuck_changefeed = td_stuck_probe_result(&watch->probe);
 	if (pod->stuck_changefeed[0])
 		pod->maintainers = TD_MAINTAINER_STUCK;
