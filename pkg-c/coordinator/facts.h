@@ -33,6 +33,9 @@ bool td_core_is_coordinator(const struct td_core *core);
  * had its result, too. */
 bool td_core_is_identified(const struct td_core *core);
 
+/* True if a request for the captures has succeeded or failed since the last deletion of a pod. */
+bool td_core_has_looked_at_peers(const struct td_core *core);
+
 /* True if another capture can take the work, and keep it. */
 bool td_core_has_destination(const struct td_core *core);
 

@@ -1,6 +1,7 @@
 /* Implements stalls.h. health/ says what has stalled, and this file what follows from that. */
 #include "coordinator/stalls.h"
 
+#include "coordinator/facts.h"
 #include "coordinator/guard.h"
 #include "coordinator/polling.h"
 
@@ -29,7 +30,7 @@ void td_stalls_watch(struct td_core *core)
 	/* A short drain needs no clock. */
 	if (td_elapsed(core, core->desired.since_ms, CHECKPOINTS_POLL_MS))
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, CHECKPOINTS_POLL_MS);
-	if (behind_ms(core) >= TD_STALL_MS - RECOVERY_MS)
+	if (td_core_stall(core) || behind_ms(core) >= TD_STALL_MS - RECOVERY_MS)
 		td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
 }
 
@@ -38,10 +39,12 @@ static bool allows_release(const struct td_core *core)
 	return core->desired.pod_terminating && !core->desired.waits_for_stalled;
 }
 
-/* True if the pod has no destination, or has only just got it. The last pod runs all that still
- * replicates, so a stall does not release it. */
+/* True if the pod may have no destination, or has only just got it. The last pod runs all that
+ * still replicates, so a stall does not release it. */
 static bool is_last_pod(struct td_core *core)
 {
+	if (!td_core_has_looked_at_peers(core))
+		return true;
 	return !td_elapsed(core, core->alone_ms, RECOVERY_MS);
 }
 
@@ -112,7 +115,7 @@ const char *td_core_stall(const struct td_core *core)
 	if (core->ending == TD_ENDING_WORK_STALLED)
 		return core->stalled_changefeeds;
 	if (core->ending == TD_ENDING_FALLS_BEHIND)
-		return health->behind_ms >= TD_STALL_MS ? health->slowest : "";
+		return health->behind_ms >= SLOW_MS ? health->slowest : "";
 	if (health->own.is_stalled)
 		return health->own.changefeed;
 	if (core->ending == TD_ENDING_TABLES_STALLED)

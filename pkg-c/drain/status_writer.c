@@ -31,6 +31,8 @@ struct content {
 	bool has_counts;
 	struct td_work_counts counts, initial;
 	int64_t deadline_ms;
+	/* The condition ChangefeedStalled can change while the message stays. */
+	bool has_stall, has_own_stall;
 };
 
 /* The DrainRequest that the writer currently writes to, and the progress of that write. */
@@ -209,6 +211,8 @@ static struct content content_of(const struct td_status_update *update)
 		content.counts = update->core->counts;
 		content.initial = update->core->initial;
 		content.deadline_ms = update->core->desired.deadline_ms;
+		content.has_stall = td_core_stall(update->core) != NULL;
+		content.has_own_stall = update->core->health.own.is_stalled;
 	}
 	return content;
 }
@@ -245,6 +249,8 @@ static bool is_written(const struct selection *selected, const struct content *c
 		return false;
 	if (!is_same_work(&sent->counts, &content->counts) ||
 	    !is_same_work(&sent->initial, &content->initial))
+		return false;
+	if (sent->has_stall != content->has_stall || sent->has_own_stall != content->has_own_stall)
 		return false;
 	return sent->deadline_ms == content->deadline_ms;
 }

@@ -20,8 +20,7 @@ static int compare_name(const void *name, const void *checkpoint)
 	return strcmp(name, ((const struct td_checkpoint *)checkpoint)->name);
 }
 
-static const struct td_checkpoint *search(const struct td_checkpoints *checkpoints,
-					  const char *name)
+static struct td_checkpoint *search(const struct td_checkpoints *checkpoints, const char *name)
 {
 	if (!checkpoints->count)
 		return NULL;
@@ -55,18 +54,26 @@ static int64_t age_ms(const struct td_checkpoints *checkpoints,
 			 td_checkpoint_unchanged_ms(checkpoints, checkpoint));
 }
 
+static bool has_advanced_lately(const struct td_checkpoints *checkpoints,
+				const struct td_checkpoint *checkpoint)
+{
+	return checkpoint->advanced_after_ms >= checkpoints->listed_ms - TD_STALL_MS;
+}
+
 bool td_checkpoint_is_still(const struct td_checkpoints *checkpoints,
 			    const struct td_checkpoint *checkpoint)
 {
-	bool has_advanced = checkpoint->advanced_after_ms >= checkpoints->listed_ms - TD_STALL_MS;
+	bool has_long_steps = checkpoint->step_ms >= TD_REPLICATING_MS;
 
-	return !has_advanced && age_ms(checkpoints, checkpoint) >= TD_REPLICATING_MS;
+	if (has_advanced_lately(checkpoints, checkpoint))
+		return !has_long_steps && td_checkpoint_is_unchanged(checkpoints, checkpoint);
+	return age_ms(checkpoints, checkpoint) >= TD_REPLICATING_MS;
 }
 
 bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
 			      const struct td_checkpoint *checkpoint)
 {
-	return td_checkpoint_is_still(checkpoints, checkpoint) &&
+	return !has_advanced_lately(checkpoints, checkpoint) &&
 	       td_checkpoint_is_unchanged(checkpoints, checkpoint) &&
 	       age_ms(checkpoints, checkpoint) >= TD_STALL_MS;
 }
@@ -162,9 +169,15 @@ void td_checkpoints_add_load(struct td_checkpoints *checkpoints, const struct td
 		const struct td_changefeed changefeed = {
 			.name = load->changefeeds[TD_WORK_DISPATCHERS][i],
 			.checkpoint_wall_ms = load->dispatchers[i].checkpoint_wall_ms};
+		struct td_checkpoint *known = search(checkpoints, changefeed.name);
 
-		if (changefeed.checkpoint_wall_ms)
-			list[count++] = changefeed;
+		if (!changefeed.checkpoint_wall_ms)
+			continue;
+		/* The value falls when a lagging table arrives, and then advances from there. */
+		if (known)
+			known->value_wall_ms =
+				td_min_ms(known->value_wall_ms, changefeed.checkpoint_wall_ms);
+		list[count++] = changefeed;
 	}
 	td_checkpoints_add_list(checkpoints, list, count, now_ms, wall_ms);
 	free(list);

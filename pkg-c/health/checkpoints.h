@@ -74,13 +74,13 @@ bool td_checkpoint_is_unchanged(const struct td_checkpoints *checkpoints,
 				const struct td_checkpoint *checkpoint);
 
 /* True if the checkpoint is "still": it is TD_REPLICATING_MS old, and has not been seen to advance
- * within TD_STALL_MS. An advance counts for so long, because two sinks that write once a minute, at
- * different times, would otherwise never pass together. */
+ * within that time. A longer step counts for TD_STALL_MS, because two sinks that write once a
+ * minute, at different times, would otherwise never pass together. */
 bool td_checkpoint_is_still(const struct td_checkpoints *checkpoints,
 			    const struct td_checkpoint *checkpoint);
 
-/* True if the checkpoint is "stalled": it is still, is TD_STALL_MS old, and has been watched for
- * TD_REPLICATING_MS. */
+/* True if the checkpoint is "stalled": it is TD_STALL_MS old, has not been seen to advance within
+ * that time, and has been watched for TD_REPLICATING_MS. */
 bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
 			      const struct td_checkpoint *checkpoint);
 

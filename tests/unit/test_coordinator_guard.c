@@ -181,9 +181,43 @@ static void the_wait_for_a_pod_holds_back_other_endings_and_outlasts_an_election
 	script_pass(&s, 100000);
 	assert_int_equal(s.core.ending, TD_ENDING_NONE);
 	s.others = (struct td_peers){.registered = true};
-	script_pass(&s, 15000);
+	script_pass(&s, 115000);
 	assert_string_equal(td_core_pod_to_outlast(&s.core), "ticdc-1");
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, 10000);
+}
+
+static void no_pod_is_released_before_the_captures_are_listed(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int is_last_pod = 0; is_last_pod <= 1; is_last_pod++) {
+		begin(&s, &sick);
+		s.takes_ms[TD_REQUEST_CAPTURES] = 1000;
+		if (is_last_pod) {
+			s.health.moving[0] = '\0';
+			s.others = (struct td_peers){.registered = true, .coordinator = "other", .starting = 1};
+		} else {
+			s.stuck_changefeed = ORDERS;
+			add_terminating_pod(&s, TD_PRECEDENCE_DRAINING);
+		}
+		script_delete(&s);
+		script_pass(&s, 10000);
+		assert_int_equal(s.core.ending, TD_ENDING_NONE);
+	}
+}
+
+static void a_guarded_coordinator_causes_no_election(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &risks[2]);
+	s.status.is_coordinator = true;
+	script_delete(&s);
+	script_pass(&s, 30000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+	assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
 }
 
 static void a_pod_is_drained_after_the_sick_pod_has_gone(void **state)
@@ -248,6 +282,8 @@ int main(void)
 		cmocka_unit_test(a_stall_releases_only_a_terminating_pod_without_hold),
 		cmocka_unit_test(a_pod_with_moves_outlasts_each_pod_of_higher_precedence),
 		cmocka_unit_test(the_wait_for_a_pod_holds_back_other_endings_and_outlasts_an_election),
+		cmocka_unit_test(no_pod_is_released_before_the_captures_are_listed),
+		cmocka_unit_test(a_guarded_coordinator_causes_no_election),
 		cmocka_unit_test(a_pod_is_drained_after_the_sick_pod_has_gone),
 		cmocka_unit_test(the_sick_pod_of_two_does_not_wait_for_the_replacement_of_the_other),
 		cmocka_unit_test(a_coordinator_that_is_short_of_time_does_not_resign_beside_a_drain),

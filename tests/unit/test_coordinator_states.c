@@ -1520,7 +1520,7 @@ static void a_silent_process_is_waited_for_while_ticdc_moves_its_work(void **sta
 	script_pass(&s, 100);
 	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	script_delete(&s);
-	script_until(&s, TD_STATE_MOVING, 5000); /* its work is moved all the same */
+	script_until(&s, TD_STATE_MOVING, 10500); /* after the guard's wait for its metrics */
 	for (s.left = 30; s.left; s.left--)
 		script_pass(&s, 10000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);

@@ -82,7 +82,7 @@ static void a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahea
 	}
 }
 
-static void an_old_checkpoint_is_watched_for_10_s_and_an_advance_counts_for_70_s(void **state)
+static void an_old_checkpoint_is_watched_for_10_s_and_a_long_step_counts_for_70_s(void **state)
 {
 	(void)state;
 	begin(600000);
@@ -90,11 +90,30 @@ static void an_old_checkpoint_is_watched_for_10_s_and_an_advance_counts_for_70_s
 	expect(ORDERS, false);
 	observe(1, 0);
 	expect(ORDERS, true);
-	observe(1, 1);
+	observe(1, 60000);
 	observe(69, 0);
 	expect("", false);
 	observe(1, 0);
 	expect(ORDERS, true);
+}
+
+static void a_hang_that_begins_during_the_watch_is_still_after_10_s(void **state)
+{
+	(void)state;
+	begin(1000);
+	observe(5, 1000);
+	observe(10, 0);
+	expect(ORDERS, false);
+}
+
+static void a_lagging_table_that_arrives_and_catches_up_is_no_stall(void **state)
+{
+	(void)state;
+	begin(1000);
+	observe(1, 0);
+	observe(1, -600000);
+	observe(80, 3000);
+	assert_string_equal(test.health.own.changefeed, "");
 }
 
 static void a_gap_in_the_observation_is_no_stall(void **state)
@@ -171,7 +190,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahead),
-		cmocka_unit_test(an_old_checkpoint_is_watched_for_10_s_and_an_advance_counts_for_70_s),
+		cmocka_unit_test(an_old_checkpoint_is_watched_for_10_s_and_a_long_step_counts_for_70_s),
+		cmocka_unit_test(a_hang_that_begins_during_the_watch_is_still_after_10_s),
+		cmocka_unit_test(a_lagging_table_that_arrives_and_catches_up_is_no_stall),
 		cmocka_unit_test(a_gap_in_the_observation_is_no_stall),
 		cmocka_unit_test(the_clock_counts_from_the_lowest_lag_of_this_drain),
 		cmocka_unit_test(a_paused_or_failed_changefeed_holds_nothing_up),

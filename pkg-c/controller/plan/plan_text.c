@@ -156,7 +156,8 @@ static void describe_failed_check(const struct facts *facts, char *message)
 		append_deletion(pod, message);
 	} else if (may_bypass) {
 		append(message,
-		       "%s is not Ready, and its eviction is refused. If it does not recover, "
+		       "%s is not Ready, and its eviction is refused. " TD_SAFE_ORDER
+		       ". If it does not recover, "
 		       "bypass the budget and replace it undrained: kubectl delete pod %s",
 		       pod->name, pod->name);
 	} else {
@@ -201,7 +202,8 @@ static void describe_missing_pod(const struct facts *facts, char *message)
 		append(message, "%s", plan->check->message);
 	else if (awaits_repair)
 		append(message,
-		       "a StatefulSet may be waiting for %s, which is not Ready. If that pod will "
+		       "a StatefulSet may be waiting for %s, which is not Ready. " TD_SAFE_ORDER
+		       ". If that pod will "
 		       "not recover, replace it: kubectl delete pod %s",
 		       next->name, next->name);
 	else if (owner_is_unknown && snapshot->replaced_pod[0])
@@ -292,9 +294,9 @@ static void describe_unconfirmed_drain(const struct facts *facts, char *message)
 	       "%s was drained, but its TiCDC does not confirm that it is still empty (%s). ",
 	       facts->pod->name,
 	       facts->snapshot->ticdc.error[0] ? facts->snapshot->ticdc.error : "no answer");
-	append(message,
-	       "Check that it responds. Only if you cannot wait, replace the pod with any work "
-	       "that it holds: ");
+	append(message, "Check that it responds. " TD_SAFE_ORDER
+			". Only if you cannot wait, replace the pod with any work "
+			"that it holds: ");
 	append_deletion(facts->pod, message);
 }
 
@@ -565,7 +567,8 @@ static const struct {
 					.text = "$pod may have got new work, and is drained again"},
 	[TD_SITUATION_DRAIN_FAILED] =
 		{"NotDrained", TD_HEALTH_STALLED,
-		 .text = "$pod could not be drained, and is tried again later. To see why: kubectl "
+		 .text = "$pod could not be drained, and is tried again later. " TD_SAFE_ORDER
+			 ". To see why: kubectl "
 			 "get drain $drain -o wide. Only if you cannot wait, replace it undrained: "
 			 "kubectl delete pod $pod"},
 	[TD_SITUATION_DRAIN_RETRY] = {"Draining", TD_HEALTH_PROGRESSING,
