@@ -14,8 +14,8 @@
  * the same request is repeated. */
 #define WAIT_FIRST_MS 1000
 #define WAIT_MAX_MS 10000
-/* The grace period of a pod with a stuck maintainer. A sidecar that has seen the same lets it go at
- * once. This bounds the wait of any other hook, such as that of an older sidecar. */
+/* The grace period of a pod whose TiCDC is stuck (td_may_cut_grace_period). It bounds the wait of
+ * any hook, and of a TiCDC that ignores SIGTERM in a pod without an exit timer. */
 #define STUCK_GRACE_S 15
 
 bool td_actions_ready_or_wake(const struct td_actions *actions, struct td_clock *clock)

@@ -1,5 +1,5 @@
 /* TiCDC lists no captures in this situation, so the probe finds the processes by their pods. Each
- * pod goes through the three steps on its own, so a silent pod delays no finding. */
+ * pod goes through the four steps on its own, so a silent pod delays no finding. */
 #include "health/election_probe.h"
 
 #include "api/pod_endpoint.h"
@@ -11,7 +11,7 @@
 /* A round asks at most this many pods, and ends after this time. */
 #define PODS_MAX 100
 #define ROUND_MS 4000
-/* The pause before the last step, in which a starting process registers. */
+/* The pause before the third step, in which a starting process registers. */
 #define REGISTRATION_MS 1000
 
 struct candidate {
@@ -77,6 +77,24 @@ bool td_election_is_open(const struct td_capture *captures, size_t count,
 	return true;
 }
 
+static bool claims_office(const struct td_response *response, const struct td_error *err)
+{
+	return err->code == TD_OK && response->status.is_coordinator &&
+	       response->status.liveness == TD_ALIVE;
+}
+
+static void on_last_status(const struct td_response *response, const struct td_error *err,
+			   void *userdata)
+{
+	struct candidate *candidate = userdata;
+
+	candidate->call = NULL;
+	if (claims_office(response, err))
+		finish(candidate->probe, candidate->pod);
+	else
+		rule_out(candidate);
+}
+
 static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
 			void *userdata)
 {
@@ -84,7 +102,9 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 
 	candidate->call = NULL;
 	if (td_election_is_open(captures, count, err))
-		finish(candidate->probe, candidate->pod);
+		candidate->call =
+			td_ticdc_get_status(candidate->probe->context->ticdc, &candidate->endpoint,
+					    on_last_status, candidate);
 	else
 		rule_out(candidate);
 }
@@ -113,15 +133,14 @@ static void on_status(const struct td_response *response, const struct td_error 
 		      void *userdata)
 {
 	struct candidate *candidate = userdata;
-	const struct td_capture_status *status = &response->status;
 
 	candidate->call = NULL;
-	if (err->code != TD_OK || !status->is_coordinator || status->liveness != TD_ALIVE) {
+	if (!claims_office(response, err)) {
 		rule_out(candidate);
 		return;
 	}
 	candidate->call = td_ticdc_get_load(candidate->probe->context->ticdc, &candidate->endpoint,
-					    status->id, on_load, candidate);
+					    response->status.id, on_load, candidate);
 }
 
 static void add_candidate(struct td_election_probe *probe, const struct td_kube_object *pod)

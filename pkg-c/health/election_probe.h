@@ -8,6 +8,7 @@
  *     processors, even without tables.
  *  3. A moment later, no member of the cluster is the coordinator. An ordinary
  *     winner is listed at once.
+ *  4. The process still calls itself the coordinator, so it has not resigned meanwhile.
  *
  * A round never fails: what it cannot read counts against the finding. */
 #ifndef TD_HEALTH_ELECTION_PROBE_H

@@ -70,7 +70,8 @@ static bool has_trace_of_drain(const struct td_restart_input *input,
 {
 	if (pod->process == TD_PROCESS_DRAINED)
 		return input->request || pod->sidecar != TD_SIDECAR_NONE;
-	return input->request && pod->stays_in_office;
+	return pod->stays_in_office && input->request &&
+	       strcmp(input->request->process, input->capture) == 0;
 }
 
 static void follow_closed_request(struct td_restart_wish *wish,
@@ -199,15 +200,13 @@ enum td_restart td_restart_decide(const struct td_restart_wish *wish,
 				  const struct td_snapshot *snapshot,
 				  const struct td_pod_snapshot *pod)
 {
-	bool is_pod_away = td_pod_is_missing(snapshot) || td_find_pod_in_transit(snapshot);
-
 	if (td_holds_terminating_pod(pod))
 		return TD_RESTART_DUE;
 	if (wish->is_taken_out && has_stopped_replication(snapshot, pod))
 		return TD_RESTART_DUE;
 	if (wish->is_last_resort)
 		return TD_RESTART_NOT_DUE;
-	if (is_left_to_hook(wish, pod) && !is_pod_away)
+	if (is_left_to_hook(wish, pod) && !td_other_pod_is_away(snapshot, pod))
 		return TD_RESTART_BLOCKED;
 	if (!wish->is_taken_out)
 		return TD_RESTART_NOT_DUE;
@@ -215,5 +214,7 @@ enum td_restart td_restart_decide(const struct td_restart_wish *wish,
 		return TD_RESTART_DUE;
 	if (!wish->is_time_up && !hinders_rollout(snapshot, pod))
 		return TD_RESTART_NOT_DUE;
-	return is_pod_away ? TD_RESTART_AWAITS_REPLACEMENT : TD_RESTART_DUE;
+	if (td_pod_is_missing(snapshot) || td_find_pod_in_transit(snapshot))
+		return TD_RESTART_AWAITS_REPLACEMENT;
+	return TD_RESTART_DUE;
 }

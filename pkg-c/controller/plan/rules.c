@@ -234,7 +234,8 @@ bool td_is_emergency(const struct td_snapshot *snapshot, const struct td_pod_sna
 /* True if the pod may have precedence even over a draining pod (coordinator/guard.h). */
 static bool may_stop_first(const struct td_pod_snapshot *pod)
 {
-	bool is_exiting = pod->terminating && pod->process == TD_PROCESS_ABSENT && pod->is_listed;
+	bool runs_ticdc = !pod->ticdc_down && !pod->node_lost;
+	bool is_exiting = pod->terminating && pod->process == TD_PROCESS_ABSENT && runs_ticdc;
 	bool is_draining = pod->process == TD_PROCESS_DRAINED && pod->drain.phase != TD_DRAIN_DONE;
 
 	return is_exiting || is_draining;
@@ -245,7 +246,9 @@ bool td_may_cut_grace_period(const struct td_snapshot *snapshot, const struct td
 	for (size_t i = 0; i < snapshot->count; i++)
 		if (&snapshot->pods[i] != pod && may_stop_first(&snapshot->pods[i]))
 			return false;
-	return td_has_stuck_maintainer(pod);
+	if (td_holds_terminating_pod(pod))
+		return false;
+	return td_has_stuck_maintainer(pod) || pod->stays_in_office;
 }
 
 /* True if the pod can take work. Kubernetes shows a pod on a dead node as Ready for a while, so a
@@ -380,17 +383,28 @@ static bool repair_needs_slot(const struct td_snapshot *snapshot, const struct t
 	return td_pod_is_broken(pod) && is_outdated && pod->drain.phase == TD_DRAIN_RUNNING;
 }
 
+static bool is_in_transit(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	bool is_starting = pod->is_new && pod->drain.phase != TD_DRAIN_DONE &&
+			   !repair_needs_slot(snapshot, pod);
+
+	return (pod->terminating || is_starting) && !pod->node_lost;
+}
+
 const struct td_pod_snapshot *td_find_pod_in_transit(const struct td_snapshot *snapshot)
 {
-	for (size_t i = 0; i < snapshot->count; i++) {
-		const struct td_pod_snapshot *pod = &snapshot->pods[i];
-		bool is_starting = pod->is_new && pod->drain.phase != TD_DRAIN_DONE &&
-				   !repair_needs_slot(snapshot, pod);
-
-		if ((pod->terminating || is_starting) && !pod->node_lost)
-			return pod;
-	}
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (is_in_transit(snapshot, &snapshot->pods[i]))
+			return &snapshot->pods[i];
 	return NULL;
+}
+
+bool td_other_pod_is_away(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
+{
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (&snapshot->pods[i] != pod && is_in_transit(snapshot, &snapshot->pods[i]))
+			return true;
+	return td_pod_is_missing(snapshot);
 }
 
 bool td_pod_is_missing(const struct td_snapshot *snapshot)

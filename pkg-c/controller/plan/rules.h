@@ -65,9 +65,8 @@ const struct td_condition *td_blocking_check(const struct td_snapshot *snapshot,
 
 bool td_restart_is_due(const struct td_pod_snapshot *pod);
 
-/* True if the controller has begun to drain this pod, or its restart is
- * due. TiCDC gives a drained capture no more work, so the controller must go on and replace the
- * pod. */
+/* True if the controller has begun to drain this pod, or its restart is due. TiCDC gives a drained
+ * capture no more work, so the controller must go on and replace the pod. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
 /* True if TiCDC has for some time had no coordinator, and no capture that could be elected. */
@@ -88,8 +87,8 @@ bool td_holds_terminating_pod(const struct td_pod_snapshot *pod);
  * request and a budget say. */
 bool td_is_emergency(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
-/* True if the pod has a stuck maintainer, and need not outlast another pod so as not to lose rows.
- * Only such a pod gets less than its grace period. */
+/* True if the pod has a stuck maintainer or a hanging resignation, and need not outlast another pod
+ * so as not to lose rows. Only such a pod gets less than its grace period. */
 bool td_may_cut_grace_period(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if a terminating pod waits for the drained pod, or has no other destination. */
@@ -115,6 +114,9 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
 /* Returns a pod that is terminating, or is new and not available yet. Returns NULL if there is
  * none. Such a pod delays a restart, so that requests for several pods are a rolling restart. */
 const struct td_pod_snapshot *td_find_pod_in_transit(const struct td_snapshot *snapshot);
+
+/* True if another pod is in transit, or missing. */
+bool td_other_pod_is_away(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if there are fewer pods than expected, or the replacement of an evicted pod does not exist
  * yet. */
