@@ -62,10 +62,55 @@ static void a_maintainer_that_arrives_later_is_watched_when_the_drain_fails(void
 	caches_stop(&caches);
 }
 
+/* Watches the pod for this time. True if its tables then count as stalled. */
+static bool is_stalled_after(struct caches *caches, struct td_draining_watch *watch, bool is_awaited, int seconds)
+{
+	struct td_pod_snapshot pod = {.name = "a", .is_awaited = is_awaited};
+	struct td_clock clock = {0};
+
+	for (int i = 0; i < seconds; i++) {
+		peer_run_for(&caches->peer, 1000);
+		clock.now_ms = td_loop_now_ms(caches->peer.loop);
+		td_draining_watch_run(watch, &pod, "capture", &clock);
+	}
+	td_draining_watch_report(watch, "capture", clock.now_ms, &pod);
+	return pod.has_stalled_tables;
+}
+
+static void the_tables_of_an_awaited_pod_are_watched_for_a_stall(void **state)
+{
+	static const char *const changefeed = "default/orders";
+	static struct td_dispatcher_counts tables = {.all = 1};
+	struct caches caches = {.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}, 'status': {'podIP': '127.0.0.2'}}"};
+	struct td_queue queue;
+	struct td_draining_watch watch = {.queue = &queue};
+
+	(void)state;
+	caches_start(&caches);
+	caches.context.config = &config;
+	td_queue_init(&queue, &caches.context, reconcile, NULL);
+	load = (struct td_capture_load){.counts.dispatchers = 1, .dispatchers = &tables};
+	load.changefeeds[TD_WORK_DISPATCHERS] = &changefeed;
+	load.changefeed_counts[TD_WORK_DISPATCHERS] = 1;
+	tables.checkpoint_wall_ms = td_loop_wall_ms(caches.peer.loop);
+	assert_false(is_stalled_after(&caches, &watch, true, 60));
+	assert_true(is_stalled_after(&caches, &watch, true, 15));
+	/* A gap in the reads voids the finding. */
+	assert_false(is_stalled_after(&caches, &watch, false, 20));
+	assert_false(is_stalled_after(&caches, &watch, true, 5));
+	assert_true(is_stalled_after(&caches, &watch, true, 10));
+	load.changefeed_counts[TD_WORK_DISPATCHERS] = 0;
+	assert_false(is_stalled_after(&caches, &watch, true, 5));
+	td_checkpoints_done(&watch.own);
+	KEEP_UNTIL_EXIT(queue);
+	caches_stop(&caches);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_maintainer_that_arrives_later_is_watched_when_the_drain_fails),
+		cmocka_unit_test(the_tables_of_an_awaited_pod_are_watched_for_a_stall),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

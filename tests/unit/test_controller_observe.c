@@ -1,6 +1,8 @@
-/* Which DrainRequests the controller takes for its own. It evicts the pod of such a request in every mode. */
+/* What the controller reads from DrainRequests and its stored status. Above all, which requests it takes for its own:
+ * it evicts the pod of such a request in every mode. */
 #include "base_test.h"
 #include "controller_caches.h"
+#include "json_text.h"
 
 #include "controller/observe.h"
 
@@ -68,11 +70,93 @@ static void a_pod_holds_the_drain_slot_from_its_drain_until_it_stops(void **stat
 	assert_true(holds_slot(POD(TERMINATING), OWN("Drained")));
 }
 
+#define TEMPLATE(status) "{'metadata': {'generation': 2}, 'spec': {'podLabels': {'app': 'cdc'}}, 'status': {" status "}}"
+#define LABELS ", 'labels': {'app': 'cdc'}"
+
+/* Returns what a new controller first sees of ticdc-0, before it has asked TiCDC. */
+static struct td_pod_snapshot observe(const char *template, const char *pods, const char *drains)
+{
+	static const struct td_config config = {.pod_selector = (char *)"app=cdc", .ticdc_ca = (char *)""};
+	struct caches caches = {.pod_items = pods, .drain_items = drains};
+	struct td_queue queue = {.context = &caches.context};
+	const struct td_draining_watch watch = {0};
+	const struct td_previewer previewer = {.queue = &queue};
+	struct td_observer observer = {
+		.context = &caches.context, .draining_watch = &watch, .previewer = &previewer, .made_with = "drain/1"};
+	struct td_stored_status stored = {0};
+	const struct td_kube_object object = {.name = "drain", .uid = "t", .value = &stored};
+	json_t *json = parse(template);
+
+	td_stored_status_from_json(json, &stored);
+	json_decref(json);
+	caches_start(&caches);
+	caches.context.config = &config;
+	observer.templates = caches.templates;
+	observer.prechecks = td_prechecks_new(&queue, caches.templates, "");
+	observer.probe = td_ticdc_probe_new(&queue);
+	td_observe(&observer, &object, &stored, &(struct td_clock){.now_ms = td_loop_now_ms(caches.peer.loop)});
+	assert_true(observer.snapshot.count > 0);
+	assert_string_equal(observer.pods[0].name, "ticdc-0");
+	KEEP_UNTIL_EXIT(observer);
+	caches_stop(&caches);
+	return observer.pods[0];
+}
+
+#define EARLIER(reason, uid)                                                                                                \
+	TEMPLATE("'observedGeneration': 1, 'reason': '" reason "', 'pod': 'ticdc-0', 'podUID': '" uid "'")
+
+/* The last controller had deleted its request in order to repeat it, so only the status knows of the drain. */
+static void a_drained_pod_is_remembered_over_a_new_generation(void **state)
+{
+	(void)state;
+	assert_true(observe(EARLIER("Draining", "12345678-0000"), POD(LABELS), "").drain_asked);
+	assert_false(observe(EARLIER("Draining", "predecessor"), POD(LABELS), "").drain_asked);
+	assert_false(observe(EARLIER("Checking", "12345678-0000"), POD(LABELS), "").drain_asked);
+}
+
+#define BESIDE(more) POD(LABELS) ", {'metadata': {'name': 'ticdc-1', 'uid': 'u'" LABELS more "}}"
+#define AWAITS(pod, more)                                                                                                   \
+	"{'metadata': {'name': 'ticdc-1-u', 'uid': 'r'}, 'spec': {'podName': 'ticdc-1', 'podUID': 'u'}, "                   \
+	"'status': {'conditions': [{'type': 'AwaitsPod', 'status': 'True', 'message': '" pod "'}]" more "}}"
+#define FINISHED ", 'phase': 'Undrained', 'completionTime': '2026-01-01T00:00:00Z'"
+
+static void a_pod_is_awaited_while_the_open_report_of_a_terminating_pod_names_it(void **state)
+{
+	(void)state;
+	assert_true(observe(TEMPLATE(""), BESIDE(TERMINATING), AWAITS("ticdc-0", "")).is_awaited);
+	assert_false(observe(TEMPLATE(""), BESIDE(TERMINATING), AWAITS("ticdc-2", "")).is_awaited);
+	assert_false(observe(TEMPLATE(""), BESIDE(TERMINATING), AWAITS("ticdc-0", FINISHED)).is_awaited);
+	assert_false(observe(TEMPLATE(""), BESIDE(""), AWAITS("ticdc-0", "")).is_awaited);
+}
+
+#define MOVING(family, conditions)                                                                                          \
+	"{'metadata': {'name': 'r', 'uid': 'r'}, 'spec': {'podName': 'ticdc-0', 'restartAfterSeconds': 0}, "                \
+	"'status': {'phase': 'Draining', 'family': '" family "', 'conditions': [" conditions "]}}"
+#define STALL(reason) "{'type': 'ChangefeedStalled', 'status': 'True', 'reason': '" reason "'}"
+#define HELPED ", {'type': 'Helped', 'status': 'True', 'message': 'ticdc-1'}"
+
+static bool may_go_to_hook(const char *request)
+{
+	return observe(TEMPLATE(""), POD(LABELS), request).drain.may_go_to_hook;
+}
+
+static void in_the_new_architecture_only_a_sick_pod_with_the_guard_may_go_to_its_hook(void **state)
+{
+	(void)state;
+	assert_true(may_go_to_hook(MOVING("classic", "")));
+	assert_true(may_go_to_hook(MOVING("native", STALL("InThisPod"))));
+	assert_false(may_go_to_hook(MOVING("native", STALL("WaitingForTiCDC"))));
+	assert_false(may_go_to_hook(MOVING("native", STALL("InThisPod") HELPED)));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_name_and_reason_together_make_a_request_the_controllers),
 		cmocka_unit_test(a_pod_holds_the_drain_slot_from_its_drain_until_it_stops),
+		cmocka_unit_test(a_drained_pod_is_remembered_over_a_new_generation),
+		cmocka_unit_test(a_pod_is_awaited_while_the_open_report_of_a_terminating_pod_names_it),
+		cmocka_unit_test(in_the_new_architecture_only_a_sick_pod_with_the_guard_may_go_to_its_hook),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

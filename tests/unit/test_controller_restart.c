@@ -112,6 +112,15 @@ static void a_restart_goes_to_the_hook_after_its_time_and_at_least_a_minute(void
 	assert_int_equal(decide_at(*state, HOLD_S), TD_RESTART_BLOCKED);
 }
 
+static void a_blocked_pod_that_was_never_ready_does_not_wait_for_itself(void **state)
+{
+	struct test *test = *state;
+
+	start_standstill(test, 0);
+	test->pods[0].is_new = true;
+	assert_int_equal(decide_at(test, 60), TD_RESTART_BLOCKED);
+}
+
 static void other_waits_do_not_go_to_the_hook(void **state)
 {
 	enum { PROGRESS, TURN, HEALTHY_POD, NO_HOOK, PLAIN, POD_AWAY, CASES };
@@ -351,12 +360,34 @@ static void a_stuck_maintainer_ends_the_wait_for_the_drain(void **state)
 	assert_int_equal(decide_at(test, 30), TD_RESTART_DUE);
 }
 
+static void a_request_that_met_silence_goes_to_the_hook_only_while_a_classic_ticdc_stays_silent(void **state)
+{
+	enum { SILENT, NEW_ARCHITECTURE, OTHER_ENDING, RECOVERED, RESTARTED, CASES };
+	struct test *test = *state;
+	struct td_pod_snapshot *pod = &test->pods[0];
+
+	for (int i = 0; i < CASES; i++) {
+		start_standstill(test, 0);
+		test->request.is_finished = true;
+		test->request.is_unresponsive = i != OTHER_ENDING;
+		test->request.is_classic = i != NEW_ARCHITECTURE;
+		test->input.capture = "";
+		pod->process = TD_PROCESS_UNREACHABLE;
+		pod->drain = (struct td_drain_snapshot){0};
+		assert_int_equal(decide_at(test, 59), TD_RESTART_NOT_DUE);
+		pod->process = i == RECOVERED ? TD_PROCESS_ALIVE : TD_PROCESS_UNREACHABLE;
+		test->input.restarts += i == RESTARTED;
+		assert_int_equal(decide_at(test, 60), i == SILENT ? TD_RESTART_BLOCKED : TD_RESTART_NOT_DUE);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(the_hold_lasts_as_the_request_says_now, set_up),
 		cmocka_unit_test_setup(only_an_emergency_restarts_the_pod_of_a_plain_or_forgotten_request, set_up),
 		cmocka_unit_test_setup(a_restart_goes_to_the_hook_after_its_time_and_at_least_a_minute, set_up),
+		cmocka_unit_test_setup(a_blocked_pod_that_was_never_ready_does_not_wait_for_itself, set_up),
 		cmocka_unit_test_setup(other_waits_do_not_go_to_the_hook, set_up),
 		cmocka_unit_test_setup(a_new_controller_does_not_begin_the_hold_again, set_up),
 		cmocka_unit_test_setup(a_clock_that_is_ahead_does_not_prolong_the_hold, set_up),
@@ -375,6 +406,8 @@ int main(void)
 		cmocka_unit_test_setup(a_restart_needs_watches_that_are_up_to_date, set_up),
 		cmocka_unit_test_setup(an_urgent_restart_does_not_wait_for_the_watches, set_up),
 		cmocka_unit_test_setup(a_stuck_maintainer_ends_the_wait_for_the_drain, set_up),
+		cmocka_unit_test_setup(a_request_that_met_silence_goes_to_the_hook_only_while_a_classic_ticdc_stays_silent,
+				       set_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,6 +15,8 @@
 	"'spec':{" spec "'podName':'ticdc-" #n "'},'status':{" status "}}"
 #define RESTART(n, second, status) REQUEST_AT(n, second, "'restartAfterSeconds':0,", status)
 #define KEPT_IN(selector) "'phase':'Drained','keptSince':'2026-01-01T10:01:00Z','selector':'" selector "'"
+#define STALL(reason) "'conditions':[{'type':'ChangefeedStalled','status':'True','reason':'" reason "'}]"
+#define SICK STALL("InThisPod")
 #define OWN RESTART(0, 5, "") ","
 
 struct test {
@@ -63,6 +65,10 @@ static void each_daemon_finds_the_same_order(void **state)
 		{"a drain that has begun", UNREADY(0) "," HEALTHY(1), OWN RESTART(1, 6, DRAINING), "", true},
 		{"a kept pod", BOTH, OWN RESTART(1, 6, "'phase':'Drained'"), "", true},
 		{"a request that takes no turns", BOTH, OWN REQUEST_AT(1, 6, "", ""), "", true},
+		{"a sick coordinator", BOTH, OWN RESTART(1, 6, SICK), "ticdc-1", true},
+		{"a stall in another pod", BOTH, OWN RESTART(1, 6, STALL("WaitingForTiCDC")), "", false},
+		{"a sick pod beside a drain", BOTH, RESTART(0, 5, SICK) "," RESTART(1, 4, DRAINING), "", false},
+		{"a sick pod that is to stay", BOTH, RESTART(0, 5, SICK) "," REQUEST_AT(1, 4, "", SICK), "", false},
 		{"a dry run", BOTH, OWN REQUEST_AT(1, 4, "'dryRun':true,", ""), "", false},
 		{"a finished request", BOTH, OWN RESTART(1, 4, CLOSED), "", false},
 		{"another cluster's kept pod", BOTH, OWN RESTART(7, 4, KEPT_IN("app=other")), "", false},
@@ -181,6 +187,25 @@ static void a_pod_that_was_scaled_in_is_not_awaited(void **state)
 	}
 }
 
+static void a_sick_pod_waits_for_a_terminating_pod_but_not_for_a_kept_pod(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, BOTH, RESTART(0, 5, SICK) "," RESTART(1, 4, KEPT_IN("app=ticdc")));
+	(void)td_strlcpy_utf8(test.core.peers.slot_pod, TD_NAME_MAX, "ticdc-1");
+	assert_string_equal(reconcile_for(&test, 1)->pod_away, "ticdc-1");
+	test.core.health.own.is_stalled = true;
+	(void)reconcile_for(&test, 1);
+	assert_null(td_core_awaited_pod(&test.core));
+	stop(&test);
+
+	start(&test, HEALTHY(0) "," POD(1, TERMINATING, RUNS, RUNS, READY), RESTART(0, 5, SICK));
+	test.core.health.own.is_stalled = true;
+	assert_string_equal(reconcile_for(&test, 1)->pod_away, "ticdc-1");
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -189,6 +214,7 @@ int main(void)
 		cmocka_unit_test(a_long_wait_for_a_pod_costs_no_turn_and_gets_a_warning),
 		cmocka_unit_test(a_queue_that_advances_gets_no_warning),
 		cmocka_unit_test(a_pod_that_was_scaled_in_is_not_awaited),
+		cmocka_unit_test(a_sick_pod_waits_for_a_terminating_pod_but_not_for_a_kept_pod),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 /* The requests that bring a DrainRequest to a status. */
 #include "drain_cluster.h"
 
+#include "base/hash.h"
 #include "drain/status_writer.h"
 
 #define NAME "ticdc-0-u-0"
@@ -317,6 +318,46 @@ static void a_table_with_a_redo_log_is_reported_once(void **state)
 	stop(&test);
 }
 
+/* Shows this phase under an unchanged message, and returns what a reader then finds in the object. */
+static const struct td_drainrequest *publish(struct test *test, enum td_phase phase)
+{
+	show(test, phase, "waits", TD_IN_PROGRESS);
+	(void)cluster_run(&test->cluster, 5000);
+	return td_status_writer_object(test->writer);
+}
+
+/* The message is the same for "still" and "stalled", but the controller acts on the difference. */
+static void a_stall_is_written_under_the_same_message(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, OBJECT("r", ""), "r");
+	test.core.health = (struct td_capture_health){.own.changefeed = "default/a", .listed.changefeed = "default/a"};
+	assert_false(publish(&test, TD_PHASE_PENDING)->has_stall);
+	test.core.health.listed.is_stalled = true;
+	assert_true(publish(&test, TD_PHASE_PENDING)->has_stall);
+	assert_false(td_status_writer_object(test.writer)->has_own_stall);
+	test.core.health.own.is_stalled = true;
+	assert_true(publish(&test, TD_PHASE_PENDING)->has_own_stall);
+	stop(&test);
+}
+
+static void a_report_names_the_pod_that_must_stop_first_until_its_drain_ends(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, "", NULL);
+	test.core.desired.pod_terminating = true;
+	test.core.peers.first_to_stop = (struct td_first_to_stop){TD_PRECEDENCE_DRAINING, "ticdc-1"};
+	assert_int_equal(publish(&test, TD_PHASE_PENDING)->awaited_pod, 0);
+	test.core.health = (struct td_capture_health){.moving = "default/a"};
+	assert_int_equal(publish(&test, TD_PHASE_DRAINING)->awaited_pod, td_hash_string("ticdc-1"));
+	assert_int_equal(publish(&test, TD_PHASE_UNDRAINED)->awaited_pod, 0);
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -335,6 +376,8 @@ int main(void)
 		cmocka_unit_test(counts_that_an_older_crd_prunes_are_not_written_again),
 		cmocka_unit_test(the_family_and_counts_of_an_empty_pod_are_written_once_they_are_known),
 		cmocka_unit_test(a_table_with_a_redo_log_is_reported_once),
+		cmocka_unit_test(a_stall_is_written_under_the_same_message),
+		cmocka_unit_test(a_report_names_the_pod_that_must_stop_first_until_its_drain_ends),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
