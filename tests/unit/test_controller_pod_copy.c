@@ -21,6 +21,7 @@
 	SENT_FIELDS ", 'priorityClassName': 'p', 'imagePullSecrets': [], 'containers': [{'name': 'ticdc', "                 \
 		    "'resources': {'limits': {'cpu': '1', 'a.b/gpu': '1'}}}, " PROXY "]"
 #define HOOK "'containers': [{'name': 'ticdc', 'lifecycle': {'preStop': {}}}]"
+#define HOOKED(words) "{'name': 'ticdc', 'lifecycle': {'preStop': {'exec': {'command': [" words "]}}}}"
 
 static void a_copy_is_what_the_owner_has_sent(void **state)
 {
@@ -42,6 +43,9 @@ static void a_copy_is_what_the_owner_has_sent(void **state)
 		{"{'spec': {" WITH_DEFAULTS "}}", NULL},
 		/* In a pod without a sidecar, the hook is the owner's. */
 		{"{'spec': {" HOOK "}}", NULL},
+		/* The copy shows the shell of its exit timer, so it gets the timer again. */
+		{"{'spec': {'containers': [{'name': 'ticdc-drain'}, " HOOKED("'bash', '-c', 'exit-within=', 'hook'") "]}}",
+		 "{'spec': {'containers': [" HOOKED("'bash', '-c', 'true'") "]}}"},
 	};
 
 	(void)state;

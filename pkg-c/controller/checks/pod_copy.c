@@ -51,6 +51,21 @@ static void remove_volumes(json_t *spec, const char *prefix)
 
 /* ---- what sidecar injection adds ---- */
 
+/* The owner's own hook is lost, and may have been all that showed a shell. So a hook with the exit
+ * timer leaves its shell behind, and the copy gets the timer as the next pod will. */
+static void remove_hook(json_t *lifecycle)
+{
+	json_t *exec = td_json_get_path(lifecycle, "preStop.exec");
+	const json_t *command = json_object_get(exec, "command");
+	json_t *shell = json_array_get(command, 0);
+	const char *script = json_string_value(json_array_get(command, 2));
+
+	if (script && strstr(script, TD_EXIT_WITHIN))
+		(void)json_object_set_new(exec, "command", json_pack("[Oss]", shell, "-c", "true"));
+	else
+		(void)json_object_del(lifecycle, "preStop");
+}
+
 static void undo_injection(json_t *pod, const char *container)
 {
 	static const char *const added[] = {TD_MADE_WITH, TD_RENEWED, TD_LEFT_OUT,
@@ -67,7 +82,7 @@ static void undo_injection(json_t *pod, const char *container)
 	for (size_t i = 0; i < COUNT(added); i++)
 		(void)json_object_del(annotations, added[i]);
 	if (td_pod_find_sidecar(pod))
-		(void)json_object_del(json_object_get(ticdc, "lifecycle"), "preStop");
+		remove_hook(json_object_get(ticdc, "lifecycle"));
 	for (size_t i = 0; i < COUNT(container_lists); i++)
 		remove_by_prefix(json_object_get(spec, container_lists[i]), TD_SIDECAR_NAME);
 	remove_volumes(spec, TD_SIDECAR_NAME);
