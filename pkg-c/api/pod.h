@@ -90,7 +90,7 @@ struct td_pod {
 	/* The pod's original terminationGracePeriodSeconds, in ms. Injecting the sidecar may raise
 	 * that field, to leave time for the drain. */
 	int64_t former_grace_ms;
-	/* False if the grace period is the user's own. former_grace_ms is then only a default. */
+	/* False if the grace period is the user's own. */
 	bool is_grace_raised;
 	/* True if the sidecar can arm an exit timer (exit_timer.h) in TiCDC's preStop hook. */
 	bool has_exit_timer;

@@ -357,6 +357,18 @@ static void an_exit_timer_needs_the_annotation_the_hook_and_its_own_processes(vo
 	}
 }
 
+#define DELETED_WITH(seconds)                                                                                               \
+	"{'spec':{'terminationGracePeriodSeconds':600},'metadata':{'deletionTimestamp':'2026-01-01T10:10:00Z',"             \
+	"'deletionGracePeriodSeconds':" #seconds ",'annotations':{" RAISED_FROM("30") "}}}"
+
+static void a_deletion_with_more_time_than_the_spec_is_the_users_own(void **state)
+{
+	(void)state;
+	assert_true(read_pod(DELETED_WITH(5)).is_grace_raised);
+	assert_true(read_pod(DELETED_WITH(600)).is_grace_raised);
+	assert_false(read_pod(DELETED_WITH(900)).is_grace_raised);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -376,6 +388,7 @@ int main(void)
 		cmocka_unit_test(a_pod_that_does_not_always_restart_is_meant_to_end),
 		cmocka_unit_test(the_grace_periods_from_before_the_sidecar_are_read),
 		cmocka_unit_test(an_exit_timer_needs_the_annotation_the_hook_and_its_own_processes),
+		cmocka_unit_test(a_deletion_with_more_time_than_the_spec_is_the_users_own),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
