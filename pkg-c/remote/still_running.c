@@ -38,7 +38,8 @@ struct lingering_pod {
 	int64_t due_ms;
 	struct td_kube_call *call;
 	struct td_ticdc_call *ticdc_call;
-	/* These names come from the pod that was read. */
+	/* These come from the pod that was read. */
+	bool has_ticdc_ended;
 	char other_containers[TD_TEXT_MAX];
 };
 
@@ -133,7 +134,11 @@ static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)
 	char message[TD_MESSAGE_MAX];
 
 	describe_cause(ticdc, entry->other_containers, cause);
-	if (entry->timer_ms)
+	if (entry->timer_ms && entry->has_ticdc_ended)
+		td_snprintf_utf8(message, sizeof(message),
+				 "%s still runs %lld s after its drain. %s", entry->name, waited_s,
+				 cause);
+	else if (entry->timer_ms)
 		td_snprintf_utf8(message, sizeof(message),
 				 "%s still runs %lld s after its drain. %s. " TD_EXIT_TIMER_FORMAT
 				 ". If the pod stays after that, see docs/drains.md#the-exit-timer",
@@ -199,6 +204,7 @@ static void on_pod(json_t *object, const struct td_error *err, void *userdata)
 				entry->other_containers);
 	append_other_containers(object, "spec.initContainers", "status.initContainerStatuses",
 				entry->other_containers);
+	entry->has_ticdc_ended = pod.is_down;
 	if (pod.is_down)
 		record(entry, TICDC_PORT_CLOSED);
 	else if (pod.ip[0])
@@ -226,6 +232,15 @@ static void take_due_step(struct lingering_pod *entry)
 	record(entry, TICDC_NOT_KNOWN);
 }
 
+/* True if the hook of a lingering pod has an exit timer, and was there for its release. */
+static bool has_armed_timer(const struct td_context *context, const struct td_kube_object *pod)
+{
+	const struct td_kube_object *report =
+		td_drainrequest_report_for_pod(context->drains, pod->name, pod->uid);
+
+	return td_pod_of(pod)->has_exit_timer && !td_drainrequest_of(report)->is_hook_missing;
+}
+
 /* Returns how long a pod may run after its drain without an Event. */
 static int64_t patience_ms(const struct td_pod *pod, int64_t timer_ms)
 {
@@ -246,7 +261,7 @@ static void add_if_new(struct td_still_running *watch, const struct td_kube_obje
 	(void)td_strlcpy_utf8(entry->name, sizeof(entry->name), pod->name);
 	(void)td_strlcpy_utf8(entry->uid, sizeof(entry->uid), pod->uid);
 	entry->since_ms = td_loop_now_ms(watch->context->loop);
-	if (td_pod_of(pod)->has_exit_timer)
+	if (has_armed_timer(watch->context, pod))
 		entry->timer_ms = td_exit_within_ms(td_pod_of(pod), watch->context->config);
 	entry->due_ms = entry->since_ms + patience_ms(td_pod_of(pod), entry->timer_ms);
 	LIST_INSERT_HEAD(&watch->pods, entry, link);

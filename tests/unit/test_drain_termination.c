@@ -503,6 +503,22 @@ static void only_a_deleted_pod_whose_grace_was_raised_gets_a_time_to_exit(void *
 	}
 }
 
+static void a_hook_is_lacking_if_it_is_overdue_or_has_left(void **state)
+{
+	struct td_pod pod = {.deletion_deadline_wall_ms = 1, .grace_ms = 600000};
+	const struct td_kube_object object = {.name = "ticdc-1", .value = &pod};
+	struct td_termination termination = {0};
+
+	(void)state;
+	td_termination_update(&termination, &object, NEVER, 1000, config_with(RESERVE), 1000);
+	assert_false(td_termination_lacks_hook(&termination, 10999));
+	assert_true(td_termination_lacks_hook(&termination, 11000));
+	td_termination_update(&termination, &object, 12000, 1000, config_with(RESERVE), 12000);
+	assert_false(td_termination_lacks_hook(&termination, 12000));
+	td_termination_update(&termination, &object, NEVER, 1000, config_with(RESERVE), 13000);
+	assert_true(td_termination_lacks_hook(&termination, 13000));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -525,6 +541,7 @@ int main(void)
 		cmocka_unit_test(max_drain_seconds_limit_each_kind_of_stop),
 		cmocka_unit_test(neither_a_late_hook_nor_a_late_helper_extends_the_limit),
 		cmocka_unit_test(only_a_deleted_pod_whose_grace_was_raised_gets_a_time_to_exit),
+		cmocka_unit_test(a_hook_is_lacking_if_it_is_overdue_or_has_left),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,11 +9,12 @@
 
 #define FORMER(seconds) TERMINATING "'annotations':{'drain.ticdc.dev/former-grace-period-seconds':'" #seconds "'},"
 #define LINGERS POD(1, TERMINATING, RUNS, RUNS, READY)
-#define TIMED(seconds)                                                                                                      \
+#define TIMED(seconds, ticdc)                                                                                               \
 	POD_WITH(1, FORMER(seconds),                                                                                        \
+		 "'terminationGracePeriodSeconds':600,"                                                                     \
 		 "'containers':[{'name':'ticdc','lifecycle':{'preStop':{'exec':{'command':['exit-within=']}}}},"            \
 		 "{'name':'ticdc-drain'}]",                                                                                 \
-		 STATES(RUNS, RUNS))
+		 STATES(ticdc, RUNS))
 
 struct test {
 	struct cluster cluster;
@@ -58,7 +59,7 @@ static void the_event_comes_when_the_former_grace_period_is_over(void **state)
 		{"no annotation", LINGERS, REPORT(1, CLOSED), 30},
 		{"45 s", POD(1, FORMER(45), RUNS, RUNS, READY), REPORT(1, CLOSED), 45},
 		{"0 s", POD(1, FORMER(0), RUNS, RUNS, READY), REPORT(1, CLOSED), 5},
-		{"before the exit timer", TIMED(45), REPORT(1, CLOSED), 40},
+		{"before the exit timer", TIMED(45, RUNS), REPORT(1, CLOSED), 40},
 		{"still draining", LINGERS, REPORT(1, DRAINING), -1},
 		{"its hook still retries", LINGERS,
 		 REPORT(1, "'completionTime':'2026-01-01T10:00:09Z'," HELPED_BY("ticdc-2")), -1},
@@ -182,7 +183,7 @@ static void a_silent_ticdc_gets_its_event_before_the_exit_timer(void **state)
 
 	(void)state;
 	assert_int_equal(listen(fd, 1), 0);
-	start(&test, TIMED(30), REPORT(1, CLOSED));
+	start(&test, TIMED(30, RUNS), REPORT(1, CLOSED));
 	test.cluster.config.ticdc_address = silent;
 	assert_int_equal(event_comes_s(&test), 27);
 	(void)cluster_run(&test.cluster, 60000);
@@ -194,6 +195,30 @@ static void a_silent_ticdc_gets_its_event_before_the_exit_timer(void **state)
 	close(fd);
 }
 
+static void the_event_announces_no_abort_that_cannot_come(void **state)
+{
+	static const struct {
+		const char *pod, *report;
+		bool advises_abort;
+	} cases[] = {
+		{TIMED(30, RUNS), REPORT(1, CLOSED ",'conditions':[{'type':'HookMissing','status':'True'}]"), true},
+		{TIMED(30, DOWN), REPORT(1, CLOSED), false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct test test;
+		const char *message;
+
+		start(&test, cases[i].pod, cases[i].report);
+		assert_int_not_equal(event_comes_s(&test), -1);
+		message = td_json_get_string(json_array_get(test.cluster.events, 0), "message");
+		assert_null(strstr(message, "exit timer"));
+		assert_int_equal(strstr(message, TD_ABORT_TICDC) != NULL, cases[i].advises_abort);
+		stop(&test);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -202,6 +227,7 @@ int main(void)
 		cmocka_unit_test(the_event_blames_ticdc_only_if_that_was_checked),
 		cmocka_unit_test(a_stale_cache_causes_no_event),
 		cmocka_unit_test(a_silent_ticdc_gets_its_event_before_the_exit_timer),
+		cmocka_unit_test(the_event_announces_no_abort_that_cannot_come),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
