@@ -82,14 +82,23 @@ static bool expects_cure(struct td_core *core)
 	       (has_pod_gone && !td_elapsed(core, core->peer_gone_ms, RECOVERY_MS));
 }
 
+/* True if a pod that may be waiting for this half-drained pod would reach its deadline first, and
+ * so lose rows. That outweighs --on-timeout=Hold. */
+static bool must_stop_first(const struct td_core *core)
+{
+	return td_core_is_marked(core) && core->peers.has_earlier_deadline &&
+	       td_guard_may_hold_peer(core);
+}
+
 bool td_stalls_hold_tables(struct td_core *core)
 {
 	const struct td_capture_health *health = &core->health;
+	bool is_sick = health->own.is_stalled && is_current(core, TD_REQUEST_COUNTS);
 
 	if (!allows_release(core))
-		return false;
+		return is_sick && must_stop_first(core);
 	/* A sick pod does not wait for the replacement of a pod that may be waiting for it. */
-	if (health->own.is_stalled && is_current(core, TD_REQUEST_COUNTS))
+	if (is_sick)
 		return !is_last_pod(core) || td_guard_may_hold_peer(core);
 	if (!health->listed.is_stalled || !is_current(core, TD_REQUEST_CHECKPOINTS))
 		return false;

@@ -207,6 +207,22 @@ static void no_pod_is_released_before_the_captures_are_listed(void **state)
 	}
 }
 
+static void hold_keeps_no_half_drained_sick_pod_beyond_the_deadline_of_another(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, &sick);
+	s.status.liveness = TD_DRAINING;
+	s.goal.waits_for_stalled = true;
+	add_terminating_pod(&s, 0);
+	script_delete(&s);
+	script_pass(&s, 100000);
+	assert_int_equal(s.core.ending, TD_ENDING_NONE);
+	s.others.has_earlier_deadline = true;
+	script_until(&s, TD_STATE_UNDRAINABLE, 3000);
+}
+
 static void a_guarded_coordinator_causes_no_election(void **state)
 {
 	struct script s;
@@ -283,6 +299,7 @@ int main(void)
 		cmocka_unit_test(a_pod_with_moves_outlasts_each_pod_of_higher_precedence),
 		cmocka_unit_test(the_wait_for_a_pod_holds_back_other_endings_and_outlasts_an_election),
 		cmocka_unit_test(no_pod_is_released_before_the_captures_are_listed),
+		cmocka_unit_test(hold_keeps_no_half_drained_sick_pod_beyond_the_deadline_of_another),
 		cmocka_unit_test(a_guarded_coordinator_causes_no_election),
 		cmocka_unit_test(a_pod_is_drained_after_the_sick_pod_has_gone),
 		cmocka_unit_test(the_sick_pod_of_two_does_not_wait_for_the_replacement_of_the_other),
