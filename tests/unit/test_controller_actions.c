@@ -119,6 +119,17 @@ static void a_hung_resignation_is_named(void **state)
 	assert_event(test, TD_ACTION_EVICT, "RestartedForStall", "TiCDC has no coordinator");
 }
 
+static void a_hung_resignation_keeps_its_grace_period_beside_a_terminating_pod(void **state)
+{
+	struct test *test = *state;
+
+	test->pods[0].process = TD_PROCESS_ALIVE;
+	test->pods[0].stays_in_office = true;
+	assert_true(cuts_grace_period(test));
+	test->pods[1].terminating = true;
+	assert_false(cuts_grace_period(test));
+}
+
 static void a_pod_that_holds_another_keeps_its_grace_period(void **state)
 {
 	struct test *test = *state;
@@ -184,6 +195,7 @@ int main(void)
 		TEST(an_ordinary_eviction_has_its_grace_period_and_no_event),
 		TEST(a_stuck_maintainer_is_named),
 		TEST(a_hung_resignation_is_named),
+		TEST(a_hung_resignation_keeps_its_grace_period_beside_a_terminating_pod),
 		TEST(a_pod_that_holds_another_keeps_its_grace_period),
 		TEST(a_blocked_restart_keeps_its_grace_period),
 		TEST(a_refused_stop_gets_no_event),

@@ -241,6 +241,14 @@ static bool may_stop_first(const struct td_pod_snapshot *pod)
 	return is_exiting || is_draining;
 }
 
+static bool has_terminating_pod(const struct td_snapshot *snapshot)
+{
+	for (size_t i = 0; i < snapshot->count; i++)
+		if (snapshot->pods[i].terminating)
+			return true;
+	return false;
+}
+
 bool td_may_cut_grace_period(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
 	for (size_t i = 0; i < snapshot->count; i++)
@@ -248,7 +256,10 @@ bool td_may_cut_grace_period(const struct td_snapshot *snapshot, const struct td
 			return false;
 	if (td_holds_terminating_pod(pod))
 		return false;
-	return td_has_stuck_maintainer(pod) || pod->stays_in_office;
+	if (td_has_stuck_maintainer(pod))
+		return true;
+	/* A pod that stays in office is not draining, so any terminating pod may be ahead of it. */
+	return pod->stays_in_office && !has_terminating_pod(snapshot);
 }
 
 /* True if the pod can take work. Kubernetes shows a pod on a dead node as Ready for a while, so a
