@@ -27,6 +27,7 @@ static struct {
 	size_t count;
 } asked;
 
+static const struct td_pod_origin origin;
 static const struct td_config config = {
 	.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
 
@@ -160,7 +161,7 @@ static bool sees_handover(int64_t gap_ms)
 	static const struct td_capture coordinators[] = {{.id = "old", .is_coordinator = true},
 							 {.id = "new", .is_coordinator = true}};
 	struct caches caches = {.pod_items = POD("a", SUBJECT_IP)};
-	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .ready = true};
+	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .ready = true, .origin = &origin};
 	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
 	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = &pod};
 	struct td_ticdc_probe *probe;
@@ -197,7 +198,7 @@ static bool finds_coordinator_beside_silence(int64_t first_ms)
 {
 	static const struct td_capture coordinator = {.id = "elsewhere", .is_coordinator = true};
 	struct caches caches = {.pod_items = POD("a", SUBJECT_IP)};
-	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .ready = true};
+	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .ready = true, .origin = &origin};
 	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
 	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = &pod, .proof_key = 1};
 	struct td_ticdc_probe *probe;
@@ -250,8 +251,8 @@ static enum td_destination destination_with(const char *responding)
 						     {.id = "a", .address = SUBJECT_IP ":8301"}};
 	static const char order_of_requests[] = "abc";
 	struct caches caches = {.pod_items = POD("a", SUBJECT_IP) "," POD("b", "127.0.0.3")};
-	const struct td_pod_snapshot pods[] = {{.name = "a", .uid = "a", .ready = true},
-					       {.name = "b", .uid = "b", .ready = true}};
+	const struct td_pod_snapshot pods[] = {{.name = "a", .uid = "a", .ready = true, .origin = &origin},
+					       {.name = "b", .uid = "b", .ready = true, .origin = &origin}};
 	const struct td_snapshot snapshot = {.pods = pods, .count = COUNT(pods)};
 	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = pods};
 	struct td_ticdc_snapshot ticdc = {0};
