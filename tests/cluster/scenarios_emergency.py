@@ -1,7 +1,9 @@
 """The plugin's off, on and abort, and the commands that they print, beside a TiCDC that ignores SIGTERM."""
 
 import re
+import subprocess
 
+from machine import ENVIRONMENT
 from scenarios_on_call import hook_runs
 from scenarios_plugin import plugin
 from scenarios_slow_exit import SERVER, is_running, start_command
@@ -12,6 +14,12 @@ from world import wait_for
 
 # The kubelet would take a minute or more without the plugin's prompt.
 DELIVERY_S = 15
+
+
+class WithoutRegistry(OnCall):
+    def paste(self, commands):
+        variables = {**ENVIRONMENT, **self.variables, "NS": self.namespace}
+        return subprocess.check_output(["sh", "-euc", commands], env=variables, text=True, timeout=120)
 
 
 def switch(world, position, pod_name):
@@ -43,11 +51,11 @@ def timer_runs(world, pod):
     return is_running(world, pod, "sleep\0")
 
 
-@runs(on=("1.34",), seconds=120)
+@runs(on=("1.34",), seconds=60)
 def scenario_off_on_and_abort(name):
     """No move ends, and the exit timer takes 300 s, so only the plugin can end a pod in time."""
     own_grace = {"terminationGracePeriodSeconds": 300}
-    with OnCall(name, 4, move_ms=600000, deploy=False, pod_spec=own_grace) as world:
+    with WithoutRegistry(name, 4, move_ms=600000, deploy=False, pod_spec=own_grace) as world:
         world.ticdc.update(command=start_command(world, "exec {}"), args=[])
         world.early_allowed = True
         world.start_rollout("image.tag=latest,maxDrainSeconds=400")

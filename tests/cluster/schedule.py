@@ -23,7 +23,7 @@ SMOKE = (
     "rollout_by_apply", "rollout_of_operator_v1",
     "apply_watch_delete", "bad_requests", "install_guide", "on_call_guide", "upgrade_and_go_back",  # the manual
     "restart_as_in_the_manual", "controller_deletes_only_ticdc_pods",
-    "exit_timer_ends_a_hung_ticdc", "slow_exit_of_process_1", "image_contents")
+    "exit_timer_ends_a_hung_ticdc", "slow_exit_of_process_1", "off_on_and_abort", "image_contents")
 
 
 class Needs(typing.NamedTuple):
