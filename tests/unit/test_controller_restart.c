@@ -91,6 +91,18 @@ static void only_an_emergency_restarts_the_pod_of_a_plain_or_forgotten_request(v
 	}
 }
 
+static void a_hung_resignation_is_ours_only_if_a_request_names_that_process(void **state)
+{
+	struct test *test = *state;
+
+	test->request = (struct td_drainrequest){.process = "c-0", .is_finished = true};
+	test->pods[0].process = TD_PROCESS_ALIVE;
+	test->pods[0].stays_in_office = true;
+	assert_int_equal(decide_at(test, 0), TD_RESTART_NOT_DUE);
+	test->request = (struct td_drainrequest){.process = "c-1", .is_finished = true};
+	assert_int_equal(decide_at(test, 1), TD_RESTART_DUE);
+}
+
 static void start_standstill(struct test *test, int64_t restart_s)
 {
 	start(test);
@@ -389,6 +401,7 @@ int main(void)
 		cmocka_unit_test_setup(a_restart_goes_to_the_hook_after_its_time_and_at_least_a_minute, set_up),
 		cmocka_unit_test_setup(a_blocked_pod_that_was_never_ready_does_not_wait_for_itself, set_up),
 		cmocka_unit_test_setup(other_waits_do_not_go_to_the_hook, set_up),
+		cmocka_unit_test_setup(a_hung_resignation_is_ours_only_if_a_request_names_that_process, set_up),
 		cmocka_unit_test_setup(a_new_controller_does_not_begin_the_hold_again, set_up),
 		cmocka_unit_test_setup(a_clock_that_is_ahead_does_not_prolong_the_hold, set_up),
 		cmocka_unit_test_setup(a_deleted_request_counts_if_its_mark_follows_soon, set_up),

@@ -290,6 +290,48 @@ static void beside_a_silent_pod_only_a_responding_capture_is_a_destination(void 
 	assert_int_equal(destination_with(""), TD_DESTINATION_FOUND);
 }
 
+/* True if pod "b" counts as staying in office after 30 s in which pod "a" says that TiCDC has no coordinator. The claimant
+ * is "a" until takes_over_s, and then "b". */
+static bool stays_in_office(const char *cluster_of_b, int takes_over_s)
+{
+	struct caches caches = {.pod_items = POD("a", SUBJECT_IP) "," POD("b", "127.0.0.3")};
+	struct td_pod_origin origin_of_b = {0};
+	const struct td_pod_snapshot pods[] = {{.name = "a", .uid = "a", .ready = true, .origin = &origin},
+					       {.name = "b", .uid = "b", .ready = true, .origin = &origin_of_b}};
+	const struct td_snapshot snapshot = {.pods = pods, .count = COUNT(pods)};
+	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = pods};
+	struct td_ticdc_probe *probe;
+	struct td_queue queue;
+	bool stays;
+
+	(void)snprintf(origin_of_b.cluster, sizeof(origin_of_b.cluster), "%s", cluster_of_b);
+	probe = start_probe(&caches, &queue);
+	for (int now_s = 0; now_s <= 30; now_s += 6) {
+		struct td_clock clock = td_loop_clock(caches.peer.loop);
+		struct td_response of_a = {.status = {.id = "a", .is_coordinator = now_s < takes_over_s}};
+		struct td_response of_b = {.status = {.id = "b", .is_coordinator = now_s >= takes_over_s}};
+
+		asked.count = 0;
+		td_ticdc_probe_run(probe, &scope, TD_PACE_IDLE, &clock);
+		assert_int_equal(asked.count, 2); /* even an idle controller keeps looking */
+		status.done(&of_a, &success, asked.userdata[0]);
+		status.done(&of_b, &success, asked.userdata[1]);
+		captures_list.done(NULL, 0, &no_leader, captures_list.userdata);
+		peer_run_for(&caches.peer, 6000);
+	}
+	stays = td_ticdc_probe_process(probe, "b").stays_in_office;
+	stop_probe(probe, &caches, &queue);
+	return stays;
+}
+
+static void only_a_lasting_claim_in_the_leaderless_cluster_is_a_hung_resignation(void **state)
+{
+	(void)state;
+	assert_true(stays_in_office("", 0));
+	assert_false(stays_in_office("", 24));
+	assert_false(stays_in_office("another", 0));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -299,6 +341,7 @@ int main(void)
 		cmocka_unit_test(a_long_gap_between_surveys_may_hide_another_election),
 		cmocka_unit_test(a_repeated_list_that_fails_hides_no_election),
 		cmocka_unit_test(a_slow_list_hides_no_election),
+		cmocka_unit_test(only_a_lasting_claim_in_the_leaderless_cluster_is_a_hung_resignation),
 		cmocka_unit_test(beside_a_silent_pod_only_a_responding_capture_is_a_destination),
 	};
 
