@@ -43,7 +43,7 @@ require_option_file() {
     die "$1: $shown is not a readable file. Name a file with $form."
   fi
   awk '/^[ \t]*\[/ { is_read = /\[(client|mysql)]/ } is_read && /^[ \t]*(host|socket)[ \t]*=/' <"$2" |
-    grep -q . || die "$1: \"$2\" names no host. It needs $form."
+    grep -q '=[^#]*[[:alnum:]]' || die "$1: \"$2\" names no host. It needs $form."
   case $(ls -lL -- "$2") in
     ????????w*) die "$1: all users may write to \"$2\", so mysql ignores it. Run chmod 600 on it." ;;
   esac
@@ -77,7 +77,7 @@ sql() (
   # The login file, ~/.mylogin.cnf, would override the option file's host.
   MYSQL_TEST_LOGIN_FILE=$work/none mysql --defaults-file="$1" --batch --skip-column-names \
     --skip-force --sigint-ignore --connect-timeout=10 --init-command='SET autocommit = 1' \
-    --execute="$2" 2>"$work/error" &
+    --unbuffered --execute="$2" 2>"$work/error" &
   client=$!
   kill_when_overdue "$client" >/dev/null 2>&1 &
   wait "$client" 2>/dev/null
@@ -117,16 +117,21 @@ check_servers() {
   found=$(sql "$upstream" "$search") || die "UPSTREAM: $(last_error). Check \"$upstream\"."
   found=$found$(sql "$downstream" "$search") || die "DOWNSTREAM: $(last_error). Check \"$downstream\"."
   [ -z "$found" ] || die "DATABASE: \"$database\" exists already. Choose a new name."
+}
 
-  # A single server would pass every trial. It grants this lock to only one of the two clients.
-  lock="SELECT GET_LOCK('$database', 0); DO SLEEP(1)"
-  grants=$(
-    sql "$upstream" "$lock" &
-    sql "$downstream" "$lock"
-  )
-  case $grants in
-    *0*) die "DOWNSTREAM: \"$downstream\" leads to the upstream. Name the changefeed's sink." ;;
-  esac
+# A single server would pass every trial. It refuses a lock that the upstream's client still holds.
+require_two_servers() {
+  lock="SELECT GET_LOCK('ticdc-drain-trial-$$', 0)"
+  sql "$upstream" "$lock; DO SLEEP(15)" >"$work/lock" 2>/dev/null &
+  holder=$!
+  while [ ! -s "$work/lock" ] && kill -0 "$holder" 2>/dev/null; do
+    sleep 1
+  done
+  grant=$(sql "$downstream" "$lock")
+  [ "$grant" != 0 ] || die "DOWNSTREAM: \"$downstream\" leads to the upstream. Name the changefeed's sink."
+  if [ "$(cat "$work/lock")/$grant" != 1/1 ] || ! kill -0 "$holder" 2>/dev/null; then
+    echo "GET_LOCK did not show whether UPSTREAM and DOWNSTREAM differ. Check that yourself."
+  fi
 }
 
 create_database() {
@@ -141,6 +146,7 @@ create_database() {
   for table in $(for_each_table TABLE_NAME); do
     await_first_row "$table"
   done
+  trap - EXIT # from now on a pod may be draining, and a DDL can then stall its changefeed
 }
 
 await_first_row() {
@@ -256,10 +262,7 @@ report() {
   if [ "$((failed_reads + failed_writes))" != 0 ]; then
     echo "That delay is unreliable: $failed_reads reads and $failed_writes writes have failed."
   fi
-  if [ -s "$work/missing" ]; then
-    trap - EXIT
-    echo "The tables stay for you to compare. Then run this upstream: DROP DATABASE \`$database\`;"
-  fi
+  echo "When all restarts are over, run this upstream: DROP DATABASE \`$database\`;"
 
   if [ "$lost" != 0 ]; then
     echo "FAILED rows are lost. Check your own tables: docs/operations.md#find-and-repair-lost-rows"
@@ -284,6 +287,7 @@ trap ': >"$work/terminate"' TERM HUP
 (
   trap '' INT TERM HUP PIPE
   check_servers
+  require_two_servers
   create_database
   measure
   await_missing_rows

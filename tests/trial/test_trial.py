@@ -51,6 +51,7 @@ class Trial:
         assert self.process.wait(90) == exit_code, self.process.returncode
         said = self.log.read_text()
         assert PASSWORD.split()[0] not in said
+        assert "GET_LOCK" not in said
         for part in parts:
             assert part in said, part
 
@@ -87,6 +88,8 @@ def test_healthy(trial):
     trial.start(DURATION=3)
     trial.expect(0, "rows lost: 0", "PASSED")
     assert trial.figure("rows written") in (2, 4, 6)
+    assert trial.has_database()
+    trial.upstream.sql(re.search("run this upstream: (.*)", trial.log.read_text())[1])
     assert not trial.has_database()
 
 
@@ -189,6 +192,7 @@ def test_bad_option_file(trial):
     good = trial.upstream.options.read_text()
     for text, mode, message in ((good.replace("password", "port"), 0o600, "in the option file"),
                                 (good.replace("client", "tidb"), 0o600, "names no host"),
+                                ('[client]\nhost=""\n', 0o600, "names no host"),
                                 (good, 0o666, "chmod 600")):
         options.write_text(text)
         options.chmod(mode)
