@@ -50,7 +50,7 @@ class OffAndOn(Emergency):
         return [pod["metadata"].get("annotations", {}).get("settings-refreshed") for pod in self.api.objects["pods"]]
 
     def test_both_can_be_repeated_and_prompt_only_the_pods_that_read_the_settings(self):
-        for command, text, advice in (("off", SWITCHED, "maxDrainSeconds=0,sidecarTemplate.rollout=NewPods"),
+        for command, text, advice in (("off", SWITCHED, "Seconds=0,sidecarTemplate.rollout=NewPods\n.*Seconds=90,"),
                                       ("on", LIMIT, 'To resume .* patch .*"AllPods"')):
             for way in 0, 1:
                 before = self.stamps()
@@ -177,7 +177,8 @@ class AbortCommand(Emergency):
         self.assert_aborts()
 
     def test_a_hook_that_waits_overrules_the_report(self):
-        for hook in ("curl", URL), ("sh", "-c", f"set -e\nwget {URL}\nsleep 60"):
+        script = "set -e\nwget http://127.0.0.1:8321/stop\nsleep 60"
+        for hook in ("curl", URL), ("sh", "-c", script), ("ticdc-drain-sidecar", "wait"):
             self.add_process("7", *hook)
             self.assert_refuses("still waits")
             shutil.rmtree(self.home / "proc/7")
