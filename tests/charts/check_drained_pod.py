@@ -115,7 +115,8 @@ class DrainedPod(Managed):
         results = self.run_commands()
         self.assertEqual([done.returncode for done in results], [1, 0, 0], results)
         for done in results:
-            self.assertRegex(done.stdout, f"ticdc-1 has a stuck maintainer, .* orders .*#the-safe-order.* To restart it: {DELETION}")
+            self.assertRegex(done.stdout,
+                             f"ticdc-1 has a stuck maintainer, .* orders .*#the-safe-order.* To restart it: {DELETION}")
 
     def test_the_controller_has_a_minute_to_restart_a_stuck_pod(self):
         self.use_real_clock()
