@@ -51,7 +51,9 @@ def _rank(capture, deadline_ms):
 
 def _is_ahead(peer, release, pods):
     deadline_ms = pods.deadline_ms(peer, release["t"] - PRECISION_MS)
-    if not peer["is_draining"] and deadline_ms == math.inf:
+    # Nothing stops a healthy pod that only drains, and its drain may be waiting for this pod's end.
+    is_stuck = peer["is_draining"] and peer["own_lag_ms"] >= STILL_MS
+    if not is_stuck and deadline_ms == math.inf:
         return False
     own = release["capture"]
     return _rank(peer, deadline_ms + PRECISION_MS) < _rank(own, pods.deadline_ms(own, release["t"]))

@@ -74,18 +74,17 @@ def scenario_stuck_maintainer_is_let_go_under_hold():
 
 
 def scenario_stuck_maintainer_ends_a_request():
-    """Nobody has asked for a restart, so the pod stays until the user runs the Warning's command."""
+    """The request asks for no restart, but its drain has stopped a changefeed. So the controller restarts the pod."""
     with rollout_of(early_allowed=True, first={"rollout": "NewPods"}, **SMALL) as cluster:
         cluster.wait_reason("Complete")
         stop = Stop(cluster)
         changefeed = make_stuck(stop, trigger_stops=True)
         cluster.fault("table_ddls", changefeeds=[changefeed], busy_ms=8000)
         cluster.apply("maintenance", podName=stop.pod)
-        assert changefeed in cluster.wait_phase("maintenance", "Undrained", timeout=90)["message"]
-        warning = warning_about(stop, "DrainedPodStillRuns")
-        assert changefeed in warning and f"kubectl -n tidb delete pod {stop.pod}" in warning, warning
-        assert "deletionTimestamp" not in cluster.pod(stop.pod)["metadata"]
-        stop.delete().undrained("Undrainable", changefeed, "is stuck", timeout=8)  # a second wait would take longer
+        assert 10 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
+        assert changefeed in warning_about(stop, "RestartedForStall")
+        cluster.wait_phase("maintenance", "Undrained")
+        wait_for("the changefeed has caught up", lambda: lag_seconds(cluster) < 5, 60)
 
 
 def scenario_stuck_maintainer_does_not_stop_a_rollout():

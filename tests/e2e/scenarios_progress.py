@@ -45,7 +45,8 @@ def scenario_progress_timeout_beside_a_blocked_sink_advises_no_more_time():
 
 
 def scenario_progress_rollout_is_stalled_until_work_moves_again():
-    with rollout_of(changefeeds=3, tables=60, grace=600) as cluster:
+    """Only in classic TiCDC does a drain begin beside a blocked sink."""
+    with rollout_of("C", changefeeds=3, tables=60, grace=600) as cluster:
         blocked = block_a_sink(cluster)
         stop, request = begin_drain(cluster)
         wait_for("the rollout is stalled", lambda: condition(status_of(cluster), "Stalled")[0] == "True", 120, 1)

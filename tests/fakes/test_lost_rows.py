@@ -60,11 +60,13 @@ class Excuses(unittest.TestCase):
         self.assertFalse(blames(grace=24, chosen_graces={("own", 24)}))
         self.assertTrue(blames(grace=24))
 
-    def test_a_pod_that_neither_drains_nor_terminates_is_not_ahead(self):
+    def test_a_pod_that_does_not_terminate_is_ahead_only_if_it_drains_and_is_sick(self):
+        self.assertTrue(blames(peer={**SICK, **DRAINING}, peer_deleted=None))
+        self.assertFalse(blames(peer=DRAINING, peer_deleted=None))
         self.assertFalse(blames(peer_deleted=None))
 
     def test_draining_pods_go_first_then_sick_pods_then_earlier_deadlines(self):
-        self.assertTrue(blames(own=SICK, peer=DRAINING, peer_deleted=None))
+        self.assertTrue(blames(own=SICK, peer=DRAINING))
         self.assertFalse(blames(own=DRAINING, peer_deleted=30))
         self.assertFalse(blames(own=SICK, peer=HEALTHY, peer_deleted=30))
         self.assertTrue(blames(own=SICK, peer_deleted=30))
