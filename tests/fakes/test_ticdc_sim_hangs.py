@@ -172,6 +172,26 @@ class Deadlocks(unittest.TestCase):
         sim.until(sim.has_recovered)
 
 
+class Upgrades(unittest.TestCase):
+    def test_an_unregistered_winner_stops_replication_until_the_classic_processes_have_ended(self):
+        sim, new = test_ticdc_sim_classic.Classic((12, 12)), "127.0.0.9:8300"
+        sim.fault("upgrade")
+        sim.start(new)
+        for _ in sim.addresses:
+            sim.sleep(2)
+            self.assertFalse(sim.get(new, "/status").json["is_owner"])
+            sim.call(new, "POST", "/api/v2/owner/resign")
+        sim.sleep(20)
+        self.assertTrue(sim.get(new, "/status").json["is_owner"])
+        self.assertEqual([item["is_owner"] for item in sim.get(new, "/api/v1/captures").json], [False] * 3)
+        self.assertEqual(sim.get(sim.first, "/api/v1/captures").code, "CDC:ErrOwnerNotFound")
+        self.assertGreater(sim.judge()["lag_ms"], 19000)
+        for address in sim.addresses:
+            sim.terminate(address)
+        self.assertEqual(sim.owner(), new)
+        sim.until(lambda: sim.judge()["lag_ms"] < 1000)
+
+
 class KafkaSinks(unittest.TestCase):
     def setUp(self):
         self.sim = test_ticdc_sim_classic.Classic((12, 12))

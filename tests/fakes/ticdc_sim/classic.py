@@ -96,7 +96,9 @@ class Owner:
 
 def is_halted(cluster):
     """True if there is an owner that does not run its changefeeds. Their checkpoints then stand still."""
-    coordinator, leader = cluster.coordinator(), cluster.registered(cluster.election.leader_id())
+    coordinator, leader = cluster.coordinator(), cluster.election.leader()
+    if leader and not leader.registered:
+        return True
     if leader and sinks.holds_owner(cluster, leader):  # also after SIGTERM, when it has no owner object here
         return True
     return cluster.family.classic and bool(coordinator) and not coordinator.classic.ticks()

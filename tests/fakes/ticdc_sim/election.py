@@ -3,6 +3,9 @@
 Claims: resign deletes the key and the process queues again at the end; a draining process does not queue, and if it wins it resigns at
 once; a dead process keeps its key until its lease ends; bootstrap needs an answer of every registered process. Fault: one that lost
 the election keeps its object, and answers by it.
+
+Fault upgrade, as seen on release-8.5: a process of the new architecture campaigns at once, but registers only when all classic processes have
+ended. If it wins before that, it calls itself the owner and lists the others, which find no owner. Not simulated: its API and metrics stay classic.
 """
 
 from . import classic, settling
@@ -31,6 +34,10 @@ class Election:
     def leader_id(self):
         return self._queue[0] if self._queue else None
 
+    def leader(self):
+        """The process whose key is at the head, whether or not it is registered."""
+        return next((c for c in self._cluster.captures if c.id == self.leader_id()), None)
+
     def leave(self, capture_id):
         if capture_id in self._queue:
             if self._queue[0] == capture_id:
@@ -55,7 +62,7 @@ class Election:
         for capture in self._cluster.captures:
             if capture.coordinator and (capture.id != self.leader_id() or not capture.up):
                 self._dissolve(capture)
-        leader = self._cluster.registered(self.leader_id())
+        leader = self.leader()
         if not leader or not leader.up:
             return
         if leader.coordinator:
@@ -71,7 +78,8 @@ class Election:
 
     def _campaign(self):
         for capture in self._cluster.captures:
-            if capture.registered and capture.up and not capture.liveness and capture.id not in self._queue:
+            has_session = capture.registered or (capture.is_upgraded and self._cluster.now() >= capture.responds_ms)
+            if has_session and capture.up and not capture.liveness and capture.id not in self._queue:
                 if not self._queue:
                     self._head_since_ms = self._cluster.now()
                 self._queue.append(capture.id)
@@ -82,7 +90,7 @@ class Election:
             self._minute_ms = now + 60000
         if coordinator.bootstrapped or now - coordinator.created_ms < self._cluster.durations.bootstrap_ms:
             return
-        if all(capture.up for capture in self._cluster.members()):
+        if coordinator.capture.registered and all(capture.up for capture in self._cluster.members()):
             coordinator.bootstrapped = True
             self._cluster.judge.event("bootstrapped", capture_id=coordinator.capture.id)
             settling.take_over(self._cluster)

@@ -61,6 +61,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "unbootstrapped": {"changefeeds"},  # their maintainers know of nothing but their triggers
     "unrelated_moves": set(),  # capture: all its spans are on their way elsewhere, do not arrive, and turn back when this is off
     "stale_owner": set(),  # capture: one that coordinated keeps its coordinator object
+    "upgrade": set(),  # family C: processes that start while this is on campaign before they register, see election.py
     "slow_start": {"ms"},  # processes that start while this is on are silent for so long, in place of Durations.silence_ms
     "broker_linger": {"ms"},
     "belief_empty": set(),
