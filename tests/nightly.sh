@@ -18,7 +18,7 @@ step() {
 }
 
 echo "The seeds begin at $first."
-for simulation in simulate simulate-controller simulate-reports simulate-restarts; do
+for simulation in simulate simulate-controller simulate-reports simulate-restarts simulate-stalls; do
   step "$simulation" FIRST="$first" SEEDS="$seeds"
 done
 step simulate-moves FIRST="$first" SEEDS=$((seeds / 10 + 1)) # its lives take ten times as long

@@ -126,6 +126,28 @@ static int destination(const struct ticdc *t, int piece)
 	return best;
 }
 
+bool ticdc_is_move_stuck(const struct ticdc *t, const struct piece *table)
+{
+	return table->to != NOBODY && table->cannot_close && !table->is_removal && is_up(t, table->at);
+}
+
+/* A table that was told to close keeps closing when its maintainer goes. The next maintainer restores only that half of
+ * the move (handleCurrentWorkingRemove), and a removal does not hold the checkpoint back. See docs/internals/upstream.md. */
+static void start_maintainer(struct ticdc *t, struct piece *maintainer, struct feed *feed)
+{
+	feed->cannot_start = feed->is_queue_blocked;
+	feed->restored_move_ms = NEVER;
+	for (struct piece *table = maintainer + 1; table <= maintainer + TABLES; table++) {
+		if (!ticdc_is_move_stuck(t, table))
+			continue;
+		table->is_removal = true;
+		table->to = table->at;
+		feed->restored_ms = t->now_ms;
+		if (table->sent_ms < feed->restored_move_ms)
+			feed->restored_move_ms = table->sent_ms;
+	}
+}
+
 static void end_moves(struct ticdc *t)
 {
 	for (int i = 0; i < PIECES; i++) {
@@ -144,9 +166,9 @@ static void end_moves(struct ticdc *t)
 			continue; /* it stays, and is tried again */
 		piece->from = piece->at;
 		leave(t, piece);
-		piece->at = to;
+		piece->at = piece->is_removal ? NOBODY : to;
 		if (is_maintainer(i))
-			feed_of(t, i)->cannot_start = feed_of(t, i)->is_queue_blocked;
+			start_maintainer(t, piece, feed_of(t, i));
 	}
 }
 

@@ -32,6 +32,7 @@ struct td_http_exchange {
 	bool is_closed; /* by the client */
 	int64_t heard_ms;
 	char line[512];
+	int exit_within_s;
 	void (*on_end)(struct pod *pod, const char *line);
 	td_http_gone_fn gone; /* NULL until the daemon has deferred its response */
 	void *userdata;
@@ -131,6 +132,11 @@ enum exchange_state exchange_state(const struct td_http_exchange *exchange)
 	return exchange->state == EXCHANGE_OPEN && exchange->daemon->is_dead ? EXCHANGE_FAILED : exchange->state;
 }
 
+int64_t exchange_exit_within_ms(const struct td_http_exchange *exchange)
+{
+	return SECONDS(exchange->exit_within_s);
+}
+
 int64_t exchange_silence_ms(const struct td_http_exchange *exchange)
 {
 	return sim_now_ms() - exchange->heard_ms;
@@ -201,8 +207,12 @@ void td_http_stream_begin(struct td_http_exchange *exchange, int status, const c
 
 void td_http_stream_send(struct td_http_exchange *exchange, const char *text)
 {
+	const char *timer = strstr(text, EXIT_WITHIN);
+
 	exchange->heard_ms = sim_now_ms();
-	td_snprintf_utf8(exchange->line, sizeof(exchange->line), "%.*s", (int)strcspn(text, "\n"), text);
+	exchange->exit_within_s = timer ? atoi(timer + strlen(EXIT_WITHIN)) : 0;
+	if (timer != text)
+		td_snprintf_utf8(exchange->line, sizeof(exchange->line), "%.*s", (int)strcspn(text, "\n"), text);
 }
 
 void td_http_stream_end(struct td_http_exchange *exchange)

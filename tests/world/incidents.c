@@ -124,6 +124,29 @@ static void call_drain_api(struct pod *pod, const struct incident *incident)
 	(void)cluster_drain(pod);
 }
 
+static void call_move_api(struct pod *pod, const struct incident *incident)
+{
+	(void)incident;
+	(void)ticdc_move(&world.ticdc, pod->capture, NOBODY);
+}
+
+static void roll_on(void *userdata)
+{
+	const int64_t *began_ms = userdata;
+
+	if (owners_roll(*began_ms))
+		sim_after(SECOND, roll_on, userdata);
+}
+
+static void begin_rolling_restart(struct pod *pod, const struct incident *incident)
+{
+	static int64_t began_ms;
+
+	(void)pod;
+	began_ms = incident->at_ms;
+	roll_on(&began_ms);
+}
+
 struct request {
 	char name[32], pod_name[NAME_SIZE];
 	int64_t applied_ms;
@@ -322,6 +345,8 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
 	[INCIDENT_RESTART_REQUEST] = {"a request for a restart", 0, .begin = request_restart},
 	[INCIDENT_DRAIN_CALL] = {"a script calls TiCDC's drain API", 0, .begin = call_drain_api},
+	[INCIDENT_MOVE_CALLS] = {"a script moves a pod's tables", 0, .begin = call_move_api},
+	[INCIDENT_ROLLING_RESTART] = {"a rolling restart", 0, .begin = begin_rolling_restart},
 	[INCIDENT_NEW_SANDBOX] = {"a new sandbox", 2, .begin = restart_sandbox},
 	[INCIDENT_TICDC_RESTART] = {"a restart of TiCDC's container", 1, .begin = restart_ticdc},
 	[INCIDENT_DELETION_IN_RESTART] = {"a deletion during a sidecar's restart", 0, .begin = delete_in_restart},
@@ -363,7 +388,9 @@ static int ordinal_in_role(int role)
 	int capture = role == THE_QUEUED_MAINTAINER ? piece_of(QUEUED_FEED, 0)->at : world.ticdc.coordinator;
 	int ordinal = capture == NOBODY ? 0 : world.capture_pods[capture]->ordinal;
 
-	return role == THE_NEXT_POD ? (ordinal + 1) % world.owners[0].replicas : ordinal;
+	if (role == THE_QUEUED_MAINTAINER)
+		return ordinal;
+	return (ordinal + THE_COORDINATOR - role) % world.owners[0].replicas;
 }
 
 static int resolve_ordinal(int ordinal)

@@ -100,32 +100,65 @@ void container_kill(struct pod *pod, struct container *container)
 		exit_container(pod, container);
 }
 
-/* The kubelet kills TiCDC at the end of its grace period, but not within 2 s of SIGTERM. */
-static int64_t kill_time_ms(const struct pod *pod)
+static bool has_hook(const struct pod *pod)
 {
-	return pod_has_sidecar(pod) ? later(pod->ticdc.deadline_ms, sim_now_ms() + 2 * SECOND)
-				    : sim_now_ms() + pod->grace_ms;
+	return pod->owner && (pod_has_sidecar(pod) || world.traits.has_own_hooks);
 }
 
-static void send_sigterm(struct pod *pod, struct container *container)
+/* The kubelet kills TiCDC at the end of its grace period, but not within 2 s of SIGTERM. The hook's timer may be sooner. */
+static int64_t kill_time_ms(const struct pod *pod)
+{
+	int64_t timer_ms = pod->ticdc.hook.exit_within_ms;
+	int64_t kill_ms = later(pod->ticdc.deadline_ms, sim_now_ms() + 2 * SECOND);
+
+	if (!has_hook(pod))
+		return sim_now_ms() + pod->grace_ms;
+	return timer_ms ? td_min_ms(kill_ms, sim_now_ms() + timer_ms) : kill_ms;
+}
+
+static void obey_sigterm(struct pod *pod, struct container *container, int64_t kill_ms)
 {
 	end_process(pod, container, false);
 	container->state = CONTAINER_STOPPING;
 	container->due_ms = sim_now_ms() + (container == &pod->ticdc ? sim_range(100, 3 * SECOND) : 0);
 	if (container == &pod->ticdc)
-		delay_exit(pod, kill_time_ms(pod));
+		delay_exit(pod, kill_ms);
+}
+
+static void send_sigterm(struct pod *pod, struct container *container)
+{
+	if (container != &pod->ticdc || !is_deadlocked(pod)) {
+		obey_sigterm(pod, container, kill_time_ms(pod));
+		return;
+	}
+	container->hook.exchange = exchange_close(container->hook.exchange);
+	container->state = CONTAINER_DEADLOCKED;
+	container->due_ms = kill_time_ms(pod);
+	sim_trace(pod->name, "* TiCDC ignores SIGTERM, and will be killed at %.1f", (double)container->due_ms / SECOND);
+}
+
+static void run_deadlocked_ticdc(struct pod *pod)
+{
+	struct container *ticdc = &pod->ticdc;
+
+	if (!is_deadlocked(pod)) {
+		obey_sigterm(pod, ticdc, ticdc->due_ms);
+	} else if (sim_now_ms() >= ticdc->due_ms) {
+		sim_count(ticdc->due_ms < ticdc->deadline_ms ? "hook: its timer ended a deadlocked TiCDC"
+							     : "kubelet: killed a deadlocked TiCDC");
+		container_kill(pod, ticdc);
+	}
 }
 
 static void begin_to_stop(struct pod *pod, struct container *container, int64_t grace_ms)
 {
-	bool has_hook = pod->owner && (pod_has_sidecar(pod) || world.traits.has_own_hooks);
 	int64_t deadline_ms = sim_now_ms() + grace_ms;
 
 	/* A stop that has begun keeps its deadline, even if the grace period is shortened. */
 	if (container->state != CONTAINER_RUNNING)
 		return;
 	container->state = CONTAINER_IN_HOOK;
-	container->deadline_ms = has_hook ? deadline_ms : sim_now_ms();
+	container->deadline_ms = has_hook(pod) ? deadline_ms : sim_now_ms();
 	container->hook = (struct hook){.retry_ms = sim_now_ms() + sim_range(0, 300)};
 }
 
@@ -165,6 +198,7 @@ static bool run_hook(struct pod *pod, struct container *container)
 	}
 	if (hook->exchange && exchange_state(hook->exchange) == EXCHANGE_SUCCEEDED) {
 		pod->is_sidecar_released |= !is_ticdc && pod->is_stopping;
+		hook->exit_within_ms = exchange_exit_within_ms(hook->exchange);
 		return true;
 	}
 	if (hook->exchange && exchange_state(hook->exchange) == EXCHANGE_OPEN &&
@@ -193,6 +227,9 @@ static void run_container(struct pod *pod, struct container *container)
 	case CONTAINER_IN_HOOK:
 		if (sim_now_ms() >= container->deadline_ms || run_hook(pod, container))
 			send_sigterm(pod, container);
+		break;
+	case CONTAINER_DEADLOCKED:
+		run_deadlocked_ticdc(pod);
 		break;
 	case CONTAINER_STOPPING:
 		if (sim_now_ms() >= container->due_ms)

@@ -133,6 +133,28 @@ static void reconcile_owner(struct owner *owner)
 			pod_delete(pod);
 }
 
+static bool is_in_service(const struct pod *pod)
+{
+	return pod->is_shown_ready && !pod_is_terminating(pod) && world.ticdc.captures[pod->capture].listed;
+}
+
+bool owners_roll(int64_t began_ms)
+{
+	struct pod *next = NULL;
+	int in_service = 0;
+
+	FOR_EACH_REPLICA (pod) {
+		in_service += is_in_service(pod);
+		if (pod->created_ms < began_ms && (!next || pod->ordinal > next->ordinal))
+			next = pod;
+	}
+	if (next && in_service == wanted_pod_count()) {
+		note_mishap(MISHAP_POD, 0);
+		pod_delete(next);
+	}
+	return next != NULL;
+}
+
 /* True at the step at which the last replacement has become Ready. */
 static bool has_last_pod_come(void)
 {

@@ -1,5 +1,5 @@
 /* The exceptions to rule 5: all that a person does for the rollout after the last fault. Each needs
- * a pod that a broken release has left behind. */
+ * a pod that a broken release has left behind, or a changefeed that has never replicated. */
 #include "judges/rollout.h"
 
 #include <string.h>
@@ -49,8 +49,27 @@ static void delete_broken_pod_before_missing_pod(void)
 	}
 }
 
+static bool knows_of_stuck_changefeed;
+
+void person_read_event(const json_t *event)
+{
+	if (is_equal(text_at(event, "type"), "Warning") && strstr(text_at(event, "message"), changefeed_names[STUCK_FEED]))
+		knows_of_stuck_changefeed = true;
+}
+
+/* In the new architecture, no drain begins beside that changefeed. A person repairs it once a Warning has named it. */
+static void repair_stuck_changefeed(void)
+{
+	if (world.traits.arch == CLASSIC || !world.traits.has_stuck_changefeed || !knows_of_stuck_changefeed)
+		return;
+	sim_count("person: repaired a changefeed that a Warning had named");
+	sim_trace("person", "repairs %s", changefeed_names[STUCK_FEED]);
+	world.traits.has_stuck_changefeed = false;
+}
+
 void person_step(void)
 {
+	repair_stuck_changefeed();
 	delete_broken_pods_out_of_reach();
 	delete_pod_behind_budget();
 	delete_broken_pod_before_missing_pod();

@@ -38,11 +38,11 @@ json_t *release_template_new(enum mode mode, struct version version)
 			  "ports", sidecar_ports_new(METRICS_PORT), "lifecycle", hook, "resources", "requests", "cpu",
 			  json_sprintf("%dm", SIDECAR_MILLICPU));
 	json_t *spec =
-		json_pack("{s:s, s:s*, s:o, s:s, s:{s:s}, s:i, s:[s, s], s:o}", "rollout", mode_names[mode], "rolloutOnly",
-			  world.traits.only_first_owner ? world.owners[0].name : NULL, "madeWith", made_with_new(version),
-			  "containerName", "ticdc", "podLabels", "app.kubernetes.io/component", "ticdc",
-			  "terminationGracePeriodSeconds", (int)world.traits.grace_s, "hook", "curl",
-			  "http://localhost:8321/stop", "sidecar", sidecar);
+		json_pack("{s:s, s:s*, s:o, s:s, s:{s:s}, s:i, s:[s, s, s, s, s, s], s:o}", "rollout", mode_names[mode],
+			  "rolloutOnly", world.traits.only_first_owner ? world.owners[0].name : NULL, "madeWith",
+			  made_with_new(version), "containerName", "ticdc", "podLabels", "app.kubernetes.io/component",
+			  "ticdc", "terminationGracePeriodSeconds", (int)world.traits.grace_s, "hook", "sh", "-c",
+			  "a timer for " EXIT_WITHIN, "hook", "curl", "http://localhost:8321/stop", "sidecar", sidecar);
 
 	return json_pack("{s:{s:s, s:{s:s}}, s:o}", "metadata", "name", RELEASE, "labels", "drain.ticdc.dev/from", "release",
 			 "spec", spec);

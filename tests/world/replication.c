@@ -148,9 +148,34 @@ void replication_hold_tables(void)
 			struct piece *table = piece_of(feed, number);
 			bool is_unscheduled = world.ticdc.feeds[feed].cannot_start || awaits_scan(table->at, feed);
 
-			table->is_held = table->at != NOBODY && (is_unscheduled || cannot_flush(table->at, feed));
+			table->cannot_close = table->at != NOBODY && cannot_flush(table->at, feed);
+			table->is_held = table->cannot_close || (table->at != NOBODY && is_unscheduled);
 		}
 	}
+}
+
+/* claim_a_maintainer_counts_its_unfinished_moves. A restored removal has another type in that metric. */
+int count_unfinished_moves(int feed, int64_t begun_before_ms)
+{
+	int count = 0;
+
+	for (int number = 1; number <= TABLES; number++) {
+		const struct piece *table = piece_of(feed, number);
+		bool is_moving = table->at != NOBODY && table->to != NOBODY && !table->is_removal;
+
+		count += is_moving && table->sent_ms < begun_before_ms;
+	}
+	return count;
+}
+
+/* True if a moving table of the new architecture has closed at its origin, and starts at its destination. */
+static bool is_in_transit(int feed, int number)
+{
+	const struct piece *table = piece_of(feed, number);
+
+	if (world.ticdc.arch == CLASSIC || number == 0 || table->to == NOBODY)
+		return false;
+	return !table->is_held && !are_moves_held_back();
 }
 
 bool has_overlooked_table(const struct pod *pod, int feed)
@@ -171,6 +196,8 @@ static bool does_its_work(int feed, int number)
 
 	if (!capture_runs(at) || (world.capture_pods[at]->cannot_replicate && has_fault(FAULT_NEW_PODS_STALL)))
 		return false;
+	if (world.traits.hangs_stop_moves && has_trouble_at(at, TROUBLE_TICDC_HUNG))
+		return false;
 	if (number == 0)
 		return !world.ticdc.feeds[feed].is_closing && !world.ticdc.feeds[feed].cannot_start;
 	return !is_sink_stalled(at, feed) && !is_scanning(feed, number);
@@ -179,6 +206,8 @@ static bool does_its_work(int feed, int number)
 bool changefeed_advances(int feed)
 {
 	if (has_trouble_at(world.ticdc.coordinator, TROUBLE_RESIGNING) || owner_awaits_slow_exit())
+		return false;
+	if (world.traits.hangs_stop_moves && is_coordinator_hung())
 		return false;
 	/* The classic family has no maintainers. */
 	for (int number = world.ticdc.arch == CLASSIC ? 1 : 0; number <= TABLES; number++)
@@ -200,6 +229,15 @@ static void note_stalls(void)
 	}
 }
 
+/* A move holds the changefeed's checkpoint where its table has closed. */
+static void advance_changefeed(int feed, int64_t reached_ms)
+{
+	for (int number = 1; number <= TABLES; number++)
+		if (is_in_transit(feed, number))
+			reached_ms = td_min_ms(reached_ms, piece_checkpoint_ms[feed][number]);
+	world.checkpoint_ms[feed] = world.checkpoint_ms[feed] ? later(world.checkpoint_ms[feed], reached_ms) : reached_ms;
+}
+
 void replication_advance(void)
 {
 	int64_t reached_ms = sim_now_ms() - (world.traits.has_long_lag ? LONG_LAG_MS : LAG_MS);
@@ -211,11 +249,11 @@ void replication_advance(void)
 		if (world.ticdc.feeds[feed].is_closing && world.traits.has_creeping_checkpoints)
 			world.checkpoint_ms[feed]++;
 		if (changefeed_advances(feed))
-			world.checkpoint_ms[feed] = reached_ms;
+			advance_changefeed(feed, reached_ms);
 		else if (world.ticdc.feeds[feed].has_redo)
 			continue; /* each table waits for the redo log of all tables */
 		for (int number = 0; number <= TABLES; number++)
-			if (does_its_work(feed, number))
+			if (does_its_work(feed, number) && !is_in_transit(feed, number))
 				piece_checkpoint_ms[feed][number] = reached_ms;
 	}
 }
@@ -225,8 +263,12 @@ int64_t own_checkpoint_ms(int capture, int feed)
 {
 	int64_t oldest_ms = NEVER;
 
-	for (int number = 0; number <= TABLES; number++)
-		if (piece_of(feed, number)->at == capture && !is_redo_piece(&world.ticdc.feeds[feed], number))
+	for (int number = 0; number <= TABLES; number++) {
+		const struct piece *piece = piece_of(feed, number);
+		int at = is_in_transit(feed, number) ? piece->to : piece->at;
+
+		if (at == capture && !is_redo_piece(&world.ticdc.feeds[feed], number))
 			oldest_ms = td_min_ms(oldest_ms, piece_checkpoint_ms[feed][number]);
+	}
 	return is_stuck(feed) && oldest_ms != NEVER ? world.checkpoint_ms[feed] : oldest_ms;
 }

@@ -38,6 +38,10 @@ void judge_reports_tick(void);
 void judge_write(const json_t *before, const json_t *after, const struct api_request *cause); /* of a DrainRequest */
 void judge_gate_opened(struct pod *pod, const char *line);
 void judge_drain_call(const struct daemon *caller, int capture);
+/* When the reader last read the pod's metrics, or should have. */
+int64_t last_read_ms(const struct pod *reader, const struct pod *pod);
+void judge_drain_begins(const struct pod *caller, int capture, int64_t read_ms);
+void judge_hand_off(const struct pod *caller, int capture); /* for each of its moves */
 void judge_resignation(const struct daemon *caller);
 /* When its request is sent. `waits`: for the end of the move. */
 void judge_single_move(int feed, int number, bool waits);

@@ -85,7 +85,7 @@ static bool has_cause(const char *reason, const char *uid)
 		{"RolloutNotPossible", OF(CONTROLLER)},
 		/* The controller records these as the helper of a pod. */
 		{"Undrained", OF(POD) | OF(MOVES) | OF(CONTROLLER)},
-		{"Stalled", OF(CHANGEFEED)},
+		{"Stalled", OF(MOVES) | OF(CHANGEFEED)},
 		{"TiCDCStillRunning", OF(POD)},
 	};
 

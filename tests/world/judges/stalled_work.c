@@ -1,20 +1,22 @@
-/* A restart that may fix a stall is not held up, and interrupts nothing that replicates.
+/* A restart that may cure a stall is not held up for long.
  *
- *  - A terminating pod may stop with work if all of it has been stalled for a minute, and none has left for 20 s.
- *    It may not while it waits for its turn or for a destination, while it executes a DDL, or with onTimeout=Hold.
- *  - It is not held much longer than that. Its report names the changefeeds, or the DDL that holds it.
+ *  - A terminating pod stops with work when a changefeed has fallen 70 s further behind. It stops sooner if all its
+ *    work is stalled, or in the new architecture if its own checkpoint is, or before its drain if a listed one is.
+ *  - It does not with onTimeout=Hold, or without a destination. lost_rows.c says which pods it must outlast.
+ *  - Its report names a stalled changefeed, and its replacement's readiness does not wait for that changefeed.
  *  - A terminating classic owner beside a stalled Kafka changefeed is let go when it is empty. gate.c demands its moves.
- *  - Any other drain that stands still for these causes shows the command that deletes the pod.
+ *  - Any other drain that stands still for these causes shows a way out.
  *
  * rollout_actions.c lets no request or rollout stop a pod with such work. */
 #include "truth.h"
 
 #include <string.h>
 
-#define STALLED_MS SECONDS(60)
+#define SLACK_MS SECONDS(2)   /* this judge looks once a second */
+#define READY_MS SECONDS(40)  /* after its capture has joined */
+#define ADVICE_MS SECONDS(60) /* a request first waits until the last replacement is Ready */
 #define PAUSE_MS SECONDS(20)
 #define OVERLOOKED_MS SECONDS(60)
-#define METRICS_MS SECONDS(60)	 /* a lost read of the metrics times out */
 #define LET_GO_MS SECONDS(15)	 /* the sidecar reads the metrics and the checkpoints again */
 #define EMPTY_MS SECONDS(30)	 /* a proof by duration */
 #define WAY_OUT_MS SECONDS(150)	 /* a minute until the standstill, and another until its Warning */
@@ -23,13 +25,18 @@
 /* Each time is the last moment at which it was so. */
 static struct stalled_pod {
 	int64_t may_stop_ms;
-	int64_t unclear_ms; /* its sidecar could not see that the drain stands still */
-	int64_t not_due_ms; /* it could wait on, even without a DDL */
-	int64_t ddl_ms, no_ddl_ms;
+	int64_t unclear_ms;    /* its sidecar could not see that the drain stands still */
+	int64_t not_due_ms;    /* it could wait on */
+	int64_t kept_ms;       /* no stall could release it, or its sidecar could not watch the checkpoints */
 	int64_t not_spared_ms; /* it was no owner beside a stalled Kafka changefeed */
 	int64_t movable_ms;    /* it held work that its drain could move, or no work */
+	int64_t explained_ms;  /* no stall clearly withheld its drain, or its status said so */
+	int64_t starting_ms;   /* it was Ready, or had a reason not to be */
+	/* Each changefeed's lowest lag: since the pod began to stop, and since kept_ms. */
+	int64_t lowest_lag_ms[FEEDS], lowest_watched_lag_ms[FEEDS];
+	const char *cause; /* as of may_stop_ms */
 	bool has_warning;
-	bool stopped_with[FEEDS];
+	bool stopped_beside[FEEDS];
 } stalled_pods[PODS_MAX];
 
 static struct stalled_pod *state_of(const struct pod *pod)
@@ -56,58 +63,33 @@ static bool holds_only(const struct pod *pod, bool (*matches)(const struct pod *
 	return holds_work(pod);
 }
 
-static bool has_stood_still(int feed, int64_t span_ms)
+static bool holds_any(const struct pod *pod, bool (*matches)(const struct pod *pod, int feed))
 {
-	return !is_recent(world.checkpoint_ms[feed], span_ms) && !changefeed_advances(feed);
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (matches(pod, feed) && holds_work_of(pod, feed))
+			return true;
+	return false;
 }
 
-/* When a table of the changefeed last left the pod, of those that have not moved on. */
-static int64_t table_left_ms(const struct pod *pod, int feed)
+static bool may_be_stalled(const struct pod *pod, int feed)
 {
-	int64_t left_ms = LONG_AGO;
-
-	for (int number = 1; number <= TABLES; number++) {
-		const struct piece *table = piece_of(feed, number);
-
-		if (table->from == pod->capture && table->to == NOBODY)
-			left_ms = later(left_ms, table->move_ms);
-	}
-	return left_ms;
+	(void)pod;
+	return !world.traits.hides_checkpoints && has_stood_still(feed, STALLED_MS - SLACK_MS, STILL_MS - SLACK_MS);
 }
 
-/* True if the pod's tables of the changefeed cannot leave, for a fault that need not end by itself. A blocked control
- * queue differs from slow scans only in that no table has left, so the sidecar must have seen the whole drain. */
-static bool is_blocked_in(const struct pod *pod, int feed)
+bool may_have_own_stall(const struct pod *pod)
 {
-	const struct truth *truth = truth_of(pod);
-	bool is_untouched = table_left_ms(pod, feed) < truth->wanted_ms;
-
-	if (cannot_flush(pod->capture, feed))
-		return true;
-	return world.ticdc.feeds[feed].cannot_start && is_untouched && has_watched(pod, sim_now_ms() - truth->wanted_ms);
+	return has_own_stall(pod, STALLED_MS - SLACK_MS, STILL_MS - SLACK_MS);
 }
 
 static bool is_surely_stalled(const struct pod *pod, int feed)
 {
-	return is_blocked_in(pod, feed) && has_stood_still(feed, STALLED_MS);
+	return has_stood_still(feed, STALLED_MS, watched_ms(pod)) && holds_table_of(pod, feed);
 }
 
-/* Slow scans and a slow exit hold a checkpoint too, but end by themselves, and the pod's own tables replicate. */
-static bool may_count_as_stalled(const struct pod *pod, int feed)
+static bool is_surely_stalled_here(const struct pod *pod, int feed)
 {
-	bool is_passing = sim_now_ms() < world.scans_throttled_until_ms || owner_awaits_slow_exit();
-	int64_t own_ms = own_checkpoint_ms(pod->capture, feed);
-	bool replicates_here = own_ms != NEVER && is_recent(own_ms, PAUSE_MS);
-
-	return has_stood_still(feed, STALLED_MS - SECOND) && !(is_passing && replicates_here);
-}
-
-static bool has_ddl(const struct pod *pod)
-{
-	for (int feed = 0; feed < FEEDS; feed++)
-		if (world.ticdc.arch != CLASSIC && executes_ddl(pod->capture, feed) && holds_work_of(pod, feed))
-			return true;
-	return false;
+	return has_been_unchanged_in(pod, feed, STALLED_MS, watched_ms(pod));
 }
 
 bool is_kafka_visibly_stalled(void)
@@ -115,7 +97,8 @@ bool is_kafka_visibly_stalled(void)
 	if (world.ticdc.arch != CLASSIC || world.traits.hides_checkpoints)
 		return false;
 	for (int feed = 0; feed < FEEDS; feed++) {
-		if (!writes_to_kafka(feed) || !has_stood_still(feed, KAFKA_LAG_MS))
+		if (!writes_to_kafka(feed) || is_recent(world.checkpoint_ms[feed], KAFKA_LAG_MS) ||
+		    changefeed_advances(feed))
 			continue;
 		for (int number = 1; number <= TABLES; number++)
 			if (is_sink_stalled(piece_of(feed, number)->at, feed))
@@ -188,35 +171,14 @@ static bool is_under_way(const struct pod *pod)
 	return !awaits_turn(pod) && !is_recent(truth_of(pod)->stranded_ms, 0);
 }
 
-static bool is_release_possible(const struct pod *pod)
+static bool has_hold(const struct pod *pod)
 {
-	bool is_held = world.traits.holds_on_timeout && pod->grace_ms == SECONDS(world.traits.grace_s);
-
-	return !is_held && !world.traits.hides_checkpoints;
+	return world.traits.holds_on_timeout && pod->grace_ms == SECONDS(world.traits.grace_s);
 }
 
 static bool has_paused(const struct pod *pod, int64_t span_ms)
 {
 	return !is_recent(later(truth_of(pod)->work_left_ms, truth_of(pod)->wanted_ms), span_ms);
-}
-
-/* TiCDC's balancer refills an owner every minute. So only its stalled tables must have stayed for the 20 s. */
-static bool has_stayed(const struct pod *pod, int feed)
-{
-	int64_t span_ms = PAUSE_MS - 2 * SECOND;
-
-	if (!is_spared_owner(pod))
-		return has_paused(pod, span_ms);
-	return !is_recent(later(table_left_ms(pod, feed), truth_of(pod)->wanted_ms), span_ms);
-}
-
-static bool may_stop_now(const struct pod *pod)
-{
-	if (!is_release_possible(pod) || !holds_only(pod, has_stayed))
-		return false;
-	if (awaits_turn(pod) || !has_destination(pod) || has_ddl(pod))
-		return false;
-	return holds_only(pod, may_count_as_stalled);
 }
 
 /* Such a capture can stop every checkpoint, so the manual does not count that time. */
@@ -243,24 +205,112 @@ static bool is_drain_clear(const struct pod *pod)
 	return has_turn && is_under_way(pod) && has_watched(pod, 0);
 }
 
+/* ---- the release ---- */
+
+/* The checkpoints as TiCDC has last been able to list them. A list that fails counts as standing still. */
+static int64_t listed_ms[FEEDS];
+static int64_t lagged_ms[FEEDS]; /* the last moment at which each changefeed lagged enough for a release */
+
+static bool can_list_checkpoints(void)
+{
+	if (!cluster_has_coordinator() || is_coordinator_hung() || world.traits.hides_checkpoints)
+		return false;
+	return !has_trouble(world.capture_pods[world.ticdc.coordinator], TROUBLE_RESIGNING);
+}
+
+static int64_t lag_ms(int feed)
+{
+	return sim_now_ms() - listed_ms[feed];
+}
+
+static void follow_lags(int64_t lowest_ms[FEEDS], bool begins_anew)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (begins_anew || lag_ms(feed) < lowest_ms[feed])
+			lowest_ms[feed] = lag_ms(feed);
+}
+
+static bool has_fallen_behind(const int64_t lowest_ms[FEEDS], int64_t span_ms)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (lag_ms(feed) - lowest_ms[feed] >= span_ms)
+			return true;
+	return false;
+}
+
+static const char *find_stall(const struct pod *pod)
+{
+	/* TiCDC's balancer refills an owner every minute, so its work never pauses. */
+	bool has_stayed = has_paused(pod, PAUSE_MS - SLACK_MS) || is_spared_owner(pod);
+
+	if (has_hold(pod) || !has_destination(pod))
+		return NULL;
+	if (may_have_own_stall(pod))
+		return "gate: opened because the pod's own tables had stalled";
+	if (may_be_guarded(pod) && holds_any(pod, may_be_stalled))
+		return "gate: opened beside a stall in another pod";
+	if (has_stayed && holds_only(pod, may_be_stalled))
+		return "gate: opened because only stalled work was left";
+	if (has_fallen_behind(state_of(pod)->lowest_lag_ms, STALLED_MS - 2 * SLACK_MS))
+		return "gate: opened because a changefeed fell behind";
+	return NULL;
+}
+
+static bool may_be_kept(const struct pod *pod)
+{
+	const struct truth *truth = truth_of(pod);
+
+	if (!pod_is_terminating(pod) || !waits_in_hook(pod) || !holds_work(pod) || has_hold(pod))
+		return true;
+	if (!has_watched(pod, 0) || is_recent(truth->faulty_ms, METRICS_MS) || has_trouble(pod, TROUBLE_KUBELET_LOST))
+		return true;
+	return is_recent(truth->stranded_ms, 0) || may_outlast_peer(pod);
+}
+
 static bool is_release_due(const struct pod *pod)
 {
-	if (!pod_is_terminating(pod) || !waits_in_hook(pod) || !is_release_possible(pod))
+	const struct stalled_pod *state = state_of(pod);
+	bool is_only_stop = !has_other_pod(pod, pod_is_terminating) && !has_capture_just_left();
+
+	if (is_recent(state->kept_ms, STILL_MS))
 		return false;
-	if (is_recent(later(state_of(pod)->unclear_ms, pod->deleted_ms), PAUSE_MS) || !has_paused(pod, PAUSE_MS))
+	if (holds_any(pod, is_surely_stalled_here) || has_fallen_behind(state->lowest_watched_lag_ms, STALLED_MS))
+		return true;
+	if (!can_list_checkpoints())
 		return false;
-	if (world.ticdc.arch == CLASSIC && has_capture_just_left())
+	if (may_be_guarded(pod))
+		return is_only_stop && holds_any(pod, is_surely_stalled);
+	return !is_recent(state->unclear_ms, PAUSE_MS) && has_paused(pod, PAUSE_MS) && holds_only(pod, is_surely_stalled);
+}
+
+/* True if only a stall keeps the pod's drain from beginning, and its own sidecar sees that. */
+static bool is_clearly_guarded(const struct pod *pod)
+{
+	if (!may_be_guarded(pod) || !holds_any(pod, is_surely_stalled) || !has_watched(pod, 0))
 		return false;
-	return holds_only(pod, is_surely_stalled);
+	FOR_EACH_REPLICA (other)
+		if (other != pod && truth_of(other)->wanted_ms != NEVER)
+			return false;
+	return can_list_checkpoints() && !is_recent(truth_of(pod)->stranded_ms, 0);
+}
+
+static void note_cause(const struct pod *pod, struct stalled_pod *state)
+{
+	const char *cause = find_stall(pod);
+
+	if (!cause)
+		return;
+	state->cause = cause;
+	state->may_stop_ms = sim_now_ms();
 }
 
 static void observe(const struct pod *pod, struct stalled_pod *state)
 {
-	note_if(may_stop_now(pod), &state->may_stop_ms);
+	note_if(may_be_kept(pod), &state->kept_ms);
+	follow_lags(state->lowest_watched_lag_ms, is_recent(state->kept_ms, READ_MS));
+	note_cause(pod, state);
 	note_if(!is_drain_clear(pod), &state->unclear_ms);
 	note_if(!is_release_due(pod), &state->not_due_ms);
-	note_if(has_ddl(pod), &state->ddl_ms);
-	note_if(!has_ddl(pod), &state->no_ddl_ms);
 	note_if(!is_spared_owner(pod), &state->not_spared_ms);
 	note_if(!holds_only_unmovable_work(pod), &state->movable_ms);
 }
@@ -303,31 +353,47 @@ static void judge_standstill(const struct pod *pod)
 	sim_count("stall: a standstill showed its way out");
 }
 
-static void judge_wait_for_ddl(const struct pod *pod)
+static bool names_changefeed(const char *message, int feed)
 {
-	const char *message = open_message_of(pod);
+	return strstr(message, strchr(changefeed_names[feed], '/') + 1) != NULL;
+}
 
-	if (!message)
-		return;
-	if (!strstr(message, "DDL") || !advises_deletion(pod, message))
-		sim_object("a DDL holds %s, and its report lacks that or the way out: %s", pod->name, message);
-	sim_count("stall: a report named the DDL that held its pod");
+static bool advises_pause(const char *message)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (is_recent(lagged_ms[feed], READ_MS) && names_changefeed(message, feed))
+			return strcasestr(message, "paus") != NULL;
+	return false;
+}
+
+static void judge_guarded_drain(const struct pod *pod, struct stalled_pod *state)
+{
+	const char *message = is_clearly_guarded(pod) ? open_message_of(pod) : NULL;
+	bool has_advice = message && advises_pause(message);
+
+	note_if(!message || has_advice, &state->explained_ms);
+	if (has_advice)
+		sim_count("stall: a withheld drain named the changefeed to pause");
+	else if (message && !is_recent(state->explained_ms, ADVICE_MS))
+		sim_object("a stall withholds the drain of %s, which names no changefeed to pause: %s", pod->name, message);
+}
+
+static bool has_stopped_beside_stall(const struct pod *pod)
+{
+	return memchr(state_of(pod)->stopped_beside, true, FEEDS) && truth_of(pod)->ending.held_work;
 }
 
 void judge_report_of_stalled_work(const struct pod *pod, const json_t *status)
 {
 	const char *message = text_at(status, "message");
-	int count = 0, named = 0;
+	bool is_named = false;
 
-	for (int feed = 0; feed < FEEDS; feed++) {
-		count += state_of(pod)->stopped_with[feed];
-		named += state_of(pod)->stopped_with[feed] && strstr(message, changefeed_names[feed]);
-	}
-	if (count == 0 || !truth_of(pod)->ending.held_work)
+	if (!has_stopped_beside_stall(pod))
 		return;
-	/* A message shortens a long list of names. */
-	if (!is_equal(text_at(status, "reason"), "Undrainable") || (named < count && named < 2))
-		sim_object("%s stopped with stalled work, and its report lacks the reason or a changefeed: %s", pod->name,
+	for (int feed = 0; feed < FEEDS; feed++)
+		is_named |= state_of(pod)->stopped_beside[feed] && names_changefeed(message, feed);
+	if (!is_equal(text_at(status, "reason"), "Undrainable") || !is_named)
+		sim_object("%s stopped beside a stall, and its report lacks the reason or the changefeed: %s", pod->name,
 			   message);
 }
 
@@ -346,35 +412,77 @@ static void judge_pod(const struct pod *pod, const struct stalled_pod *state)
 	bool is_held = pod_is_terminating(pod) && waits_in_hook(pod);
 	bool stands_still = is_past(pod, state->movable_ms, WAY_OUT_MS) && has_paused(pod, WAY_OUT_MS);
 
-	if (is_past(pod, later(state->not_due_ms, state->ddl_ms), LET_GO_MS))
-		sim_object("%s is still held, although only stalled work is left", pod->name);
-	if (is_past(pod, later(state->not_due_ms, state->no_ddl_ms), LET_GO_MS))
-		judge_wait_for_ddl(pod);
+	if (!is_recent(state->not_due_ms, LET_GO_MS))
+		sim_object("%s is still held, although a stall should have released it", pod->name);
 	if (is_held && is_past(pod, later(state->not_spared_ms, truth_of(pod)->work_ms), EMPTY_MS))
 		sim_object("%s is an empty owner beside a stalled Kafka changefeed, and is still held", pod->name);
 	if (stands_still || is_past(pod, state->not_spared_ms, WAY_OUT_MS))
 		judge_standstill(pod);
 }
 
+static const struct pod *predecessor_of(const struct pod *pod)
+{
+	const struct pod *predecessor = NULL;
+
+	FOR_EACH_POD (other)
+		if (other < pod && other->owner == pod->owner && other->ordinal == pod->ordinal)
+			predecessor = other;
+	return predecessor;
+}
+
+/* True if each changefeed has either caught up, or stood still ever since the pod was created. */
+static bool has_nothing_to_catch_up(const struct pod *pod)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (lag_ms(feed) > STILL_MS && !has_stood_still(feed, STILL_MS, sim_now_ms() - pod->created_ms))
+			return false;
+	return can_list_checkpoints();
+}
+
+/* A rolling restart must get on to the sick pod. */
+static void judge_readiness(const struct pod *pod)
+{
+	const struct pod *predecessor = pod->is_ready ? NULL : predecessor_of(pod);
+	bool follows_stall = predecessor && has_stopped_beside_stall(predecessor) && truth_of(predecessor)->ending.witness;
+	bool has_joined = capture_runs(pod->capture) && world.ticdc.captures[pod->capture].listed;
+	bool is_due = follows_stall && has_joined && has_watched(pod, 0) && has_nothing_to_catch_up(pod);
+
+	note_if(!is_due, &state_of(pod)->starting_ms);
+	if (!is_recent(state_of(pod)->starting_ms, READY_MS))
+		sim_object("%s is not Ready, although its predecessor was released for the same stall", pod->name);
+}
+
 void judge_stalled_work(void)
 {
+	if (can_list_checkpoints())
+		memcpy(listed_ms, world.checkpoint_ms, sizeof(listed_ms));
+	for (int feed = 0; feed < FEEDS; feed++)
+		note_if(!is_recent(world.checkpoint_ms[feed], STALLED_MS - 2 * SLACK_MS), &lagged_ms[feed]);
 	FOR_EACH_POD (pod) {
+		struct stalled_pod *state = state_of(pod);
+		bool is_stopping = pod_is_terminating(pod) || pod->ticdc.state == CONTAINER_IN_HOOK;
+
+		follow_lags(state->lowest_lag_ms, !is_stopping);
+		if (pod->owner && !is_stopping)
+			judge_readiness(pod);
 		if (truth_of(pod)->wanted_ms == NEVER || !is_serving(&pod->ticdc)) {
-			state_of(pod)->unclear_ms = sim_now_ms();
+			state->unclear_ms = state->kept_ms = state->explained_ms = sim_now_ms();
 			continue;
 		}
-		observe(pod, state_of(pod));
-		judge_pod(pod, state_of(pod));
+		observe(pod, state);
+		judge_pod(pod, state);
+		judge_guarded_drain(pod, state);
 	}
 }
 
-bool admit_stop_for_stalled_work(const struct pod *pod)
+const char *admit_stop_for_stall(const struct pod *pod)
 {
 	struct stalled_pod *state = state_of(pod);
 
-	if (!may_stop_now(pod) && !is_recent(state->may_stop_ms, READ_MS))
-		return false;
+	note_cause(pod, state);
+	if (!is_recent(state->may_stop_ms, READ_MS))
+		return NULL;
 	for (int feed = 0; feed < FEEDS; feed++)
-		state->stopped_with[feed] = holds_work_of(pod, feed);
-	return true;
+		state->stopped_beside[feed] = can_list_checkpoints() && is_recent(lagged_ms[feed], READ_MS);
+	return state->cause;
 }

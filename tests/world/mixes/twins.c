@@ -18,6 +18,7 @@ struct twin_run {
 	bool has_ticdc_drain;
 	struct stalls stalls[GROUP_COUNT];
 	bool had_stuck_maintainer;
+	int risky_restarts;
 };
 
 static struct twin_run *run; /* that play() plays */
@@ -28,6 +29,7 @@ static void play(void)
 	story_set_up(run->has_ticdc_drain);
 	stalls_measure(run->stalls);
 	world_live();
+	run->risky_restarts = world.risky_restarts;
 	run->had_stuck_maintainer = world.ticdc.hangs_to_come < world.traits.stuck_maintainers;
 }
 
@@ -113,7 +115,7 @@ static void compare_group(enum group group, const struct stalls *with, int64_t w
 
 static void compare(const struct twin_run *with, const struct twin_run *without, size_t count)
 {
-	struct comparison result = {0};
+	struct comparison result = {.risky_with = with->risky_restarts, .risky_without = without->risky_restarts};
 
 	memcpy(result.has, story.has, sizeof(result.has));
 	/* A maintainer hangs only if a drain asks it to leave. */

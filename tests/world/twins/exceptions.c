@@ -9,6 +9,8 @@
 #include "../../simulation/model.h"
 #include "../judges/truth.h"
 
+#define RECOVERY_MS SECONDS(20) /* a pod that has just got a destination has this long to drain */
+
 static bool has_stuck_maintainer(const struct pod *pod, int feed)
 {
 	return world.ticdc.feeds[feed].is_stuck && maintainer_stuck_since_ms(pod) != NEVER;
@@ -57,10 +59,8 @@ static bool is_stuck_in_circle(const struct pod *pod, int feed)
 
 static bool is_held_while_hung(const struct pod *pod, int feed)
 {
-	bool is_hung = has_trouble(pod, TROUBLE_TICDC_HUNG) || has_trouble(pod, TROUBLE_LOOP_STUCK);
-
 	(void)feed;
-	return is_hung && pod->ticdc.state == CONTAINER_IN_HOOK;
+	return is_deadlocked(pod) && pod->ticdc.state == CONTAINER_IN_HOOK;
 }
 
 /* True if the pod's drain lacks its turn, or a destination that stays. */
@@ -155,37 +155,24 @@ static bool is_held_with_stalled_work(const struct pod *pod, int feed)
 	return feed == SICK_FEED && has_trouble(pod, TROUBLE_SINK_HUNG);
 }
 
-/* True if the sidecar cannot tell a blocked control queue from slow scans, because it has missed a part of the drain. */
-static bool has_missed_blocked_queue(const struct pod *pod)
-{
-	if (!pod->daemon || !world.ticdc.feeds[QUEUED_FEED].cannot_start)
-		return false;
-	return later(pod->daemon->started_ms, pod->daemon->frozen_until_ms) > pod->deleted_ms;
-}
-
-/* True if such a pod's drain cannot go on: it lacks its sidecar, its turn, or a destination that stays. Or TiCDC's
- * drain overlooks healthy tables, or may pause for another pod's. */
+/* True if the clock cannot release such a pod: it lacks its sidecar or a destination that stays, or another pod must
+ * stop first. */
 static bool waits_with_stalled_work(const struct pod *pod, int feed)
 {
 	if (!is_held_with_stalled_work(pod, feed))
 		return false;
-	if (is_sidecar_down(pod) || has_missed_blocked_queue(pod))
-		return true;
-	/* TiCDC then responds as it does to a drain that waits for its turn. */
-	if (world.ticdc.feeds[QUEUED_FEED].cannot_start && has_other_pod(pod, is_draining))
-		return true;
-	for (int other_feed = 0; other_feed < FEEDS; other_feed++)
-		if (has_overlooked_table(pod, other_feed))
-			return true;
-	return waits_for_other_pod(pod) || (world.ticdc.arch == CLASSIC && has_capture_just_left());
+	return is_sidecar_down(pod) || is_recent(truth_of(pod)->stranded_ms, RECOVERY_MS) || may_outlast_peer(pod);
 }
 
-/* True if a process that has outlived SIGTERM keeps tables of the changefeed, or the place of the only pod that could
- * take them, or keeps a new owner from placing them. judges/gate.c says with which tables a pod may stop. */
-static bool exits_slowly(const struct pod *pod, int feed)
+/* True if no timer ends a process that has outlived SIGTERM. It is deadlocked, or keeps tables of the changefeed, or
+ * the place of the only pod that could take them, or keeps a new owner from placing them. judges/gate.c says when the
+ * timer must be armed. */
+static bool exits_without_timer(const struct pod *pod, int feed)
 {
-	if (!has_trouble(pod, TROUBLE_SLOW_EXIT))
+	if (!pod_has_sidecar(pod) || pod->ticdc.hook.exit_within_ms)
 		return false;
+	if (!has_trouble(pod, TROUBLE_SLOW_EXIT))
+		return pod->ticdc.state == CONTAINER_DEADLOCKED;
 	for (int number = 1; number <= TABLES; number++)
 		if (piece_of(feed, number)->at == pod->capture)
 			return true;
@@ -314,7 +301,7 @@ static const struct {
 	[EXCEPTION_KAFKA] = {"blocked-kafka", 120, resigns_beside_kafka},
 	[EXCEPTION_STALLED_AND_WAITING] = {"stalled-and-waiting", 300, waits_with_stalled_work},
 	[EXCEPTION_STALLED_WORK] = {"stalled-work", 80, is_held_with_stalled_work},
-	[EXCEPTION_SLOW_EXIT] = {"slow-exit", 90, exits_slowly},
+	[EXCEPTION_SLOW_EXIT] = {"slow-exit", 570, exits_without_timer},
 	[EXCEPTION_LAST_AND_KEPT] = {"last-and-kept", 40, is_last_and_kept},
 	[EXCEPTION_LAST_CAPTURE] = {"last-capture", 25, is_last_and_draining},
 	[EXCEPTION_UNREADY_SIDECAR] = {"unready-sidecar", 100, was_unready_when_lost},

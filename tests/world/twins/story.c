@@ -236,6 +236,7 @@ void story_draw(void)
 	if (story.has[FEATURE_FAULT_IN_DRAIN])
 		draw_fault_in_drain(&story.fault_in_drain);
 	draw_holders();
+	story.has_stuck_moves = story.has[FEATURE_SICK_SINK] && !story.has[FEATURE_CLASSIC] && sim_chance(400);
 }
 
 /* ---- the world ---- */
@@ -301,6 +302,10 @@ void story_set_up(bool has_ticdc_drain)
 		incidents_add(story.deletion);
 	if (story.has[FEATURE_SICK_SINK])
 		add_fault(story.sick_sink);
+	if (story.has_stuck_moves)
+		incidents_add((struct incident){.kind = INCIDENT_MOVE_CALLS,
+						.ordinal = story.sick_sink.ordinal,
+						.at_ms = story.sick_sink.at_ms + TICK_MS});
 	if (story.has[FEATURE_EARLY_FAULT])
 		add_fault(story.early_fault);
 	if (story.loses_other_nodes)

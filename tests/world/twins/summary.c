@@ -141,6 +141,22 @@ static void print_worse_lives(enum exception cause)
 		     100.0 * count / (double)run->count, (double)worst_ms / SECOND);
 }
 
+static void print_risky_restarts(void)
+{
+	int with = 0, without = 0, only_with = 0, only_without = 0;
+
+	for (const struct comparison *life = run->lives; life < run->lives + run->count; life++) {
+		with += life->risky_with;
+		without += life->risky_without;
+		only_with += life->risky_with && !life->risky_without;
+		only_without += life->risky_without && !life->risky_with;
+	}
+	(void)printf("maintainers that restarted beside a table that cannot close: %d with ticdc-drain, %d without\n", with,
+		     without);
+	(void)printf("lives in which only one side had such a restart: %d with ticdc-drain, %d without\n", only_with,
+		     only_without);
+}
+
 bool summary_print(size_t usual_lives)
 {
 	if (run->count == 0)
@@ -148,6 +164,7 @@ bool summary_print(size_t usual_lives)
 	print_pairs();
 	print_stalls(true);
 	print_stalls(false);
+	print_risky_restarts();
 	(void)printf("lives that were worse than their twins, of %zu, by their main cause:\n", (size_t)run->count);
 	for (enum exception cause = 0; cause < EXCEPTION_COUNT; cause++)
 		print_worse_lives(cause);

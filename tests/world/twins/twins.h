@@ -64,6 +64,7 @@ struct story {
 	int64_t rollout_ms, rolling_update_ms;
 	bool is_first_rollout; /* the first pods have no sidecar */
 	struct incident deletion, sick_sink, early_fault, fault_in_drain;
+	bool has_stuck_moves;	/* a script moves the tables of the pod with the sick sink */
 	bool loses_other_nodes; /* fault_in_drain hits all pods except that of its ordinal */
 };
 
@@ -127,6 +128,8 @@ struct comparison {
 	bool has[FEATURE_COUNT];
 	int64_t with_ms, without_ms; /* of the healthy changefeeds */
 	int64_t loss_ms;	     /* of the group that has lost more with ticdc-drain */
+	/* How often a maintainer restarted beside a table that cannot close, in the first run of each side. */
+	int risky_with, risky_without;
 	bool is_worse;
 	enum exception cause; /* of a life that is worse */
 };

@@ -59,34 +59,13 @@ static void drain_next_node(void *userdata)
 
 /* ---- a rolling update of the StatefulSet ---- */
 
-static bool is_in_service(const struct pod *pod)
-{
-	if (!pod || !pod->is_shown_ready || pod_is_terminating(pod))
-		return false;
-	return world.ticdc.captures[pod->capture].listed;
-}
-
-/* Replaces the pods that were created before the time to which userdata points, from the highest ordinal down. */
+/* Replaces the pods that were created before the time to which userdata points. */
 static void roll_pods(void *userdata)
 {
 	const int64_t *began_ms = userdata;
-	struct pod *next = NULL;
-	bool are_all_in_service = true;
 
-	for (int ordinal = 0; ordinal < story.replicas; ordinal++) {
-		struct pod *pod = pod_at(ordinal);
-
-		are_all_in_service &= is_in_service(pod);
-		if (pod && pod->created_ms < *began_ms)
-			next = pod;
-	}
-	if (!next)
-		return;
-	if (are_all_in_service) {
-		note_mishap(MISHAP_POD, 0);
-		pod_delete(next);
-	}
-	continue_after(SECOND, roll_pods, userdata);
+	if (owners_roll(*began_ms))
+		continue_after(SECOND, roll_pods, userdata);
 }
 
 /* ---- with ticdc-drain ---- */

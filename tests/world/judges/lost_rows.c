@@ -1,0 +1,249 @@
+/* We provoke no loss of rows. The new architecture can lose them if a maintainer restarts beside a table that was told
+ * to move, and cannot close.
+ *
+ * It breaks that promise if our drain request or our release causes such a restart. Both are excused if the move began
+ * after our last read. A release is also excused by its deadline, or if no pod is ahead of it.
+ *
+ * Two rules keep such moves rare:
+ *  - No drain or hand-off begins while a maintainer aboard has unfinished moves, or a changefeed with tables aboard
+ *    is still.
+ *  - A pod that is not draining requests no resignation beside another capture's unfinished drain. */
+#include "truth.h"
+
+#define NOTICE_MS SECONDS(3) /* a pod that waits lists the captures every 2 s */
+
+/* The order in which pods stop. Within a rank, the earlier deadline goes first. */
+enum rank { RANK_DRAINING, RANK_SICK, RANK_TERMINATING, RANK_STAYING };
+
+static struct conduct {
+	/* The last read before our request began the capture's drain, and before a release without an excuse. Each is 0
+	 * if that has not happened. */
+	int64_t request_read_ms, release_read_ms;
+	bool is_handed_off;
+	int64_t first_ms;     /* the last moment at which no pod was ahead of it */
+	int64_t undrained_ms; /* the last moment at which it had no unfinished drain */
+} conducts[CAPTURES_MAX];
+
+static bool can_read(const struct pod *reader, const struct pod *pod)
+{
+	return !is_recent(later(truth_of(reader)->faulty_ms, truth_of(pod)->blind_ms), METRICS_MS);
+}
+
+/* A daemon that could read gains no excuse by not reading. */
+int64_t last_read_ms(const struct pod *reader, const struct pod *pod)
+{
+	int64_t read_ms = truth_of(pod)->read_ms[reader - world.pods];
+
+	return can_read(reader, pod) ? later(read_ms, sim_now_ms() - READ_MS) : read_ms;
+}
+
+static bool has_unfinished_moves(const struct pod *pod, int64_t begun_before_ms)
+{
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const struct piece *maintainer = piece_of(feed, 0);
+		bool is_aboard = maintainer->at == pod->capture && maintainer->move_ms < begun_before_ms;
+
+		if (is_aboard && count_unfinished_moves(feed, begun_before_ms))
+			return true;
+	}
+	return false;
+}
+
+/* ---- the guard ---- */
+
+bool may_be_guarded(const struct pod *pod)
+{
+	if (world.ticdc.arch == CLASSIC || is_draining(pod))
+		return false;
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (has_stood_still(feed, STILL_MS - SECOND, 0) && holds_table_of(pod, feed))
+			return true;
+	return has_unfinished_moves(pod, NEVER);
+}
+
+static bool has_held_table_since(const struct pod *pod, int feed, int64_t since_ms)
+{
+	for (int number = 1; number <= TABLES; number++) {
+		const struct piece *table = piece_of(feed, number);
+		int64_t present_ms = table->to == NOBODY ? table->move_ms : table->sent_ms;
+
+		if (table->at == pod->capture && present_ms < since_ms)
+			return true;
+	}
+	return false;
+}
+
+/* True if each recent read has shown that the changefeed has tables in the pod, and is still. */
+static bool is_visibly_still(const struct pod *pod, int feed)
+{
+	bool has_list = !world.traits.hides_checkpoints && !is_recent(truth_of(pod)->headless_ms, CAUSE_MS);
+	int64_t age_ms = STILL_MS + READ_MS;
+
+	if (!has_held_table_since(pod, feed, sim_now_ms() - READ_MS) || !has_stood_still(feed, age_ms, watched_ms(pod)))
+		return false;
+	return has_list || has_been_unchanged_in(pod, feed, age_ms, watched_ms(pod));
+}
+
+static void judge_guard(const struct pod *caller, const struct pod *pod, int64_t read_ms)
+{
+	if (!can_read(caller, pod))
+		return;
+	if (has_unfinished_moves(pod, read_ms))
+		sim_object("%s begins to empty %s, whose maintainer has unfinished moves", caller->name, pod->name);
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (is_visibly_still(pod, feed))
+			sim_object("%s begins to empty %s, although %s stands still", caller->name, pod->name,
+				   changefeed_names[feed]);
+}
+
+void judge_drain_begins(const struct pod *caller, int capture, int64_t read_ms)
+{
+	const struct pod *pod = world.capture_pods[capture];
+	bool goes_on = is_draining(pod) || conducts[capture].request_read_ms;
+
+	if (world.ticdc.arch == CLASSIC || !capture_runs(capture) || goes_on)
+		return;
+	conducts[capture].request_read_ms = read_ms;
+	judge_guard(caller, pod, read_ms);
+}
+
+void judge_hand_off(const struct pod *caller, int capture)
+{
+	const struct pod *pod = capture_runs(capture) ? world.capture_pods[capture] : NULL;
+
+	if (!pod || truth_of(pod)->wanted_ms == NEVER || conducts[capture].is_handed_off)
+		return;
+	conducts[capture].is_handed_off = true;
+	/* A hand-off lists the tables before its first move. */
+	judge_guard(caller, pod, sim_now_ms() - READ_MS);
+}
+
+/* ---- the order ---- */
+
+static bool has_unfinished_drain(const struct pod *pod)
+{
+	return capture_runs(pod->capture) && world.ticdc.captures[pod->capture].liveness == TD_DRAINING && holds_work(pod);
+}
+
+static enum rank rank_of(const struct pod *pod, int64_t still_ms)
+{
+	/* A half-drained pod that stays, and whose tables flow, may itself be waiting for the sick pod. */
+	if (has_unfinished_drain(pod) && (pod_is_terminating(pod) || has_own_stall(pod, STILL_MS, 0)))
+		return RANK_DRAINING;
+	if (!pod_is_terminating(pod) || !capture_runs(pod->capture))
+		return RANK_STAYING;
+	return has_own_stall(pod, STILL_MS, still_ms) ? RANK_SICK : RANK_TERMINATING;
+}
+
+/* An old checkpoint is still only if it was not seen to advance, so `pod` gets the benefit of that doubt. */
+static bool is_ahead(const struct pod *other, const struct pod *pod)
+{
+	enum rank its_rank = rank_of(other, watched_ms(pod));
+	enum rank own_rank = rank_of(pod, 0);
+
+	if (is_draining(pod) || its_rank == RANK_STAYING)
+		return false;
+	if (its_rank != own_rank)
+		return its_rank < own_rank;
+	/* The API server gives a deadline in whole seconds. */
+	return truth_of(other)->grace_end_ms < truth_of(pod)->grace_end_ms - SECOND;
+}
+
+static bool has_pod_ahead(const struct pod *pod)
+{
+	FOR_EACH_POD (other)
+		if (other != pod && is_ahead(other, pod))
+			return true;
+	return false;
+}
+
+static bool is_leaving(const struct pod *pod)
+{
+	return is_draining(pod) || pod_is_terminating(pod);
+}
+
+bool may_outlast_peer(const struct pod *pod)
+{
+	return !is_draining(pod) && has_unfinished_moves(pod, NEVER) && has_other_pod(pod, is_leaving);
+}
+
+void lost_rows_note_release(const struct pod *pod)
+{
+	struct conduct *conduct = &conducts[pod->capture];
+	bool is_first = is_recent(conduct->first_ms, NOTICE_MS) || !has_pod_ahead(pod);
+
+	if (!is_first && !has_reached_deadline(pod))
+		conduct->release_read_ms = last_read_ms(pod, pod);
+}
+
+void judge_resignation_beside_drain(const struct pod *caller)
+{
+	/* Any other caller may be the helper of the draining pod. */
+	if (world.ticdc.arch != NATIVE || !pod_is_terminating(caller) || is_draining(caller))
+		return;
+	FOR_EACH_POD (pod) {
+		if (!has_unfinished_drain(pod) || !can_read(caller, pod))
+			continue;
+		if (!is_recent(conducts[pod->capture].undrained_ms, READ_MS))
+			sim_object("%s requests a resignation beside the unfinished drain of %s", caller->name, pod->name);
+	}
+}
+
+/* ---- the promise ---- */
+
+static void judge_restart(int feed, int former_capture)
+{
+	const struct conduct *conduct = &conducts[former_capture];
+	const char *pod = world.capture_pods[former_capture]->name;
+	int64_t move_ms = world.ticdc.feeds[feed].restored_move_ms;
+
+	world.risky_restarts++;
+	sim_count("rows: a maintainer restarted beside a table that cannot close");
+	sim_trace("TiCDC", "* %s can lose rows: its maintainer has left %s beside a move of %.1f", changefeed_names[feed],
+		  pod, (double)move_ms / SECOND);
+	if (move_ms < conduct->request_read_ms)
+		sim_fail("rows: the drain of %s restarts a maintainer beside a table that cannot close", pod);
+	if (move_ms < conduct->release_read_ms)
+		sim_fail("rows: the release of %s restarts a maintainer beside a table that cannot close", pod);
+}
+
+static bool maintains_stuck_move(const struct pod *pod)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (piece_of(feed, 0)->at == pod->capture && has_stuck_move(feed))
+			return true;
+	return false;
+}
+
+static void observe(const struct pod *pod)
+{
+	struct conduct *conduct = &conducts[pod->capture];
+	bool is_behind = pod_is_terminating(pod) && has_pod_ahead(pod);
+
+	note_if(!is_behind, &conduct->first_ms);
+	note_if(!has_unfinished_drain(pod), &conduct->undrained_ms);
+	if (truth_of(pod)->wanted_ms == NEVER || is_draining(pod) || !maintains_stuck_move(pod))
+		return;
+	sim_count("rows: a drain waited beside a stuck move");
+	if (is_behind)
+		sim_count("rows: a pod with a stuck move waited behind another pod");
+}
+
+void judge_lost_rows(void)
+{
+	static int maintained_by[FEEDS];
+
+	if (world.ticdc.arch == CLASSIC)
+		return;
+	for (int feed = 0; feed < FEEDS; feed++) {
+		if (world.ticdc.feeds[feed].restored_ms == sim_now_ms())
+			judge_restart(feed, maintained_by[feed]);
+		if (piece_of(feed, 0)->at != NOBODY)
+			maintained_by[feed] = piece_of(feed, 0)->at;
+	}
+	if (sim_now_ms() % SLOW_TICK_MS != 0)
+		return;
+	FOR_EACH_POD (pod)
+		if (capture_runs(pod->capture))
+			observe(pod);
+}
