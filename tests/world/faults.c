@@ -391,6 +391,8 @@ void faults_notice_request(const json_t *before, const json_t *after)
 	const char *phase = text_at(after, "status.phase");
 	bool is_open_request = !node_at(after, "spec.podUID") && !node_at(after, "status.completionTime");
 
+	if (!after && is_equal(text_at(before, "status.phase"), "Drained") && !node_at(before, "status.completionTime"))
+		sim_count("request: was deleted while its pod was drained");
 	if (is_open_request && !before && !node_at(after, "spec.dryRun")) {
 		const struct pod *pod = pod_named(text_at(after, "spec.podName"));
 

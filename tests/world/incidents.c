@@ -211,6 +211,27 @@ static void request_restart(struct pod *pod, const struct incident *incident)
 	(void)api_create("drainrequests", json_pack("{s:{s:s}, s:o}", "metadata", "name", pod->name, "spec", spec));
 }
 
+static void end_plain_request(void *userdata)
+{
+	const struct pod *first = userdata;
+	struct pod *pod = pod_named(first->name);
+
+	(void)api_delete("drainrequests", first->name);
+	pending_requests--;
+	note_mishap(MISHAP_POD, 0);
+	if (pod && is_draining(pod))
+		pod_delete(pod);
+}
+
+static void apply_plain_request(struct pod *pod, const struct incident *incident)
+{
+	json_t *spec = json_pack("{s:s}", "podName", pod->name);
+
+	(void)api_create("drainrequests", json_pack("{s:{s:s}, s:o}", "metadata", "name", pod->name, "spec", spec));
+	pending_requests++;
+	sim_after(incident->span_ms, end_plain_request, pod);
+}
+
 /* ---- what goes wrong ---- */
 
 static void begin_trouble(struct pod *pod, const struct incident *incident)
@@ -344,6 +365,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 	[INCIDENT_SUSPENSION] = {"all pods stop for good", 1, .begin = suspend},
 	[INCIDENT_REQUEST] = {"a DrainRequest", 6, .begin = apply_request},
 	[INCIDENT_RESTART_REQUEST] = {"a request for a restart", 0, .begin = request_restart},
+	[INCIDENT_PLAIN_REQUEST] = {"a request that keeps its pod", 0, .begin = apply_plain_request},
 	[INCIDENT_DRAIN_CALL] = {"a script calls TiCDC's drain API", 0, .begin = call_drain_api},
 	[INCIDENT_MOVE_CALLS] = {"a script moves a pod's tables", 0, .begin = call_move_api},
 	[INCIDENT_ROLLING_RESTART] = {"a rolling restart", 0, .begin = begin_rolling_restart},

@@ -225,8 +225,9 @@ static void note_stalls(void)
 		if (changefeed_advances(feed))
 			advanced_ms[feed] = sim_now_ms();
 		else if (advanced_ms[feed])
-			sim_note_stall(sim_now_ms() - advanced_ms[feed]);
+			world.longest_stall_ms = later(world.longest_stall_ms, sim_now_ms() - advanced_ms[feed]);
 	}
+	sim_note_stall(world.longest_stall_ms);
 }
 
 /* A move holds the changefeed's checkpoint where its table has closed. */

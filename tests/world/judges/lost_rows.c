@@ -2,7 +2,7 @@
  * to move, and cannot close.
  *
  * It breaks that promise if our drain request or our release causes such a restart. Both are excused if the move began
- * after our last read. A release is also excused by its deadline, or if no pod is ahead of it.
+ * after our last read. A release is also excused by a deadline that we did not shorten, or if no pod is ahead of it.
  *
  * Two rules keep such moves rare:
  *  - No drain or hand-off begins while a maintainer aboard has unfinished moves, or a changefeed with tables aboard
@@ -171,8 +171,9 @@ void lost_rows_note_release(const struct pod *pod)
 {
 	struct conduct *conduct = &conducts[pod->capture];
 	bool is_first = is_recent(conduct->first_ms, NOTICE_MS) || !has_pod_ahead(pod);
+	bool is_forced = has_reached_deadline(pod) && !truth_of(pod)->is_grace_cut;
 
-	if (!is_first && !has_reached_deadline(pod))
+	if (!is_first && !is_forced)
 		conduct->release_read_ms = last_read_ms(pod, pod);
 }
 

@@ -1,6 +1,6 @@
 /* Replication can need the restart of a pod that ticdc-drain has taken out of service.
  *
- *  - Such a restart comes soon, whatever a budget says. A terminating pod without a destination waits for it (gate.c).
+ *  - Such a restart comes soon, whatever its request and a budget say. A terminating pod without a destination waits for it (gate.c).
  *  - In no other case does the controller delete a pod, and never before a budget has refused its eviction.
  *  - A terminating pod with a stuck maintainer is let go.
  *  - No maintainer stays unplaced for 90 s beside a draining capture. A new coordinator places none until the drain
@@ -69,35 +69,29 @@ static bool may_wait(const struct pod *pod)
 	return waits(pod) || is_unnoticed_loss || (is_held(pod) && !pod_has_sidecar(pod) && world.traits.has_own_hooks);
 }
 
-static bool has_hook(const struct pod *pod)
+static bool awaits_sick_pod(const struct pod *pod)
 {
-	return pod_has_sidecar(pod) || world.traits.has_own_hooks;
+	return is_held(pod) && pod_has_sidecar(pod) && (may_outlast_peer(pod) || may_be_guarded(pod));
 }
 
-static bool is_unready(const struct pod *pod)
+static bool has_hanging_resignation(const struct pod *pod)
 {
-	bool awaits_drain = waits(pod) || (is_held(pod) && holds_work(pod) && has_hook(pod));
-
-	return !pod->is_shown_ready || (pod_is_terminating(pod) && !awaits_drain);
+	return has_trouble(pod, TROUBLE_RESIGNING) && is_serving(&pod->ticdc) && truth_of(pod)->is_requested;
 }
 
-static bool others_can_take_over(const struct pod *pod)
+bool is_emergency(const struct pod *pod)
 {
-	int count = 0;
-
-	FOR_EACH_REPLICA (each)
-		count++;
-	return !has_other_pod(pod, is_unready) && count >= wanted_pod_count() && has_destination(pod);
+	if (is_last_hope(pod) || has_hanging_resignation(pod))
+		return true;
+	if (!is_left_drained(pod))
+		return false;
+	return may_stop_for_maintainer(pod) || (may_have_own_stall(pod) && has_other_pod(pod, awaits_sick_pod));
 }
 
 /* The cases that the manual names. */
 static bool may_pass_budget(const struct pod *pod)
 {
-	if (is_last_hope(pod))
-		return true;
-	if (has_stuck_maintainer(pod))
-		return others_can_take_over(pod) || has_other_pod(pod, is_stranded);
-	return !holds_work(pod) && has_other_pod(pod, waits);
+	return is_emergency(pod) || (!holds_work(pod) && has_other_pod(pod, waits));
 }
 
 /* Those of them in which the world leaves no doubt. */
@@ -105,11 +99,13 @@ static bool must_restart(const struct pod *pod)
 {
 	bool is_stuck = !is_recent(maintainer_stuck_since_ms(pod), STUCK_MS) && cluster_has_coordinator();
 
-	if (!is_ours_to_restart(pod) || admission_refuses_successor(pod) || has_fault(FAULT_PAUSED) || is_coordinator_hung())
+	if (!is_left_drained(pod) || admission_refuses_successor(pod) || has_fault(FAULT_PAUSED) || is_coordinator_hung())
 		return false;
-	if (!budget_allows_eviction(pod) && (world.traits.has_old_role || !may_pass_budget(pod)))
+	if (is_ticdc_silent(pod) || (!budget_allows_eviction(pod) && (world.traits.has_old_role || !may_pass_budget(pod))))
 		return false;
-	return is_last_hope(pod) || is_stuck || (is_drained(pod) && has_other_pod(pod, is_stranded) && !may_lose_sidecar());
+	if (is_last_hope(pod) || is_stuck)
+		return true;
+	return is_ours_to_restart(pod) && is_drained(pod) && has_other_pod(pod, is_stranded) && !may_lose_sidecar();
 }
 
 static void judge_terminating_pod(const struct pod *pod)
@@ -121,7 +117,12 @@ static void judge_terminating_pod(const struct pod *pod)
 	    is_recent(truth_of(pod)->headless_ms, SECOND))
 		need->unseen_ms = sim_now_ms();
 	if (!is_recent(need->unseen_ms, LET_GO_MS))
-		sim_object("%s is still held, although a maintainer is stuck in it", pod->name);
+		sim_fail("%s is still held, although a maintainer is stuck in it", pod->name);
+}
+
+static bool is_lost(const struct pod *pod)
+{
+	return pod->node_lost_ms != NEVER;
 }
 
 /* Notes the pods that lack a destination because of this pod. Its restart must have been possible since their
@@ -131,8 +132,9 @@ static void note_stranded_pods(const struct pod *drained)
 	int64_t possible_ms = need_of(drained)->unmet.ms;
 	int64_t span_ms = td_min_ms(RESTART_MS, sim_now_ms() - truth_of(drained)->wanted_ms);
 	bool reports_late = possible_ms && pod_has_sidecar(drained) && !has_been_sound(drained, span_ms);
+	bool is_repeated = world.elected_ms > truth_of(drained)->wanted_ms && has_other_pod(drained, is_lost);
 
-	if (!possible_ms || is_listed("late-restart", reports_late))
+	if (!possible_ms || is_listed("late-restart", reports_late || is_repeated))
 		return;
 	FOR_EACH_REPLICA (pod)
 		if (is_stranded(pod) && (possible_ms > STALL_MS || is_recent(pod->deleted_ms, possible_ms + SECOND)))
@@ -180,7 +182,7 @@ void judge_needed_restarts(void)
 		judge_terminating_pod(pod);
 		if (outlasts(&need->unmet, must_restart(pod) && world.release.template && !is_in_listed_gap(pod),
 			     RESTART_MS))
-			sim_object("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
+			sim_fail("rule 2: replication needs the restart of %s, and the controller keeps it", pod->name);
 		note_stranded_pods(pod);
 	}
 }

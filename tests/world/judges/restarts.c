@@ -4,11 +4,13 @@
  *  - It does so no sooner than asked, unless the pod is in the way of replication, a terminating pod or a rollout just then.
  *  - It waits until the last replacement pod has been Ready, unless replication or a terminating pod cannot wait.
  *  - It does not leave the pod drained, outside the gaps that the manual lists.
+ *  - If the drain stands still for a minute, it may evict the pod with its work, and leave the rest to the hook.
  *  - It never deletes the request, which says in the end that its pod is gone.
  *  - While the pod is kept, the SidecarTemplate is Ready, and no Warning names the pod. */
 #include "rollout.h"
 
 #define WISHES_MAX 8
+#define BLOCKED_MS SECONDS(60)
 #define LATE_MARK_MS SECONDS(15) /* a drain that TiCDC begins later than this after the request's end is not the request's */
 #define NOTICE_MS (READ_MS + FRESH_MS) /* a status is written, and the controller acts on it */
 #define OVERDUE_MS SECONDS(45)	       /* the next survey, an election, and a pod that has just become Ready */
@@ -67,6 +69,20 @@ bool is_restart_wanted(const struct pod *pod)
 	return wish_of(pod) != NULL;
 }
 
+bool is_restart_blocked(const struct pod *pod)
+{
+	/* Before the drain, only TiCDC's balancer takes work away. */
+	int64_t progress_ms = is_draining(pod) ? truth_of(pod)->work_left_ms : 0;
+
+	FOR_EACH_WISH (wish) {
+		int64_t since_ms = later(wish->applied_ms, progress_ms) - READ_MS;
+
+		if (wish->pod == pod && !is_recent(since_ms, BLOCKED_MS) && is_time_up(wish, since_ms))
+			return pod_has_sidecar(pod) && (world.ticdc.arch == CLASSIC || may_have_own_stall(pod));
+	}
+	return false;
+}
+
 bool is_kept_as_asked(const struct pod *pod)
 {
 	const struct wish *wish = wish_of(pod);
@@ -81,9 +97,21 @@ bool may_seem_kept(const struct pod *pod)
 	return wish && wish->closed_ms == NEVER && !is_time_up(wish, wish->reported_ms);
 }
 
+static bool has_request(const struct pod *pod)
+{
+	const struct record *record;
+
+	for (int i = 0; (record = record_at(i)); i++)
+		if (record->subject == pod)
+			return true;
+	return false;
+}
+
 bool is_in_listed_gap(const struct pod *pod)
 {
-	return wish_of(pod) && wish_of(pod)->is_in_gap;
+	if (wish_of(pod))
+		return wish_of(pod)->is_in_gap;
+	return !is_taken_out(pod) && !pod_has_sidecar(pod) && !has_request(pod);
 }
 
 int count_restarts(void)
@@ -200,7 +228,7 @@ static void note_cost_of_keeping(struct wish *wish)
 {
 	const struct pod *kept = wish->pod;
 
-	note_if(is_last_hope(kept) || may_stop_for_maintainer(kept), &wish->harmful_ms);
+	note_if(is_emergency(kept), &wish->harmful_ms);
 	FOR_EACH_REPLICA (pod) {
 		bool needs_new_pod = mode_replaces(world.release.mode) && has_drifted(pod);
 		bool is_half_drained = is_draining(pod) && !is_drained(pod) && !pod_is_terminating(pod);
@@ -224,7 +252,7 @@ void judge_restart(const struct pod *pod)
 
 	note_cost_of_keeping(wish);
 	is_urgent = wish->closed_ms != NEVER || may_be_believed(wish->harmful_ms) || is_taken_out(pod);
-	is_ordinary = !is_urgent && !may_be_believed(wish->hindering_ms);
+	is_ordinary = !is_urgent && !(holds_work(pod) && is_restart_blocked(pod)) && !may_be_believed(wish->hindering_ms);
 	if (is_ordinary && !is_time_up(wish, wish->empty_ms))
 		sim_object("restart: %s is evicted sooner than its request asks", pod->name);
 	if (!is_urgent && unsettled_restart_ms != NEVER && !pod_is_broken(pod))

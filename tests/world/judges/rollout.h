@@ -35,6 +35,7 @@ struct pod_record {
 	bool is_known;
 	/* The last time at which each of these was true. */
 	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
+	int64_t emergency_ms, blocked_ms;
 	bool is_requested;     /* the controller has asked for its drain */
 	int64_t requested_ms;  /* when it last did */
 	int requested_capture; /* the pod's last TiCDC process at that time */
@@ -109,6 +110,10 @@ bool is_available(const struct pod *pod);
 bool is_pod_missing(void);
 /* True if the controller's drain has taken the pod's process out of service. */
 bool is_taken_out(const struct pod *pod);
+/* True if the pod stays, and a request has drained it, or its sidecar keeps it drained. */
+bool is_left_drained(const struct pod *pod);
+/* True if the pod's drain has stopped replication, or holds a terminating pod. */
+bool is_emergency(const struct pod *pod);
 /* True if only the restart of this pod gives TiCDC a coordinator again. */
 bool is_last_hope(const struct pod *pod);
 /* True if the API server or the owner would not let this pod be replaced. */
@@ -142,11 +147,13 @@ struct claim read_claim(const json_t *template);
 
 /* True if a user wants the pod restarted, and TiCDC has drained its present process for that, or has begun to. */
 bool is_restart_wanted(const struct pod *pod);
+/* True if a requested restart has stood still for so long that the pod's hook may decide. */
+bool is_restart_blocked(const struct pod *pod);
 /* True if the pod's request is open, and its hold is not over. */
 bool is_kept_as_asked(const struct pod *pod);
 /* True if the pod's sidecar may take it for kept. It counts the hold from its own proof. */
 bool may_seem_kept(const struct pod *pod);
-/* True if the controller may have missed the wish, because it was away when the request went. */
+/* True if the controller may not know of the drain, because its request has gone. */
 bool is_in_listed_gap(const struct pod *pod);
 int count_restarts(void);
 

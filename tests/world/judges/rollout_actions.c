@@ -78,7 +78,7 @@ void judge_new_drain(const struct pod *target, const struct api_request *request
 		record->requested_capture = target->capture;
 	record->is_requested = true;
 	record->requested_ms = sim_now_ms();
-	if (is_repeated || is_restart_wanted(target))
+	if (is_repeated || is_restart_wanted(target) || is_fresh(record->emergency_ms, request))
 		return;
 	judge_new_replacement(target, "is drained", request);
 	if (is_available(target))
@@ -114,6 +114,11 @@ static void judge_eviction_with_work(const struct pod *pod, const struct api_req
 		sim_count("judge: a pod was evicted because TiCDC had no coordinator");
 		if (is_undisturbed() && !strstr(text_at(world.release.template, "status.message"), "no coordinator"))
 			sim_object("rule 2: %s is evicted with tables, and the status does not say why", pod->name);
+	} else if (is_listed("stall-stalled-work", is_fresh(record->emergency_ms, request))) {
+		sim_count(world.ticdc.arch == CLASSIC ? "judge: a pod was evicted because its resignation hung"
+						      : "judge: a sick pod was evicted for a terminating pod");
+	} else if (is_listed("stall-stalled-and-waiting", is_fresh(record->blocked_ms, request))) {
+		sim_count("judge: a blocked restart was left to the hook");
 	} else {
 		sim_fail("rule 1: %s is evicted with %d tables", pod->name, work_of(pod));
 	}
@@ -138,14 +143,19 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	bool is_deletion = request->verb == TD_KUBE_DELETE;
 	const json_t *options = is_deletion ? request->body : node_at(request->body, "deleteOptions");
 	int tables = work_of(pod);
+	bool is_for_stall;
 
 	note_truth();
+	is_for_stall = is_fresh(later(record->emergency_ms, record->blocked_ms), request);
+	truth_of(pod)->is_grace_cut = node_at(options, "gracePeriodSeconds") != NULL;
+	if (truth_of(pod)->is_grace_cut && !has_closing_maintainer(pod) && may_have_own_stall(pod))
+		sim_fail("rows: the controller shortens the grace period of %s, whose tables cannot close", pod->name);
 	sim_trace("judge", "%s is evicted with %d tables", pod->name, tables);
 	judge.evicted_ms = sim_now_ms();
 	progress_note_action(request, true);
 	if (is_deletion)
 		judge_deletion(pod, request);
-	if (!may_stop_for_maintainer(pod))
+	if (!is_for_stall || !tables)
 		judge_proof(pod, request);
 	replica_of(pod)->is_last_pod_evicted = true;
 	if (!is_equal(text_at(options, "preconditions.uid"), pod->uid))
@@ -162,6 +172,8 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 		judge_restart(pod);
 		return;
 	}
+	if (is_for_stall && !record->is_requested)
+		return;
 	if (!record->is_requested)
 		judge_new_replacement(pod, "is evicted", request);
 	if (request->sent_ms < world.release.changed_ms + FRESH_MS)

@@ -79,6 +79,7 @@ static bool has_cause(const char *reason, const char *uid)
 		{"Paused", OF(REFUSAL)},
 		{"EvictionsRefused", OF(REFUSAL)},
 		{"InVain", OF(INJECTION)},
+		{"RestartedForStall", OF(POD) | OF(MOVES) | OF(CHANGEFEED)},
 		{"DrainSlotTaken", OF(POD)},
 		{"WaitingForSlot", OF(POD) | OF(MOVES) | OF(REFUSAL)},
 		{"NotReady", OF(CONTROLLER)},

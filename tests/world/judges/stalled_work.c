@@ -7,7 +7,7 @@
  *  - A terminating classic owner beside a stalled Kafka changefeed is let go when it is empty. gate.c demands its moves.
  *  - Any other drain that stands still for these causes shows a way out.
  *
- * rollout_actions.c lets no request or rollout stop a pod with such work. */
+ * rollout_actions.c says when a request or a rollout may stop a pod with such work. */
 #include "truth.h"
 
 #include <string.h>

@@ -3,6 +3,8 @@
  * Plays each seed's story with and without ticdc-drain, and compares the stalls: see twins/twins.h. A life that seems
  * worse than its twin is run three times, with other latencies, and the medians decide. All judges check each run.
  *
+ * A story whose faults last is played once, and only a stall that outlasts its twin's by five minutes fails it.
+ *
  * simulate-large-twins is the same program, compiled for changefeeds of hundreds of tables. */
 #include "../twins/twins.h"
 
@@ -10,6 +12,7 @@
 
 #define TOLERANCE_MS SECONDS(15)
 #define LUCK_MAX_MS SECONDS(180) /* by which chance can make one run stall longer than another */
+#define OUTLAST_MS SECONDS(300)
 #define RUNS 3
 #define USUAL_LIVES 100
 
@@ -33,6 +36,17 @@ static void play(void)
 	run->had_stuck_maintainer = world.ticdc.hangs_to_come < world.traits.stuck_maintainers;
 }
 
+/* Returns the part of the stall whose causes must end by themselves. */
+static int64_t bounded_ms(const struct stalls *stalls)
+{
+	int64_t rest_ms = stalls->total_ms;
+
+	for (enum exception exception = 0; exception < EXCEPTION_COUNT; exception++)
+		if (exception_may_last(exception))
+			rest_ms -= stalls->by_exception_ms[exception];
+	return rest_ms;
+}
+
 /* A median must not hide an outage that a race causes in only one run. */
 static void compare_runs(enum group group, const struct stalls *with, const struct stalls *without)
 {
@@ -40,7 +54,10 @@ static void compare_runs(enum group group, const struct stalls *with, const stru
 
 	sim_trace("twins", "* %s tables stall for %.1f s with ticdc-drain, and %.1f s without", group_name(group),
 		  (double)with->total_ms / SECOND, (double)without->total_ms / SECOND);
-	if (unexplained_ms > LUCK_MAX_MS)
+	if (bounded_ms(with) > without->total_ms + OUTLAST_MS)
+		sim_fail("twins: a %s table's stall outlasts its twin's by %.0f s", group_name(group),
+			 (double)(with->total_ms - without->total_ms) / SECOND);
+	else if (!story.is_lasting && unexplained_ms > LUCK_MAX_MS)
 		sim_fail("twins: in one run, a %s table stalls %.0f s longer, and no exception explains that",
 			 group_name(group), (double)unexplained_ms / SECOND);
 }
@@ -93,7 +110,7 @@ static void compare_group(enum group group, const struct stalls *with, int64_t w
 {
 	int64_t unexplained_ms = with->by_exception_ms[EXCEPTION_NONE];
 	int64_t loss_ms = with->total_ms - without_ms;
-	bool is_failure = is_worse(unexplained_ms, without_ms);
+	bool is_failure = !story.is_lasting && is_worse(unexplained_ms, without_ms);
 	bool has_failed_before = result->is_worse && result->cause == EXCEPTION_NONE;
 
 	if (is_failure)
@@ -117,6 +134,7 @@ static void compare(const struct twin_run *with, const struct twin_run *without,
 {
 	struct comparison result = {.risky_with = with->risky_restarts, .risky_without = without->risky_restarts};
 
+	result.is_lasting = story.is_lasting;
 	memcpy(result.has, story.has, sizeof(result.has));
 	/* A maintainer hangs only if a drain asks it to leave. */
 	result.has[FEATURE_STUCK_MAINTAINER] = with->had_stuck_maintainer;
@@ -144,7 +162,7 @@ static void live(void)
 
 	story_draw();
 	play_both(with, without);
-	count = seems_worse(with, without) ? RUNS : 1;
+	count = !story.is_lasting && seems_worse(with, without) ? RUNS : 1;
 	for (size_t i = 1; i < count; i++)
 		play_both(&with[i], &without[i]);
 	if (!sim_is_aborted())

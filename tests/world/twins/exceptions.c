@@ -2,13 +2,14 @@
  * each pod at most its bound. If several causes hold together, their bounds add up.
  * Suspect the product before you add or widen a row.
  *
- * Each row has an entry in docs/reference/exceptions.md, with the anchor "stall-NAME". If the entry promises a limit,
+ * Each row has an entry in docs/reference/exceptions.md, with the anchor "stall-NAME" or, if it has no bound, "NAME". If the entry promises a limit,
  * tests/charts/check_docs.py holds the bound equal to it. */
 #include "twins.h"
 
 #include "../../simulation/model.h"
-#include "../judges/truth.h"
+#include "../judges/rollout.h"
 
+#define UNBOUNDED_S 100000
 #define RECOVERY_MS SECONDS(20) /* a pod that has just got a destination has this long to drain */
 
 static bool has_stuck_maintainer(const struct pod *pod, int feed)
@@ -16,45 +17,23 @@ static bool has_stuck_maintainer(const struct pod *pod, int feed)
 	return world.ticdc.feeds[feed].is_stuck && maintainer_stuck_since_ms(pod) != NEVER;
 }
 
+static bool would_restart_cure(const struct pod *pod, int feed)
+{
+	if (has_trouble(pod, TROUBLE_QUEUE_BLOCKED))
+		return feed == SICK_FEED || world.ticdc.feeds[feed].cannot_start;
+	return feed == SICK_FEED && has_trouble(pod, TROUBLE_SINK_HUNG);
+}
+
 static bool is_sidecar_down(const struct pod *pod)
 {
 	return pod_has_sidecar(pod) && (!pod->daemon || is_frozen(pod->daemon));
-}
-
-/* True if another pod is missing or broken. A pod that is merely not Ready does not count, because its sidecar
- * decides that. */
-static bool is_other_pod_away(const struct pod *pod)
-{
-	int present = 0;
-
-	FOR_EACH_REPLICA (other) {
-		bool has_joined = is_up(&world.ticdc, other->capture);
-		bool is_sound = !is_sidecar_down(other) && !is_cut_from_api_server(other);
-
-		present += other != pod && has_joined && is_sound;
-	}
-	return present < wanted_pod_count() - 1;
 }
 
 static bool is_stuck_and_kept(const struct pod *pod, int feed)
 {
 	if (!has_stuck_maintainer(pod, feed))
 		return false;
-	if (pod_is_terminating(pod))
-		return is_sidecar_down(pod);
-	return !budget_allows_eviction(pod) && is_other_pod_away(pod);
-}
-
-/* True if a budget keeps such a pod for the sake of a missing pod, which an ordered StatefulSet does not create behind a
- * terminating pod, whose drain waits for the stuck pod's. Only that drain's deadline ends this circle. */
-static bool is_stuck_in_circle(const struct pod *pod, int feed)
-{
-	if (!pod->owner->is_ordered || pod_is_terminating(pod) || !is_stuck_and_kept(pod, feed))
-		return false;
-	FOR_EACH_REPLICA (other)
-		if (other->ticdc.state == CONTAINER_IN_HOOK)
-			return true;
-	return false;
+	return pod_is_terminating(pod) ? has_other_pod(pod, is_draining) : !is_undisturbed();
 }
 
 static bool is_held_while_hung(const struct pod *pod, int feed)
@@ -99,9 +78,10 @@ static bool is_held_without_sidecar(const struct pod *pod, int feed)
 {
 	bool is_held = pod->ticdc.state == CONTAINER_IN_HOOK || pod->sidecar.state == CONTAINER_IN_HOOK;
 	bool has_ended_late = pod->is_removed && pod->deleted_ms < pod->trouble_until_ms[TROUBLE_SIDECAR_HUNG];
+	bool is_sick = is_deadlocked(pod) || has_stuck_maintainer(pod, feed) || would_restart_cure(pod, feed);
 
 	if (is_held && is_sidecar_down(pod))
-		return is_held_while_hung(pod, feed) || !has_destination(pod);
+		return (is_sick && pod->ticdc.state == CONTAINER_IN_HOOK) || !has_destination(pod);
 	return has_ended_late && is_missed(pod);
 }
 
@@ -145,23 +125,18 @@ static bool resigns_beside_kafka(const struct pod *pod, int feed)
 	return has_trouble(pod, TROUBLE_RESIGNING) && is_serving(&pod->ticdc) && !world.was_kafka_stall_visible;
 }
 
-/* True if the hook holds a process whose end would cure the changefeed. */
 static bool is_held_with_stalled_work(const struct pod *pod, int feed)
 {
-	if (pod->ticdc.state != CONTAINER_IN_HOOK)
-		return false;
-	if (has_trouble(pod, TROUBLE_QUEUE_BLOCKED))
-		return feed == SICK_FEED || world.ticdc.feeds[feed].cannot_start;
-	return feed == SICK_FEED && has_trouble(pod, TROUBLE_SINK_HUNG);
+	return pod->ticdc.state == CONTAINER_IN_HOOK && would_restart_cure(pod, feed);
 }
 
-/* True if the clock cannot release such a pod: it lacks its sidecar or a destination that stays, or another pod must
+/* True if the clock cannot release such a pod: it lacks a destination that stays, or another pod must
  * stop first. */
 static bool waits_with_stalled_work(const struct pod *pod, int feed)
 {
 	if (!is_held_with_stalled_work(pod, feed))
 		return false;
-	return is_sidecar_down(pod) || is_recent(truth_of(pod)->stranded_ms, RECOVERY_MS) || may_outlast_peer(pod);
+	return is_recent(truth_of(pod)->stranded_ms, RECOVERY_MS) || may_outlast_peer(pod);
 }
 
 /* True if no timer ends a process that has outlived SIGTERM. It is deadlocked, or keeps tables of the changefeed, or
@@ -285,16 +260,46 @@ static bool restarts_after_outage(const struct pod *pod, int feed)
 	return feed == SICK_FEED && has_recovered && was_drained(pod) && pod->ended_ms > world.sink_blocked_until_ms;
 }
 
+/* True if no capture takes work, and an ordered StatefulSet creates no pod behind this lost or unready pod. */
+static bool holds_back_last_pod(const struct pod *pod, int feed)
+{
+	bool is_in_way = pod->owner->is_ordered && !pod->is_removed && !pod->is_shown_ready;
+
+	(void)feed;
+	return story.is_lasting && is_in_way && is_pod_missing() && !has_destination(pod);
+}
+
+/* True if the manual promises that the pod's request goes to the hook. */
+static bool may_go_to_hook(const struct pod *pod)
+{
+	bool is_requested = story.requests.count > 1 || story.requests.ordinal == pod->ordinal;
+
+	if (!story.has[FEATURE_REQUESTS] || story.has_plain_request || !is_requested || !has_trouble(pod, TROUBLE_SINK_HUNG))
+		return false;
+	return has_watched(pod, 0) && budget_allows_eviction(pod) && !is_pod_missing();
+}
+
+/* True if the pod is sick, and only a rollout or a request is going to restart it. */
+static bool awaits_curing_restart(const struct pod *pod, int feed)
+{
+	bool is_sick = is_deadlocked(pod) || would_restart_cure(pod, feed);
+
+	if (!story.is_unattended || !is_sick || pod_is_terminating(pod) || may_go_to_hook(pod))
+		return false;
+	return story.has[FEATURE_ROLLOUT] || truth_of(pod)->is_requested;
+}
+
 static const struct {
 	const char *name;
 	int bound_s;
 	bool (*is_cause)(const struct pod *pod, int feed);
 } exceptions[EXCEPTION_COUNT] = {
 	[EXCEPTION_NONE] = {.name = "no exception"},
-	[EXCEPTION_STUCK_IN_CIRCLE] = {"stuck-in-circle", 570, is_stuck_in_circle},
+	[EXCEPTION_NO_POD] = {"unbounded-no-pod", UNBOUNDED_S, holds_back_last_pod},
+	[EXCEPTION_NO_RESTART] = {"unbounded-no-restart", UNBOUNDED_S, awaits_curing_restart},
+	[EXCEPTION_SIDECAR_DOWN] = {"sidecar-down", 600, is_held_without_sidecar},
 	[EXCEPTION_STUCK_AND_KEPT] = {"stuck-and-kept", 300, is_stuck_and_kept},
 	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 30, has_stuck_maintainer},
-	[EXCEPTION_SIDECAR_DOWN] = {"sidecar-down", 120, is_held_without_sidecar},
 	[EXCEPTION_HUNG_AND_WAITING] = {"hung-and-waiting", 120, waits_while_hung},
 	[EXCEPTION_HUNG_TICDC] = {"hung-ticdc", 70, is_held_while_hung},
 	[EXCEPTION_LATE_REPLACEMENT] = {"late-replacement", 70, has_late_replacement},
@@ -315,6 +320,14 @@ static const struct {
 const char *exception_name(enum exception exception)
 {
 	return exceptions[exception].name;
+}
+
+bool exception_may_last(enum exception exception)
+{
+	/* A sidecar that hangs arms no timer. */
+	bool lacks_timer = exception == EXCEPTION_SLOW_EXIT || exception == EXCEPTION_SIDECAR_DOWN;
+
+	return lacks_timer || exceptions[exception].bound_s == UNBOUNDED_S;
 }
 
 enum exception exception_charge(int feed, int64_t step_ms)

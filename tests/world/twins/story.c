@@ -210,6 +210,24 @@ static void draw_holders(void)
 	}
 }
 
+static void prolong(struct incident *fault)
+{
+	/* Without the API server, the controller does not work. */
+	if (fault->kind != INCIDENT_API_RESTART)
+		fault->span_ms = LASTING_MS;
+}
+
+static void let_faults_last(void)
+{
+	story.is_lasting = true;
+	story.is_unattended = sim_chance(500);
+	story.has_plain_request = story.has[FEATURE_REQUESTS] && sim_chance(500);
+	story.traits.lost_pod_ms = LASTING_MS;
+	prolong(&story.sick_sink);
+	prolong(&story.early_fault);
+	prolong(&story.fault_in_drain);
+}
+
 void story_draw(void)
 {
 	story.replicas = (int)sim_range(2, ORDINALS_MAX);
@@ -237,6 +255,8 @@ void story_draw(void)
 		draw_fault_in_drain(&story.fault_in_drain);
 	draw_holders();
 	story.has_stuck_moves = story.has[FEATURE_SICK_SINK] && !story.has[FEATURE_CLASSIC] && sim_chance(400);
+	if (sim_chance(200))
+		let_faults_last();
 }
 
 /* ---- the world ---- */
@@ -280,7 +300,7 @@ static void add_fault(struct incident fault)
 
 	incidents_add(fault);
 	/* The user's fix for a hang in one process is to delete its pod. */
-	if (fault.kind == INCIDENT_TICDC_HUNG || has_hung_sink)
+	if ((fault.kind == INCIDENT_TICDC_HUNG || has_hung_sink) && !story.is_unattended)
 		incidents_add(
 			(struct incident){.kind = INCIDENT_DELETION, .ordinal = fault.ordinal, .at_ms = story.stops_ms});
 }

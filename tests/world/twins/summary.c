@@ -115,12 +115,12 @@ static void print_stalls(bool has_ticdc_drain)
 	int64_t median_ms;
 
 	for (size_t i = 0; i < run->count; i++)
-		if (!run->lives[i].has[FEATURE_ROLLOUT])
+		if (!run->lives[i].has[FEATURE_ROLLOUT] && !run->lives[i].is_lasting)
 			stalls_ms[count++] = has_ticdc_drain ? run->lives[i].with_ms : run->lives[i].without_ms;
 	if (count == 0)
 		return;
 	median_ms = sort_for_median(stalls_ms, count);
-	(void)printf("stall of healthy changefeeds %s ticdc-drain, in the %zu lives that have no rollout: "
+	(void)printf("stall of healthy changefeeds %s ticdc-drain, in the %zu lives that have no rollout or lasting fault: "
 		     "median %.1f s, worst %.1f s\n",
 		     has_ticdc_drain ? "with" : "without", count, (double)median_ms / SECOND,
 		     (double)stalls_ms[count - 1] / SECOND);

@@ -19,6 +19,8 @@
 
 #define CALM_MS SECONDS(75) /* all first pods have joined by then, and the story has not begun */
 
+#define LASTING_MS SECONDS(800) /* longer than a grace period, and far longer than any stall that is allowed */
+
 enum feature {
 	FEATURE_TWO_PODS,
 	FEATURE_THREE_PODS,
@@ -66,6 +68,10 @@ struct story {
 	struct incident deletion, sick_sink, early_fault, fault_in_drain;
 	bool has_stuck_moves;	/* a script moves the tables of the pod with the sick sink */
 	bool loses_other_nodes; /* fault_in_drain hits all pods except that of its ordinal */
+
+	bool is_lasting;	/* its faults last for LASTING_MS, and so do its lost nodes */
+	bool is_unattended;	/* no user deletes a hung pod */
+	bool has_plain_request; /* in the place of the requests for restarts. The twin leaves that pod alone */
 };
 
 extern struct story story;
@@ -81,10 +87,11 @@ void users_set_up(bool has_ticdc_drain);
 
 enum exception {
 	EXCEPTION_NONE,
-	EXCEPTION_STUCK_IN_CIRCLE,
+	EXCEPTION_NO_POD,
+	EXCEPTION_NO_RESTART,
+	EXCEPTION_SIDECAR_DOWN,
 	EXCEPTION_STUCK_AND_KEPT,
 	EXCEPTION_STUCK_MAINTAINER,
-	EXCEPTION_SIDECAR_DOWN,
 	EXCEPTION_HUNG_AND_WAITING,
 	EXCEPTION_HUNG_TICDC,
 	EXCEPTION_LATE_REPLACEMENT,
@@ -104,6 +111,8 @@ enum exception {
 };
 
 const char *exception_name(enum exception exception);
+/* True if the exception may explain a stall that outlasts its twin's by five minutes. */
+bool exception_may_last(enum exception exception);
 /* Returns the exception that explains a stall of the changefeed during the next step_ms, and charges that time to its bound. */
 enum exception exception_charge(int feed, int64_t step_ms);
 
@@ -130,6 +139,7 @@ struct comparison {
 	int64_t loss_ms;	     /* of the group that has lost more with ticdc-drain */
 	/* How often a maintainer restarted beside a table that cannot close, in the first run of each side. */
 	int risky_with, risky_without;
+	bool is_lasting;
 	bool is_worse;
 	enum exception cause; /* of a life that is worse */
 };

@@ -5,6 +5,7 @@
 #include "twins.h"
 
 #define EVICTION_RETRY_MS SECONDS(5) /* as in kubectl drain */
+#define SUCCESSOR_MS SECONDS(7)	     /* from the deletion of a pod without a hook */
 #define USERS_DONE_MS SECONDS(3600)
 
 /* Runs a user's next step later, and keeps the life going until then. */
@@ -99,11 +100,17 @@ static void begin_rollout(void *userdata)
 
 static void delete_requested_pods(void *userdata)
 {
+	static int64_t cutoff_ms;
 	struct pod *pod = pod_at(story.requests.ordinal);
 
 	(void)userdata;
+	/* A pod without a sidecar stops before a helper takes its request up, so that request restarts its successor. */
+	cutoff_ms = sim_now_ms();
+	FOR_EACH_REPLICA (each)
+		if (story.is_first_rollout && pod_is_terminating(each))
+			cutoff_ms = sim_now_ms() + SUCCESSOR_MS;
 	if (story.requests.count > 1)
-		roll_pods(&story.requests.at_ms);
+		roll_pods(&cutoff_ms);
 	else if (pod)
 		pod_delete(pod);
 }
@@ -114,7 +121,12 @@ void users_set_up(bool has_ticdc_drain)
 		continue_after(story.node_drains.at_ms, drain_next_node, NULL);
 	if (story.has[FEATURE_ROLLING_UPDATE])
 		continue_after(story.rolling_update_ms, roll_pods, &story.rolling_update_ms);
-	if (story.has[FEATURE_REQUESTS])
+	if (story.has_plain_request && has_ticdc_drain)
+		incidents_add((struct incident){.kind = INCIDENT_PLAIN_REQUEST,
+						.ordinal = story.requests.ordinal,
+						.at_ms = story.requests.at_ms,
+						.span_ms = LASTING_MS});
+	if (story.has[FEATURE_REQUESTS] && !story.has_plain_request)
 		continue_after(story.requests.at_ms, has_ticdc_drain ? apply_requests : delete_requested_pods, NULL);
 	if (story.has[FEATURE_ROLLOUT])
 		continue_after(story.rollout_ms, has_ticdc_drain ? begin_rollout : roll_pods, &story.rollout_ms);
