@@ -65,7 +65,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "slow_start": {"ms"},  # processes that start while this is on are silent for so long, in place of Durations.silence_ms
     "broker_linger": {"ms"},
     "belief_empty": set(),
-    "freeze": {"work", "mode"},  # default: all; work: maintainers or dispatchers
+    "freeze": {"work", "mode"},  # default: all but the new architecture's balance of tables; work: maintainers or dispatchers
     "dest_dies_mid_move": {"work", "phase"},  # maintainers or dispatchers; after_stop (default) or before_stop
     "flow_back": {"ms"},
     "basic_placement": {"work"},  # on unless enabled is false; work: of maintainers only

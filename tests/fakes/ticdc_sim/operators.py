@@ -47,6 +47,7 @@ class SpanOperator:
             self.reported_ms = min(self.reported_ms, self._redo_log.position_ms(self.reported_ms))
         self.finished = False
         self.stopped = self.kind == "add"
+        self.balances = False  # TiCDC has begun it to even the load
         self.unrelated = False  # somebody else's, see incidents.py
         if self.stopped:
             span.node = self.destination

@@ -101,7 +101,7 @@ def give_first_tables(cluster, capture):
     spans = [(cf, span) for cf in cluster.movable() for span in cf.spans.values()
              if span.node not in ("", capture.id) and span.key not in cluster.span_operators]
     for changefeed, span in spans[::len(nodes)][:_FIRST_TABLES]:
-        cluster.move_span(changefeed, span, capture)
+        _rebalance(cluster, changefeed, span, capture)
 
 
 def refill(cluster, capture):
@@ -115,7 +115,7 @@ def refill(cluster, capture):
     for changefeed in cluster.movable():
         settled = [s for s in changefeed.spans.values() if s.node not in ("", capture.id) and s.key not in cluster.span_operators]
         for span in settled[:len(changefeed.spans) // nodes]:
-            cluster.move_span(changefeed, span, capture)
+            _rebalance(cluster, changefeed, span, capture)
 
 
 def _balance_mode(cluster, changefeed, spans):
@@ -130,7 +130,7 @@ def _balance_mode(cluster, changefeed, spans):
             if load[span.node] > floor:
                 load[span.node] -= 1
                 load[node.id] += 1
-                cluster.move_span(changefeed, span, node)
+                _rebalance(cluster, changefeed, span, node)
 
 
 def balance_maintainers(cluster):
@@ -149,6 +149,10 @@ def balance_maintainers(cluster):
             load[changefeed.maintainer] -= 1
             load[poorest.id] += 1
             cluster.move_maintainer(changefeed, poorest)
+
+
+def _rebalance(cluster, changefeed, span, destination):
+    cluster.move_span(changefeed, span, destination).balances = True
 
 
 def _load(cluster, changefeed):
