@@ -450,12 +450,22 @@ static void serve(struct core_world *w, struct pod *pod, struct call *call)
 	}
 }
 
+static bool has_failed_since(const struct pod *pod, int64_t since_ms)
+{
+	for (int kind = 0; kind < TD_REQUEST_COUNT; kind++)
+		if (pod->core.polls[kind].failed_ms >= since_ms)
+			return true;
+	return false;
+}
+
 static void ask(struct core_world *w, struct pod *pod, const struct td_request *question)
 {
 	struct call *call = &pod->calls[question->kind];
 	int64_t takes_ms = rng_range(&w->rng, 5, w->latency_ms);
+	/* A failure can change the route, and the core then gives up a list that hangs on the old route. */
+	bool is_rerouted = question->kind == TD_REQUEST_CHECKPOINTS && has_failed_since(pod, call->asked_ms);
 
-	if (call->under_way && w->now_ms - call->asked_ms < 3000 && pod->anew_ms < call->asked_ms)
+	if (call->under_way && !is_rerouted && w->now_ms - call->asked_ms < 3000 && pod->anew_ms < call->asked_ms)
 		judge_object(w, "two questions of a kind are under way");
 	if (is_on(w, FAULT_LATE, index_of(w, pod)))
 		takes_ms = rng_range(&w->rng, 5, 9000);

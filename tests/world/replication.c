@@ -148,7 +148,9 @@ void replication_hold_tables(void)
 			struct piece *table = piece_of(feed, number);
 			bool is_unscheduled = world.ticdc.feeds[feed].cannot_start || awaits_scan(table->at, feed);
 
-			table->cannot_close = table->at != NOBODY && cannot_flush(table->at, feed);
+			/* After its process has ended, a stuck move waits until TiCDC drops that capture (OnNodeRemove). */
+			if (table->at == NOBODY || capture_runs(table->at))
+				table->cannot_close = table->at != NOBODY && cannot_flush(table->at, feed);
 			table->is_held = table->cannot_close || (table->at != NOBODY && is_unscheduled);
 		}
 	}

@@ -276,7 +276,8 @@ static bool is_release_due(const struct pod *pod)
 		return false;
 	if (holds_any(pod, is_surely_stalled_here) || has_fallen_behind(state->lowest_watched_lag_ms, STALLED_MS))
 		return true;
-	if (!can_list_checkpoints())
+	/* waiting.c bounds the wait beside conflicting versions. */
+	if (!can_list_checkpoints() || cluster_has_version_conflict())
 		return false;
 	if (may_be_guarded(pod))
 		return is_only_stop && holds_any(pod, is_surely_stalled);
