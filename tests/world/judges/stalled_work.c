@@ -449,7 +449,7 @@ static void judge_readiness(const struct pod *pod)
 	bool is_due = follows_stall && has_joined && has_watched(pod, 0) && has_nothing_to_catch_up(pod);
 
 	note_if(!is_due, &state_of(pod)->starting_ms);
-	if (!is_recent(state_of(pod)->starting_ms, READY_MS))
+	if (!is_recent(later(state_of(pod)->starting_ms, pod->created_ms), READY_MS))
 		sim_object("%s is not Ready, although its predecessor was released for the same stall", pod->name);
 }
 
