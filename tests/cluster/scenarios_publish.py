@@ -20,6 +20,19 @@ DRY_RUN, ROLLOUT, DELETION, REMOVAL = guide.all_blocks("README.md")
 BUDGET, = guide.blocks()["A disruption budget"]
 
 
+class OperatorWorld(World):
+    """The pods have the names, the labels and the port that TiDB Operator v1 gives them."""
+
+    def __init__(self, name):
+        labels = {"app.kubernetes.io/name": "tidb-cluster", "app.kubernetes.io/managed-by": "tidb-operator",
+                  "app.kubernetes.io/instance": "basic"}
+        super().__init__(name, pods=2, install_with=None, start=False, labels=labels, port=8301,
+                         ticdc={"ports": [{"name": "ticdc", "containerPort": 8301}]})
+
+    def bare_statefulset(self, replicas):
+        return {**super().bare_statefulset(replicas), "metadata": {"name": "basic-ticdc"}}
+
+
 def run_readme(address, namespace, *blocks):
     """Runs blocks of README.md as they are written, in one shell outside the checkout. Returns what they print."""
     # The option -e alone would overlook a failure in the middle of a chain of &&.
@@ -97,11 +110,11 @@ def install_repeat_upgrade_drain(world):
     expect_recommended_state(world)
 
     # The rollout has replaced the highest ordinal first, and has then drained the other pod into it.
-    pod = world.pod("ticdc-1")
+    pod = world.pod("basic-ticdc-1")
     assert world.capture(pod)["truth"]["dispatchers"] > 0
     began = time.time()
     printed = run_readme(address, world.namespace, DELETION)
-    assert re.search(rf"(?m)^ticdc-1-{pod['metadata']['uid'][:8]} .* Drained ", printed), printed
+    assert re.search(rf"(?m)^basic-ticdc-1-{pod['metadata']['uid'][:8]} .* Drained ", printed), printed
     world.wait_stopped(pod)
     report = world.row("kubectl delete pod", pod, began, grace=600)
     assert (report["phase"], report["reason"]) == ("Drained", "ProvenEmpty"), report
@@ -115,7 +128,7 @@ def install_repeat_upgrade_drain(world):
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=250)
 def scenario_publish(name):
     """The same commands install, change nothing when they are repeated, and upgrade. No pod stops with work."""
-    with World(name, pods=2, install_with=None, start=False) as world:
+    with OperatorWorld(name) as world:
         install_repeat_upgrade_drain(world)
         return world.finish()
 
