@@ -381,7 +381,10 @@ static void judge_guarded_drain(const struct pod *pod, struct stalled_pod *state
 
 static bool has_stopped_beside_stall(const struct pod *pod)
 {
-	return memchr(state_of(pod)->stopped_beside, true, FEEDS) && truth_of(pod)->ending.held_work;
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (state_of(pod)->stopped_beside[feed])
+			return truth_of(pod)->ending.held_work;
+	return false;
 }
 
 void judge_report_of_stalled_work(const struct pod *pod, const json_t *status)
