@@ -289,7 +289,9 @@ static struct td_core_snapshot recall(const struct entry *entry,
 	    strcmp(drain->process, entry->ended_capture) == 0)
 		return memory;
 	memcpy(memory.capture, drain->process, sizeof(memory.capture));
-	memory.is_marked = td_work_counts_nonzero(&drain->initial);
+	/* A drain that the guard withholds has numbers, too, and must not count as begun. */
+	memory.is_marked =
+		(drain->is_moving || drain->is_drained) && td_work_counts_nonzero(&drain->initial);
 	memory.initial = drain->initial;
 	return memory;
 }
