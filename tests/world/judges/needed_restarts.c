@@ -105,6 +105,8 @@ static bool must_restart(const struct pod *pod)
 		return false;
 	if (is_last_hope(pod) || is_stuck)
 		return true;
+	if (is_listed("late-restart", pod_has_sidecar(pod) && !has_been_sound(pod, 0)))
+		return false;
 	return is_ours_to_restart(pod) && is_drained(pod) && has_other_pod(pod, is_stranded) && !may_lose_sidecar();
 }
 

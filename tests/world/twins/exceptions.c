@@ -188,10 +188,12 @@ static bool was_unready_when_lost(const struct pod *pod, int feed)
 	return !pod->is_shown_ready && pod->ready_since_ms <= pod->node_lost_ms && is_missed(pod);
 }
 
-/* True if `other` was drained, and its TiCDC still ran when the pod was deleted. */
+/* True if `other` was drained or held in its hook, and its TiCDC still ran when the pod was deleted. */
 static bool was_drained_beside(const struct pod *other, const struct pod *pod)
 {
-	return was_drained(other) && other->created_ms < pod->deleted_ms && pod->deleted_ms < other->ended_ms;
+	bool was_held = other->deleted_ms < pod->deleted_ms && pod->deleted_ms < truth_of(other)->released_ms;
+
+	return (was_drained(other) || was_held) && other->created_ms < pod->deleted_ms && pod->deleted_ms < other->ended_ms;
 }
 
 /* True if no capture runs, because this pod could not wait for the replacement of a drained pod: it had no sidecar, or an
