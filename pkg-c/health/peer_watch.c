@@ -1,5 +1,6 @@
-/* A capture may be still until its first read has ended. If that read fails, the capture does not
- * count as still, or two pods that cannot reach each other would wait for each other. */
+/* A capture may be still until its first read has ended, and while its reads hang. Other failures,
+ * and a hang that outlasts the stop of a sick pod, do not count. Otherwise two pods that cannot
+ * reach each other would wait for each other. */
 #include "health/peer_watch.h"
 
 #include "base/memory.h"
@@ -14,6 +15,8 @@ struct td_watched_peer {
 	int64_t wanted_ms;
 	struct td_ticdc_call *call;
 
+	/* Runs from the start of a read until a read ends without a timeout. */
+	struct td_streak silence;
 	/* True once a read has succeeded or failed. */
 	bool has_result;
 	bool is_empty;
@@ -72,6 +75,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 
 	peer->call = NULL;
 	peer->has_result = true;
+	td_streak_update(&peer->silence, err->code == TD_ERR_TIMEOUT, td_loop_now_ms(peer->loop));
 	peer->is_empty = err->code == TD_OK && !td_work_counts_nonzero(&load->counts);
 	peer->is_caught_up = err->code == TD_OK && is_caught_up(load, td_loop_wall_ms(peer->loop));
 	if (err->code == TD_OK)
@@ -92,8 +96,18 @@ void td_peer_watch_read(struct td_peer_watch *watch, const char *capture, const 
 		watch->first = peer;
 	}
 	peer->wanted_ms = td_loop_now_ms(context->loop);
+	td_streak_update(&peer->silence, true, peer->wanted_ms);
 	if (!peer->call)
 		peer->call = td_ticdc_get_load(context->ticdc, &endpoint, capture, on_load, peer);
+}
+
+/* True if the capture hangs, and its pod may yet be stopped for that. */
+static bool has_just_hung(const struct td_watched_peer *peer)
+{
+	int64_t silent_ms = td_loop_now_ms(peer->loop) - peer->silence.since_ms;
+
+	return peer->silence.is_running && silent_ms >= TD_REPLICATING_MS &&
+	       silent_ms < TD_SICK_POD_STOPS_MS;
 }
 
 void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_drain_watch *drain,
@@ -105,7 +119,7 @@ void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_dra
 	probed->is_empty = peer && peer->is_empty;
 	probed->is_caught_up = false;
 	probed->may_be_still = true;
-	if (!peer || !peer->has_result)
+	if (!peer || !peer->has_result || has_just_hung(peer))
 		return;
 	td_drain_watch_judge_own(drain, &peer->own, &stall);
 	probed->may_be_still = stall.changefeed[0];

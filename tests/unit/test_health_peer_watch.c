@@ -140,6 +140,29 @@ static void the_end_of_the_watch_cancels_its_reads(void **state)
 	assert_null(strstr(td_buf_str(&test.peer->log), "GET /status"));
 }
 
+static void keep_reading(int64_t span_ms)
+{
+	for (int64_t passed_ms = 0; passed_ms < span_ms; passed_ms += 1000)
+		read_metrics();
+}
+
+static void a_hung_capture_may_be_still_until_its_pod_has_had_time_to_stop(void **state)
+{
+	(void)state;
+	set_metrics(2, 0);
+	read_metrics();
+	test.rules[0].status = 0;
+	keep_reading(5000);
+	assert_false(report().may_be_still);
+	keep_reading(10000);
+	assert_true(report().may_be_still);
+	assert_false(report().is_caught_up);
+	keep_reading(100000);
+	assert_true(report().may_be_still);
+	keep_reading(10000);
+	assert_false(report().may_be_still);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -149,6 +172,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(an_unreadable_capture_is_neither_still_nor_empty, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_empty_capture_is_forgotten_after_a_gap, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_end_of_the_watch_cancels_its_reads, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_hung_capture_may_be_still_until_its_pod_has_had_time_to_stop, setup,
+						teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
