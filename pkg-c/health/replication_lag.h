@@ -6,9 +6,8 @@
  * A changefeed that was lagging even before the old pod terminated is ignored, unless that pod
  * stopped because the changefeed's maintainer was stuck.
  *
- * If the old pod was released for a stall, a changefeed whose checkpoint stays unchanged is
- * ignored, too. The sick pod may come later in the rolling restart, and waiting would put off its
- * cure.
+ * If a pod was released for a stall, or a sick pod awaits its restart, a changefeed whose
+ * checkpoint stays unchanged is ignored, too. Waiting would put off the sick pod's cure.
  *
  * With a slow sink or a wrong clock, the lag never gets below the limit. So the wait also ends when
  * the changefeeds stop catching up. This is measured in "laps": a lap that begins at 12:00 ends
@@ -29,7 +28,7 @@ struct td_replication_lag {
 	/* True if the stuck maintainer's pod has yet to be restarted. A budget may put that off
 	 * until this pod is Ready, so this pod must not wait for the changefeed meanwhile. */
 	bool stuck_pod_stays;
-	/* True if the previous pod was released for a stall. */
+	/* True if a pod was released for a stall, or a sick pod awaits its restart. */
 	bool follows_stall;
 	/* A changefeed with at most this lag counts as caught up. */
 	int64_t lag_ms;
