@@ -239,6 +239,28 @@ static void drains_that_are_off_change_only_the_message(void **state)
 	}
 }
 
+/* After a rollback the pod is not outdated, so the next controller has only this state to go by. */
+static void the_state_stays_draining_while_no_request_records_the_drain(void **state)
+{
+	struct td_pod_snapshot pod = {.name = "ticdc-0", .uid = "p", .drain_asked = true, .process = TD_PROCESS_DRAINED};
+	struct test test = {0};
+
+	(void)state;
+	start(&test);
+	test.snapshot.checks.error = "HTTP 500";
+	test.plan = (struct td_plan){.situation = TD_SITUATION_CHECK_UNANSWERED, .pod = &pod};
+	td_queue_add(&test.queue);
+	peer_run_for(&test.peer, 10000);
+	assert_true(test.cached.is_draining);
+	assert_non_null(strstr(td_json_get_string(test.stored, "status.message"), "HTTP 500"));
+
+	pod.drain.phase = TD_DRAIN_RUNNING;
+	td_queue_add(&test.queue);
+	peer_run_for(&test.peer, 10000);
+	assert_string_equal(td_json_get_string(test.stored, "status.reason"), "Refused");
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -249,6 +271,7 @@ int main(void)
 		cmocka_unit_test(a_new_injection_time_is_written_and_restored),
 		cmocka_unit_test(a_pruned_injection_time_is_stored_once_the_crd_has_it),
 		cmocka_unit_test(drains_that_are_off_change_only_the_message),
+		cmocka_unit_test(the_state_stays_draining_while_no_request_records_the_drain),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -119,7 +119,9 @@ const struct td_pod_snapshot *td_plan_subject(const struct td_snapshot *snapshot
 
 struct td_plan td_plan_next_action(const struct td_snapshot *snapshot);
 
-/* Returns the value of status.reason. */
+/* Returns the value of status.reason. That is the situation's reason, except that no obstacle
+ * displaces Draining while that state is the only record of a drain. */
+const char *td_plan_reason(const struct td_plan *plan);
 const char *td_situation_reason(enum td_situation situation);
 enum td_health td_situation_health(enum td_situation situation);
 

@@ -610,6 +610,23 @@ enum td_health td_situation_health(enum td_situation situation)
 	return states[situation].health;
 }
 
+/* True if the controller has drained the pod, and no DrainRequest would tell its successor. */
+static bool lacks_record_of_drain(const struct td_pod_snapshot *pod)
+{
+	if (!pod || pod->terminating || pod->drain.phase != TD_DRAIN_NONE)
+		return false;
+	return pod->drain_asked && pod->process == TD_PROCESS_DRAINED;
+}
+
+const char *td_plan_reason(const struct td_plan *plan)
+{
+	bool is_stalled = td_situation_health(plan->situation) == TD_HEALTH_STALLED;
+
+	if (is_stalled && lacks_record_of_drain(plan->pod))
+		return td_situation_reason(TD_SITUATION_DRAINING);
+	return td_situation_reason(plan->situation);
+}
+
 /* Returns the value of the placeholder that is the first `len` bytes of `name`, or NULL. */
 static const char *placeholder_value(const char *name, size_t len, const struct facts *facts)
 {

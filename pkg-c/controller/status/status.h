@@ -54,6 +54,8 @@ struct td_status_summary {
 	 * of a failed check. A new status is logged only if this hash has changed. */
 	uint64_t state;
 	enum td_situation situation;
+	/* status.reason, which is a string constant. */
+	const char *reason;
 };
 
 /* Writes the SidecarTemplate's status. To initialize the struct, set queue and events, and zero the
