@@ -69,8 +69,8 @@ struct td_probe_scope {
 /* Returns a version from the last survey that lacks the fix for the race between moves, or NULL. */
 const char *td_ticdc_probe_racy_version(const struct td_ticdc_probe *probe);
 
-/* Returns leaderless_ms of struct td_ticdc_snapshot. */
-int64_t td_ticdc_probe_leaderless_ms(const struct td_ticdc_probe *probe);
+/* Returns is_leaderless of struct td_ticdc_snapshot. */
+bool td_ticdc_probe_is_leaderless(const struct td_ticdc_probe *probe);
 
 enum td_destination { TD_DESTINATION_UNKNOWN, TD_DESTINATION_NONE, TD_DESTINATION_FOUND };
 

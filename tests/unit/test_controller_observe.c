@@ -73,8 +73,9 @@ static void a_pod_holds_the_drain_slot_from_its_drain_until_it_stops(void **stat
 #define TEMPLATE(status) "{'metadata': {'generation': 2}, 'spec': {'podLabels': {'app': 'cdc'}}, 'status': {" status "}}"
 #define LABELS ", 'labels': {'app': 'cdc'}"
 
-/* Returns what a new controller first sees of ticdc-0, before it has asked TiCDC. */
-static struct td_pod_snapshot observe(const char *template, const char *pods, const char *drains)
+/* Returns what a new controller sees of ticdc-0, before it has asked TiCDC, and after this action on that pod. */
+static struct td_pod_snapshot observe_after(enum td_action action, const char *template, const char *pods,
+					    const char *drains)
 {
 	static const struct td_config config = {.pod_selector = (char *)"app=cdc", .ticdc_ca = (char *)""};
 	struct caches caches = {.pod_items = pods, .drain_items = drains};
@@ -86,6 +87,7 @@ static struct td_pod_snapshot observe(const char *template, const char *pods, co
 	struct td_stored_status stored = {0};
 	const struct td_kube_object object = {.name = "drain", .uid = "t", .value = &stored};
 	json_t *json = parse(template);
+	struct td_clock clock;
 
 	td_stored_status_from_json(json, &stored);
 	json_decref(json);
@@ -94,12 +96,22 @@ static struct td_pod_snapshot observe(const char *template, const char *pods, co
 	observer.templates = caches.templates;
 	observer.prechecks = td_prechecks_new(&queue, caches.templates, "");
 	observer.probe = td_ticdc_probe_new(&queue);
-	td_observe(&observer, &object, &stored, &(struct td_clock){.now_ms = td_loop_now_ms(caches.peer.loop)});
+	clock = td_loop_clock(caches.peer.loop);
+	td_observe(&observer, &object, &stored, &clock);
 	assert_true(observer.snapshot.count > 0);
 	assert_string_equal(observer.pods[0].name, "ticdc-0");
+	if (action != TD_ACTION_NONE) {
+		td_history_record_action(&observer.history.pods[0], action, &(struct td_error){0}, clock.now_ms);
+		td_observe(&observer, &object, &stored, &clock);
+	}
 	KEEP_UNTIL_EXIT(observer);
 	caches_stop(&caches);
 	return observer.pods[0];
+}
+
+static struct td_pod_snapshot observe(const char *template, const char *pods, const char *drains)
+{
+	return observe_after(TD_ACTION_NONE, template, pods, drains);
 }
 
 #define EARLIER(reason, uid)                                                                                                \
@@ -149,6 +161,26 @@ static void in_the_new_architecture_only_a_sick_pod_with_the_guard_may_go_to_its
 	assert_false(may_go_to_hook(MOVING("native", STALL("InThisPod") HELPED)));
 }
 
+#define ASKING(family) REQUEST_IN("Pending', 'reason': 'WaitingForTiCDC', 'family': '" family, "r", "")
+
+/* A classic TiCDC that refuses the request would refuse the hook, too. */
+static void a_refused_classic_drain_is_no_standstill(void **state)
+{
+	(void)state;
+	assert_int_equal(observe(TEMPLATE(""), POD(LABELS), ASKING("classic")).drain.work_key, 0);
+	assert_int_not_equal(observe(TEMPLATE(""), POD(LABELS), ASKING("native")).drain.work_key, 0);
+}
+
+static void an_evicted_pod_needs_a_destination_while_its_report_is_open(void **state)
+{
+	const char *pod = POD(LABELS TERMINATING "}, 'status': {'podIP': '127.0.0.2'");
+	const char *report = REQUEST("ticdc-0-12345678", ", 'podUID': '12345678-0000'");
+
+	(void)state;
+	assert_false(observe_after(TD_ACTION_EVICT, TEMPLATE(""), pod, "").needs_destination);
+	assert_true(observe_after(TD_ACTION_EVICT, TEMPLATE(""), pod, report).needs_destination);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -157,6 +189,8 @@ int main(void)
 		cmocka_unit_test(a_drained_pod_is_remembered_over_a_new_generation),
 		cmocka_unit_test(a_pod_is_awaited_while_the_open_report_of_a_terminating_pod_names_it),
 		cmocka_unit_test(in_the_new_architecture_only_a_sick_pod_with_the_guard_may_go_to_its_hook),
+		cmocka_unit_test(a_refused_classic_drain_is_no_standstill),
+		cmocka_unit_test(an_evicted_pod_needs_a_destination_while_its_report_is_open),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

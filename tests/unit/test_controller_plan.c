@@ -209,7 +209,7 @@ static void make_surroundings(const char *words, struct world *world)
 	snapshot->ticdc = (struct td_ticdc_snapshot){
 		.surveyed = !has(words, "unsurveyed"),
 		.age_ms = has(words, "old-survey") ? TD_FRESH_CHECK_MS + 1 : 0,
-		.leaderless_ms = has(words, "headless") ? 10000 : -1,
+		.is_leaderless = has(words, "headless"),
 		.progress = {.is_awaited = has(words, "stuck"),
 			     .is_overdue = has(words, "for-long"),
 			     .stuck.text = "default/orders"},
@@ -219,8 +219,6 @@ static void make_surroundings(const char *words, struct world *world)
 		.error = "",
 		.captures_error = has(words, "doubt") ? "HTTP 500" : "",
 	};
-	if (has(words, "election"))
-		snapshot->ticdc.leaderless_ms = 9999;
 	make_checks(words, world);
 }
 
@@ -341,7 +339,7 @@ static void a_drain_that_has_begun_is_finished_first(void **state)
 		{"which needs the refusal mark", ALL, "bare marked failed", "headless sidecar-refused", "Refused!", WAIT, ""},
 		{"with it, a deletion helps a drained pod", ALL, "- | bare drained empty", "sidecar-refused mark", "Refused!", WAIT, "delete pod ticdc-1"},
 		{"as it does after refused evictions", ALL, "- | bare drained empty action-fails", "", "Refused!", EVICT, "delete pod ticdc-1"},
-		{"not during an election", ALL, "node-lost | bare marked draining", "election", "Draining", WAIT, ""},
+		{"not during an election", ALL, "node-lost | bare marked draining", "", "Draining", WAIT, ""},
 		{"not by an old survey", ALL, "node-lost | bare marked draining", "headless old-survey", "Replacing", WAIT, ""},
 		{"not if the pod can be elected", ALL, "node-lost | bare draining", "headless", "Draining", WAIT, ""},
 		{"not if its eviction is denied", ALL, "node-lost | bare marked draining", "headless eviction-denied", "Refused!", WAIT, "no coordinator"},

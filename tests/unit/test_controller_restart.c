@@ -82,7 +82,7 @@ static void only_an_emergency_restarts_the_pod_of_a_plain_or_forgotten_request(v
 		pod->sidecar = TD_SIDECAR_RUNS;
 		assert_int_equal(decide_at(test, 0), TD_RESTART_NOT_DUE);
 		pod->maintainers = kind == STUCK ? TD_MAINTAINER_STUCK : TD_MAINTAINER_NOT_STUCK;
-		test->snapshot.ticdc.leaderless_ms = kind == LEADERLESS ? 10000 : -1;
+		test->snapshot.ticdc.is_leaderless = kind == LEADERLESS;
 		pod->stays_in_office = kind == IN_OFFICE;
 		pod->has_stalled_tables = kind == HOLDS_A_POD || kind == STALLED;
 		pod->is_awaited = kind == HOLDS_A_POD || kind == AWAITED;
@@ -355,9 +355,9 @@ static void an_urgent_restart_does_not_wait_for_the_watches(void **state)
 
 	make_evictable(test);
 	test->snapshot.checks.watch_matches = false;
-	test->snapshot.ticdc.leaderless_ms = 60000;
+	test->snapshot.ticdc.is_leaderless = true;
 	assert_int_equal(td_plan_next_action(&test->snapshot).action, TD_ACTION_EVICT);
-	test->snapshot.ticdc.leaderless_ms = -1;
+	test->snapshot.ticdc.is_leaderless = false;
 	test->pods[1].terminating = test->pods[1].needs_destination = test->pods[1].waits_for_slot = true;
 	assert_int_equal(td_plan_next_action(&test->snapshot).action, TD_ACTION_EVICT);
 }
@@ -381,6 +381,8 @@ static void a_request_that_met_silence_goes_to_the_hook_only_while_a_classic_tic
 	for (int i = 0; i < CASES; i++) {
 		start_standstill(test, 0);
 		test->request.is_finished = true;
+		test->request.finished_wall_ms = WALL_MS;
+		test->input.started_wall_ms = 1;
 		test->request.is_unresponsive = i != OTHER_ENDING;
 		test->request.is_classic = i != NEW_ARCHITECTURE;
 		test->input.capture = "";
@@ -390,6 +392,29 @@ static void a_request_that_met_silence_goes_to_the_hook_only_while_a_classic_tic
 		pod->process = i == RECOVERED ? TD_PROCESS_ALIVE : TD_PROCESS_UNREACHABLE;
 		test->input.restarts += i == RESTARTED;
 		assert_int_equal(decide_at(test, 60), i == SILENT ? TD_RESTART_BLOCKED : TD_RESTART_NOT_DUE);
+	}
+}
+
+static void a_new_controller_takes_up_a_request_that_met_the_silence_of_this_process(void **state)
+{
+	enum { SAME_PROCESS, LATER_PROCESS, UNKNOWN_START, PLAIN, CASES };
+	struct test *test = *state;
+
+	for (int i = 0; i < CASES; i++) {
+		start(test);
+		test->request = (struct td_drainrequest){.restarts_pod = i != PLAIN,
+							 .process = "c-1",
+							 .is_classic = true,
+							 .is_unresponsive = true,
+							 .is_finished = true,
+							 .finished_wall_ms = WALL_MS};
+		test->input.capture = "";
+		if (i != UNKNOWN_START)
+			test->input.started_wall_ms = WALL_MS + (i == LATER_PROCESS ? 1000 : -90000);
+		test->pods[0].process = TD_PROCESS_UNREACHABLE;
+		test->pods[0].sidecar = TD_SIDECAR_RUNS;
+		assert_int_equal(decide_at(test, 10), TD_RESTART_NOT_DUE);
+		assert_int_equal(decide_at(test, 70), i == SAME_PROCESS ? TD_RESTART_BLOCKED : TD_RESTART_NOT_DUE);
 	}
 }
 
@@ -421,6 +446,7 @@ int main(void)
 		cmocka_unit_test_setup(a_stuck_maintainer_ends_the_wait_for_the_drain, set_up),
 		cmocka_unit_test_setup(a_request_that_met_silence_goes_to_the_hook_only_while_a_classic_ticdc_stays_silent,
 				       set_up),
+		cmocka_unit_test_setup(a_new_controller_takes_up_a_request_that_met_the_silence_of_this_process, set_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -332,6 +332,39 @@ static void only_a_lasting_claim_in_the_leaderless_cluster_is_a_hung_resignation
 	assert_false(stays_in_office("another", 0));
 }
 
+/* Returns after how many seconds without a coordinator TiCDC counts as leaderless, if its only process has this liveness. */
+static int leaderless_after_s(enum td_liveness liveness)
+{
+	const struct td_response response = {.status = {.id = "a", .liveness = liveness}};
+	struct caches caches = {.pod_items = POD("a", SUBJECT_IP)};
+	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .ready = true, .origin = &origin};
+	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
+	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = &pod};
+	struct td_queue queue;
+	struct td_ticdc_probe *probe = start_probe(&caches, &queue);
+	int now_s;
+
+	for (now_s = 0; now_s < 60; now_s += 6) {
+		struct td_clock clock = td_loop_clock(caches.peer.loop);
+
+		td_ticdc_probe_run(probe, &scope, TD_PACE_IDLE, &clock);
+		status.done(&response, &success, status.userdata);
+		captures_list.done(NULL, 0, &no_leader, captures_list.userdata);
+		if (td_ticdc_probe_is_leaderless(probe))
+			break;
+		peer_run_for(&caches.peer, 6000);
+	}
+	stop_probe(probe, &caches, &queue);
+	return now_s;
+}
+
+static void a_candidate_gets_the_time_of_an_election_and_no_more(void **state)
+{
+	(void)state;
+	assert_int_equal(leaderless_after_s(TD_STOPPING), 12);
+	assert_int_equal(leaderless_after_s(TD_ALIVE), 24);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -343,6 +376,7 @@ int main(void)
 		cmocka_unit_test(a_slow_list_hides_no_election),
 		cmocka_unit_test(only_a_lasting_claim_in_the_leaderless_cluster_is_a_hung_resignation),
 		cmocka_unit_test(beside_a_silent_pod_only_a_responding_capture_is_a_destination),
+		cmocka_unit_test(a_candidate_gets_the_time_of_an_election_and_no_more),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,6 +63,19 @@ static bool has_left_pod_behind(const struct td_restart_input *input,
 	return pod->process == TD_PROCESS_DRAINED && strcmp(request->process, input->capture) == 0;
 }
 
+/* True if the request has ended because a classic TiCDC does not respond, and the same process is
+ * still silent. */
+static bool has_met_silence(const struct td_restart_input *input, const struct td_pod_snapshot *pod)
+{
+	const struct td_drainrequest *request = input->request;
+
+	if (!request || !request->is_unresponsive || !request->is_classic)
+		return false;
+	if (pod->process != TD_PROCESS_UNREACHABLE || !input->started_wall_ms)
+		return false;
+	return input->started_wall_ms < request->finished_wall_ms;
+}
+
 /* True if a drain that no open request follows may be why the capture does no work. A sidecar
  * repeats the drain of its marked capture even without a request. */
 static bool has_trace_of_drain(const struct td_restart_input *input,
@@ -82,6 +95,8 @@ static void follow_closed_request(struct td_restart_wish *wish,
 	bool is_other_process;
 
 	if ((!wish->is_wanted || wish->is_last_resort) && has_left_pod_behind(input, pod))
+		make_wish(wish, input->request, input);
+	if (!wish->is_wanted && has_met_silence(input, pod))
 		make_wish(wish, input->request, input);
 	if (!wish->is_wanted && has_trace_of_drain(input, pod))
 		make_wish(wish, NULL, input);
@@ -118,22 +133,11 @@ static bool is_taken_out(const struct td_restart_wish *wish, const struct td_res
 	       (wish->kept.is_running && !wish->closed.is_running);
 }
 
-/* True if the request has ended because a classic TiCDC does not respond, and that still holds. */
-static bool has_met_silence(const struct td_restart_wish *wish,
-			    const struct td_restart_input *input, const struct td_pod_snapshot *pod)
-{
-	const struct td_drainrequest *request = input->request;
-
-	if (!request || !request->is_unresponsive || !request->is_classic)
-		return false;
-	return pod->process == TD_PROCESS_UNREACHABLE && wish->restarts == input->restarts;
-}
-
 /* The drain may be the controller's own, which finishes the restart of a request that has ended. */
 static void follow_standstill(struct td_restart_wish *wish, const struct td_restart_input *input,
 			      const struct td_pod_snapshot *pod, struct td_clock *clock)
 {
-	bool is_silent = has_met_silence(wish, input, pod);
+	bool is_silent = has_met_silence(input, pod) && wish->restarts == input->restarts;
 	bool has_turn = pod->drain.work_key && !pod->drain.awaits_turn;
 	bool is_overdue;
 
@@ -187,7 +191,7 @@ static bool has_stopped_replication(const struct td_snapshot *snapshot,
 				    const struct td_pod_snapshot *pod)
 {
 	return pod->maintainers == TD_MAINTAINER_STUCK || pod->stays_in_office ||
-	       td_is_leaderless(snapshot);
+	       snapshot->ticdc.is_leaderless;
 }
 
 static bool is_left_to_hook(const struct td_restart_wish *wish, const struct td_pod_snapshot *pod)

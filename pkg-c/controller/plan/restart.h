@@ -46,6 +46,8 @@ struct td_restart_input {
 	bool lacks_coordinator;
 	/* The restart count of TiCDC's container. */
 	int64_t restarts;
+	/* When that container last started, or 0 if that is not known. */
+	int64_t started_wall_ms;
 };
 
 /* Brings the wish up to date with the pod's request and its TiCDC process. */

@@ -1,10 +1,6 @@
 /* The rollout's safety rules. The rule numbers refer to the list in docs/ARCHITECTURE.md. */
 #include "controller/plan/rules.h"
 
-/* A drain cannot progress while TiCDC has no coordinator and no capture that could be elected.
- * After this long in that state, the draining pod is evicted even if it still has work. */
-#define LEADERLESS_MS 10000
-
 enum td_need td_pod_need(enum td_rollout_mode mode, const struct td_pod_snapshot *pod)
 {
 	bool replaces_pods = mode != TD_ROLLOUT_NEW_PODS;
@@ -203,14 +199,10 @@ bool td_replacement_started(const struct td_pod_snapshot *pod)
 	return pod->process == TD_PROCESS_DRAINED || pod->stays_in_office;
 }
 
-bool td_is_leaderless(const struct td_snapshot *snapshot)
-{
-	return snapshot->ticdc.leaderless_ms >= LEADERLESS_MS;
-}
-
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	bool is_last_candidate = pod->process == TD_PROCESS_DRAINED && td_is_leaderless(snapshot);
+	bool is_last_candidate =
+		pod->process == TD_PROCESS_DRAINED && snapshot->ticdc.is_leaderless;
 
 	return td_replacement_started(pod) && (is_last_candidate || pod->stays_in_office);
 }

@@ -69,11 +69,8 @@ bool td_restart_is_due(const struct td_pod_snapshot *pod);
  * capture no more work, so the controller must go on and replace the pod. */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* True if TiCDC has for some time had no coordinator, and no capture that could be elected. */
-bool td_is_leaderless(const struct td_snapshot *snapshot);
-
 /* True if TiCDC needs this pod to restart before it can elect a coordinator. Either its drain bars
- * the capture from elections, and no other capture can be elected, or its resignation hangs. */
+ * the capture from elections, and no other capture gets elected, or its resignation hangs. */
 bool td_only_restart_helps(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if the controller is replacing the pod, and has itself seen a stuck maintainer in it. */
