@@ -234,7 +234,10 @@ static void run_kubelet(struct core_world *w, struct pod *pod)
 		w->tally.releases[pod->core.state] += pod->died_ms != NEVER;
 		start_pod(w, pod, NEVER);
 		pod->exists = false;
-		w->gone_ms = w->now_ms;
+		/* A whole sidecar that misses this finds the successor (td_peers.new_pod), which only tests/world models. */
+		for (struct pod *other = w->pods; other < w->pods + w->pod_count; other++)
+			if (other->awake_ms <= w->now_ms)
+				other->peer_gone_ms = w->now_ms;
 	} else if (pod->start_ms <= w->now_ms) {
 		pod->capture = ticdc_start(&w->ticdc, pod->is_old);
 		pod->start_ms = NEVER;

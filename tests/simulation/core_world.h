@@ -68,8 +68,9 @@ struct pod {
 	struct td_core core;
 	struct full_stop full_stop;
 	struct call calls[TD_REQUEST_COUNT];
-	int64_t awake_ms; /* its machine stands still until then */
-	int64_t anew_ms;  /* when what the core asked before was given up */
+	int64_t awake_ms;     /* its machine stands still until then */
+	int64_t peer_gone_ms; /* when it could last see a pod go; 0: never */
+	int64_t anew_ms;      /* when what the core asked before was given up */
 
 	/* For the judge: since when it is so, in truth; NEVER: it is not. */
 	int64_t working_ms;  /* its process holds work, or its event broker does */
@@ -124,7 +125,6 @@ struct core_world {
 	bool is_ordered;     /* OrderedReady: a pod is created only when those with lower ordinals respond */
 	int64_t creation_ms; /* the StatefulSet takes so long to create a pod */
 	struct full_stop full_stop;
-	int64_t gone_ms;    /* when a pod last went; 0: never */
 	int64_t due_ms;	    /* when a successor last became due */
 	int64_t overdue_ms; /* when a successor was last overdue; 0: never */
 	bool verbose;

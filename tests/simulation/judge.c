@@ -199,7 +199,7 @@ static void look(struct core_world *w, struct pod *pod)
 /* True if the pod has waited long enough for a capture that starts. A successor's time begins when its predecessor has gone. */
 static bool has_waited_for_newcomer(const struct core_world *w, const struct pod *pod)
 {
-	return for_long(w, pod->nowhere_ms, NEWCOMER_MS) && for_long(w, w->gone_ms, NEWCOMER_MS);
+	return for_long(w, pod->nowhere_ms, NEWCOMER_MS) && for_long(w, pod->peer_gone_ms, NEWCOMER_MS);
 }
 
 /* Why this end has no reason in the truth; NULL: it has one. */

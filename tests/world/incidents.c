@@ -127,6 +127,8 @@ static void call_drain_api(struct pod *pod, const struct incident *incident)
 static void call_move_api(struct pod *pod, const struct incident *incident)
 {
 	(void)incident;
+	/* The time of the last tick would date these moves before a read that could not show them. */
+	world.ticdc.now_ms = sim_now_ms();
 	(void)ticdc_move(&world.ticdc, pod->capture, NOBODY);
 }
 

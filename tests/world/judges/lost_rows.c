@@ -120,7 +120,7 @@ void judge_hand_off(const struct pod *caller, int capture)
 
 /* ---- the order ---- */
 
-static bool has_unfinished_drain(const struct pod *pod)
+bool has_unfinished_drain(const struct pod *pod)
 {
 	return capture_runs(pod->capture) && world.ticdc.captures[pod->capture].liveness == TD_DRAINING && holds_work(pod);
 }
@@ -208,7 +208,7 @@ static void judge_restart(int feed, int former_capture)
 		sim_fail("rows: the release of %s restarts a maintainer beside a table that cannot close", pod);
 }
 
-static bool maintains_stuck_move(const struct pod *pod)
+bool maintains_stuck_move(const struct pod *pod)
 {
 	for (int feed = 0; feed < FEEDS; feed++)
 		if (piece_of(feed, 0)->at == pod->capture && has_stuck_move(feed))

@@ -94,6 +94,18 @@ static bool may_pass_budget(const struct pod *pod)
 	return is_emergency(pod) || (!holds_work(pod) && has_other_pod(pod, waits));
 }
 
+static bool risks_rows_in_hook(const struct pod *pod)
+{
+	return is_held(pod) && waits_in_hook(pod) && !is_draining(pod) && has_watched(pod, 0) && maintains_stuck_move(pod);
+}
+
+static bool holds_terminating_pod(const struct pod *pod)
+{
+	if (!cluster_has_coordinator() || !has_unfinished_drain(pod))
+		return false;
+	return has_own_stall(pod, STALLED_MS, STALLED_MS) && has_other_pod(pod, risks_rows_in_hook);
+}
+
 /* Those of them in which the world leaves no doubt. */
 static bool must_restart(const struct pod *pod)
 {
@@ -103,7 +115,7 @@ static bool must_restart(const struct pod *pod)
 		return false;
 	if (is_ticdc_silent(pod) || (!budget_allows_eviction(pod) && (world.traits.has_old_role || !may_pass_budget(pod))))
 		return false;
-	if (is_last_hope(pod) || is_stuck)
+	if (is_last_hope(pod) || is_stuck || holds_terminating_pod(pod))
 		return true;
 	if (is_listed("late-restart", pod_has_sidecar(pod) && !has_been_sound(pod, 0)))
 		return false;
@@ -150,6 +162,8 @@ static bool may_stop_scheduling(const struct pod *draining)
 	bool can_be_let_go = pod_is_terminating(draining) && waits_in_hook(draining) && has_watched(draining, CAUSE_MS);
 	bool lacks_capture = !has_destination(draining) && !can_be_let_go && !need_of(draining)->unmet.ms;
 
+	if (is_listed("stall-sidecar-hung", pod_is_terminating(draining) && has_trouble(draining, TROUBLE_SIDECAR_HUNG)))
+		return true;
 	if (is_listed("no-placement", lacks_capture || is_coordinator_hung()))
 		return true;
 	return is_listed("no-placement", !pod_is_terminating(draining) && !(is_followed && has_controller));

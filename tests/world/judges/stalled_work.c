@@ -8,7 +8,7 @@
  *  - Any other drain that stands still for these causes shows a way out.
  *
  * rollout_actions.c says when a request or a rollout may stop a pod with such work. */
-#include "truth.h"
+#include "rollout.h"
 
 #include <string.h>
 
@@ -345,7 +345,8 @@ static void judge_standstill(const struct pod *pod)
 	bool is_stalled = is_spared_owner(pod) || holds_only(pod, is_surely_stalled);
 	const char *message = open_message_of(pod);
 
-	if (!message)
+	/* A request that repeats a failed drain measures its own standstill. */
+	if (!message || (pod->owner && is_recent(record_of(pod)->requested_ms, WAY_OUT_MS)))
 		return;
 	if (!advises_deletion(pod, message))
 		sim_object("the drain of %s stands still, and shows no way out: %s", pod->name, message);

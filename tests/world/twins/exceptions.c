@@ -85,6 +85,16 @@ static bool is_held_without_sidecar(const struct pod *pod, int feed)
 	return has_ended_late && is_missed(pod);
 }
 
+/* Only the pod's own sidecar repeats its drain, without which a new coordinator places no maintainer. */
+static bool is_held_by_hung_sidecar(const struct pod *pod, int feed)
+{
+	bool is_unplaced = world.ticdc.arch == NATIVE && piece_of(feed, 0)->at == NOBODY;
+
+	if (pod->deleted_ms >= pod->trouble_until_ms[TROUBLE_SIDECAR_HUNG])
+		return false;
+	return is_held_without_sidecar(pod, feed) || (is_unplaced && is_draining(pod) && is_sidecar_down(pod));
+}
+
 static bool was_drained(const struct pod *pod)
 {
 	return pod->capture != NOBODY && world.ticdc.captures[pod->capture].liveness;
@@ -281,13 +291,27 @@ static bool may_go_to_hook(const struct pod *pod)
 	return has_watched(pod, 0) && budget_allows_eviction(pod) && !is_pod_missing();
 }
 
-/* True if the pod is sick, and only a rollout or a request is going to restart it. */
+/* True if a rolling update or a node drain cannot get past this pod: its node is lost, its sidecar hangs, or it is new
+ * and waits for replication. judges/stalled_work.c says when it must not wait for that. */
+static bool holds_up_restarts(const struct pod *pod)
+{
+	bool is_new = pod->ready_since_ms == pod->created_ms && !pod_is_terminating(pod);
+
+	if (pod->node_lost_ms != NEVER || has_trouble(pod, TROUBLE_SIDECAR_HUNG))
+		return true;
+	return is_new && pod->daemon && truth_of(pod)->has_joined;
+}
+
+/* True if the pod is sick, and the restart that would cure it has yet to begin. */
 static bool awaits_curing_restart(const struct pod *pod, int feed)
 {
 	bool is_sick = is_deadlocked(pod) || would_restart_cure(pod, feed);
+	bool is_in_line = story.has[FEATURE_ROLLING_UPDATE] || story.has[FEATURE_NODE_DRAINS];
 
 	if (!story.is_unattended || !is_sick || pod_is_terminating(pod) || may_go_to_hook(pod))
 		return false;
+	if (is_in_line && has_other_pod(pod, holds_up_restarts))
+		return true;
 	return story.has[FEATURE_ROLLOUT] || truth_of(pod)->is_requested;
 }
 
@@ -299,7 +323,8 @@ static const struct {
 	[EXCEPTION_NONE] = {.name = "no exception"},
 	[EXCEPTION_NO_POD] = {"unbounded-no-pod", UNBOUNDED_S, holds_back_last_pod},
 	[EXCEPTION_NO_RESTART] = {"unbounded-no-restart", UNBOUNDED_S, awaits_curing_restart},
-	[EXCEPTION_SIDECAR_DOWN] = {"sidecar-down", 600, is_held_without_sidecar},
+	[EXCEPTION_SIDECAR_HUNG] = {"sidecar-hung", 600, is_held_by_hung_sidecar},
+	[EXCEPTION_SIDECAR_DOWN] = {"sidecar-down", 120, is_held_without_sidecar},
 	[EXCEPTION_STUCK_AND_KEPT] = {"stuck-and-kept", 300, is_stuck_and_kept},
 	[EXCEPTION_STUCK_MAINTAINER] = {"stuck-maintainer", 30, has_stuck_maintainer},
 	[EXCEPTION_HUNG_AND_WAITING] = {"hung-and-waiting", 120, waits_while_hung},
@@ -327,7 +352,7 @@ const char *exception_name(enum exception exception)
 bool exception_may_last(enum exception exception)
 {
 	/* A sidecar that hangs arms no timer. */
-	bool lacks_timer = exception == EXCEPTION_SLOW_EXIT || exception == EXCEPTION_SIDECAR_DOWN;
+	bool lacks_timer = exception == EXCEPTION_SLOW_EXIT || exception == EXCEPTION_SIDECAR_HUNG;
 
 	return lacks_timer || exceptions[exception].bound_s == UNBOUNDED_S;
 }

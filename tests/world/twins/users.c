@@ -98,6 +98,15 @@ static void begin_rollout(void *userdata)
 
 /* ---- in the twin ---- */
 
+/* No drain begins during an election. A restart that did would hide its stall in that of the election. */
+static void roll_requested_pods(void *userdata)
+{
+	const int64_t *cutoff_ms = userdata;
+
+	if (!cluster_has_coordinator() || owners_roll(*cutoff_ms))
+		continue_after(SECOND, roll_requested_pods, userdata);
+}
+
 static void delete_requested_pods(void *userdata)
 {
 	static int64_t cutoff_ms;
@@ -110,7 +119,7 @@ static void delete_requested_pods(void *userdata)
 		if (story.is_first_rollout && pod_is_terminating(each))
 			cutoff_ms = sim_now_ms() + SUCCESSOR_MS;
 	if (story.requests.count > 1)
-		roll_pods(&cutoff_ms);
+		roll_requested_pods(&cutoff_ms);
 	else if (pod)
 		pod_delete(pod);
 }
