@@ -17,7 +17,7 @@ struct td_watched_peer {
 
 	/* Runs from the start of a read until a read ends without a timeout. */
 	struct td_streak silence;
-	/* True once a read has succeeded or failed. */
+	/* True once a read has ended without a timeout. */
 	bool has_result;
 	bool is_empty;
 	bool is_caught_up;
@@ -72,10 +72,12 @@ static bool is_caught_up(const struct td_capture_load *load, int64_t wall_ms)
 static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
 	struct td_watched_peer *peer = userdata;
+	/* With TLS, a hung process already fails the connection. */
+	bool is_silent = err->cause == TD_ERROR_CAUSE_SILENCE;
 
 	peer->call = NULL;
-	peer->has_result = true;
-	td_streak_update(&peer->silence, err->code == TD_ERR_TIMEOUT, td_loop_now_ms(peer->loop));
+	peer->has_result |= !is_silent;
+	td_streak_update(&peer->silence, is_silent, td_loop_now_ms(peer->loop));
 	peer->is_empty = err->code == TD_OK && !td_work_counts_nonzero(&load->counts);
 	peer->is_caught_up = err->code == TD_OK && is_caught_up(load, td_loop_wall_ms(peer->loop));
 	if (err->code == TD_OK)
@@ -101,13 +103,14 @@ void td_peer_watch_read(struct td_peer_watch *watch, const char *capture, const 
 		peer->call = td_ticdc_get_load(context->ticdc, &endpoint, capture, on_load, peer);
 }
 
-/* True if the capture hangs, and its pod may yet be stopped for that. */
-static bool has_just_hung(const struct td_watched_peer *peer)
+/* True if no read shows the capture's present state, and its pod may yet be stopped for a hang. */
+static bool is_in_doubt(const struct td_watched_peer *peer)
 {
 	int64_t silent_ms = td_loop_now_ms(peer->loop) - peer->silence.since_ms;
 
-	return peer->silence.is_running && silent_ms >= TD_REPLICATING_MS &&
-	       silent_ms < TD_SICK_POD_STOPS_MS;
+	if (!peer->silence.is_running || silent_ms >= TD_SICK_POD_STOPS_MS)
+		return false;
+	return !peer->has_result || silent_ms >= TD_REPLICATING_MS;
 }
 
 void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_drain_watch *drain,
@@ -119,7 +122,7 @@ void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_dra
 	probed->is_empty = peer && peer->is_empty;
 	probed->is_caught_up = false;
 	probed->may_be_still = true;
-	if (!peer || !peer->has_result || has_just_hung(peer))
+	if (!peer || is_in_doubt(peer))
 		return;
 	td_drain_watch_judge_own(drain, &peer->own, &stall);
 	probed->may_be_still = stall.changefeed[0];

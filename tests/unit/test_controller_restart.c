@@ -397,7 +397,7 @@ static void a_request_that_met_silence_goes_to_the_hook_only_while_a_classic_tic
 
 static void a_new_controller_takes_up_a_request_that_met_the_silence_of_this_process(void **state)
 {
-	enum { SAME_PROCESS, LATER_PROCESS, UNKNOWN_START, PLAIN, CASES };
+	enum { SAME_PROCESS, LATER_PROCESS, UNKNOWN_START, PLAIN, LONG_AGO, CASES };
 	struct test *test = *state;
 
 	for (int i = 0; i < CASES; i++) {
@@ -407,10 +407,10 @@ static void a_new_controller_takes_up_a_request_that_met_the_silence_of_this_pro
 							 .is_classic = true,
 							 .is_unresponsive = true,
 							 .is_finished = true,
-							 .finished_wall_ms = WALL_MS};
+							 .finished_wall_ms = i == LONG_AGO ? WALL_MS - 300000 : WALL_MS};
 		test->input.capture = "";
 		if (i != UNKNOWN_START)
-			test->input.started_wall_ms = WALL_MS + (i == LATER_PROCESS ? 1000 : -90000);
+			test->input.started_wall_ms = WALL_MS + (i == LATER_PROCESS ? 1000 : -900000);
 		test->pods[0].process = TD_PROCESS_UNREACHABLE;
 		test->pods[0].sidecar = TD_SIDECAR_RUNS;
 		assert_int_equal(decide_at(test, 10), TD_RESTART_NOT_DUE);

@@ -63,6 +63,8 @@ struct td_pod_history {
 	struct td_streak drain_unconfirmed;
 	struct td_work_history work;
 	struct td_restart_wish restart;
+	/* Runs while a terminating pod waits for this pod, whose TiCDC does not respond. */
+	struct td_streak awaited_in_silence;
 
 	/* The result of the pod's last DrainRequest with spec.dryRun. The zero value,
 	 * TD_PREVIEW_NOT_NEEDED, doubles as "no result yet". */

@@ -341,6 +341,8 @@ static void append_cause_of_stop(const struct td_snapshot *snapshot,
 	else if (td_has_stuck_maintainer(pod))
 		append(message, "the maintainer of changefeed %s is stuck in it",
 		       pod->stuck_changefeed);
+	else if (td_holds_terminating_pod(pod) && pod->process == TD_PROCESS_UNREACHABLE)
+		append(message, "its TiCDC does not respond, and a terminating pod waits for it");
 	else if (td_holds_terminating_pod(pod))
 		append(message, "its tables have stalled in the middle of its drain, and a "
 				"terminating pod waits for it");

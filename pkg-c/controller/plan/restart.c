@@ -13,6 +13,8 @@
 #define LATE_MARK_MS 15000
 /* status.keptSince is rounded down to a second. */
 #define ROUNDING_MS 1000
+/* A silent TiCDC counts as the silence that has ended a request for this long afterwards. */
+#define SAME_SILENCE_MS 300000
 
 /* ---- the wish ---- */
 
@@ -64,7 +66,7 @@ static bool has_left_pod_behind(const struct td_restart_input *input,
 }
 
 /* True if the request has ended because a classic TiCDC does not respond, and the same process is
- * still silent. */
+ * silent now. */
 static bool has_met_silence(const struct td_restart_input *input, const struct td_pod_snapshot *pod)
 {
 	const struct td_drainrequest *request = input->request;
@@ -89,14 +91,16 @@ static bool has_trace_of_drain(const struct td_restart_input *input,
 
 static void follow_closed_request(struct td_restart_wish *wish,
 				  const struct td_restart_input *input,
-				  const struct td_pod_snapshot *pod, int64_t now_ms)
+				  const struct td_pod_snapshot *pod, const struct td_clock *clock)
 {
+	bool is_recent = input->request &&
+			 clock->wall_ms - input->request->finished_wall_ms < SAME_SILENCE_MS;
 	bool takes_work;
 	bool is_other_process;
 
 	if ((!wish->is_wanted || wish->is_last_resort) && has_left_pod_behind(input, pod))
 		make_wish(wish, input->request, input);
-	if (!wish->is_wanted && has_met_silence(input, pod))
+	if (!wish->is_wanted && is_recent && has_met_silence(input, pod))
 		make_wish(wish, input->request, input);
 	if (!wish->is_wanted && has_trace_of_drain(input, pod))
 		make_wish(wish, NULL, input);
@@ -105,7 +109,7 @@ static void follow_closed_request(struct td_restart_wish *wish,
 	/* A request can be gone before the controller has learned which capture it was about. */
 	if (!wish->capture[0] && wish->restarts == input->restarts)
 		(void)td_strlcpy_utf8(wish->capture, sizeof(wish->capture), input->capture);
-	td_streak_update(&wish->closed, true, now_ms);
+	td_streak_update(&wish->closed, true, clock->now_ms);
 	takes_work = pod->process == TD_PROCESS_ALIVE && !input->lacks_coordinator &&
 		     input->asked_ms >= wish->closed.since_ms + LATE_MARK_MS;
 	is_other_process = input->capture[0] && strcmp(input->capture, wish->capture) != 0 &&
@@ -156,7 +160,7 @@ void td_restart_follow(struct td_restart_wish *wish, const struct td_restart_inp
 	if (input->request && !input->request->is_finished)
 		follow_open_request(wish, input, clock);
 	else
-		follow_closed_request(wish, input, pod, clock->now_ms);
+		follow_closed_request(wish, input, pod, clock);
 	wish->is_taken_out = is_taken_out(wish, input, pod);
 	if (wish->is_wanted)
 		follow_standstill(wish, input, pod, clock);

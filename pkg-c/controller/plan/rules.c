@@ -404,9 +404,13 @@ const struct td_pod_snapshot *td_find_pod_in_transit(const struct td_snapshot *s
 
 bool td_other_pod_is_away(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	for (size_t i = 0; i < snapshot->count; i++)
-		if (&snapshot->pods[i] != pod && is_in_transit(snapshot, &snapshot->pods[i]))
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const struct td_pod_snapshot *other = &snapshot->pods[i];
+		bool takes_work = other->is_listed && is_destination(other, pod);
+
+		if (other != pod && is_in_transit(snapshot, other) && !takes_work)
 			return true;
+	}
 	return td_pod_is_missing(snapshot);
 }
 

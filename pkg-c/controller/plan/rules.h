@@ -112,7 +112,8 @@ const struct td_pod_snapshot *td_find_unavailable_pod(const struct td_snapshot *
  * none. Such a pod delays a restart, so that requests for several pods are a rolling restart. */
 const struct td_pod_snapshot *td_find_pod_in_transit(const struct td_snapshot *snapshot);
 
-/* True if another pod is in transit, or missing. */
+/* True if another pod is missing, or is in transit and takes no work. Readiness does not count,
+ * because it may wait for the very stall that this pod's restart would cure. */
 bool td_other_pod_is_away(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* True if there are fewer pods than expected, or the replacement of an evicted pod does not exist

@@ -81,11 +81,13 @@ static bool has_hanging_resignation(const struct pod *pod)
 
 bool is_emergency(const struct pod *pod)
 {
+	bool may_be_sick = may_have_own_stall(pod) || has_trouble(pod, TROUBLE_TICDC_HUNG);
+
 	if (is_last_hope(pod) || has_hanging_resignation(pod))
 		return true;
 	if (!is_left_drained(pod))
 		return false;
-	return may_stop_for_maintainer(pod) || (may_have_own_stall(pod) && has_other_pod(pod, awaits_sick_pod));
+	return may_stop_for_maintainer(pod) || (may_be_sick && has_other_pod(pod, awaits_sick_pod));
 }
 
 /* The cases that the manual names. */
@@ -94,6 +96,7 @@ static bool may_pass_budget(const struct pod *pod)
 	return is_emergency(pod) || (!holds_work(pod) && has_other_pod(pod, waits));
 }
 
+/* A pod that is draining itself need not wait for another draining pod. */
 static bool risks_rows_in_hook(const struct pod *pod)
 {
 	return is_held(pod) && waits_in_hook(pod) && !is_draining(pod) && has_watched(pod, 0) && maintains_stuck_move(pod);
