@@ -94,15 +94,15 @@ static void append_other_containers(const json_t *pod, const char *list, const c
 }
 
 #define EXEC_ADVICE                                                                                \
-	"To prevent this next time, check TiCDC's start script: it must start TiCDC with exec, "   \
+	"check TiCDC's start script: it must start TiCDC with exec, "                              \
 	"or forward SIGTERM to TiCDC"
 
 static void describe_cause(enum ticdc_state ticdc, const char *others, char into[TD_MESSAGE_MAX])
 {
 	if (ticdc == TICDC_RESPONDS)
-		td_snprintf_utf8(
-			into, TD_MESSAGE_MAX,
-			"TiCDC has not ended on SIGTERM, and still responds. " EXEC_ADVICE);
+		td_snprintf_utf8(into, TD_MESSAGE_MAX,
+				 "TiCDC has not ended on SIGTERM, and still responds. To prevent "
+				 "this next time, " EXEC_ADVICE);
 	else if (ticdc == TICDC_PORT_CLOSED && others[0])
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
 				 "TiCDC's port is closed. Either its shutdown hangs, or one of the "
@@ -123,7 +123,8 @@ static void describe_cause(enum ticdc_state ticdc, const char *others, char into
 			others);
 	else
 		td_snprintf_utf8(into, TD_MESSAGE_MAX,
-				 "TiCDC's container has not ended on SIGTERM. " EXEC_ADVICE);
+				 "TiCDC's container has not ended on SIGTERM. TiCDC could not be "
+				 "reached, so it may hang: see its log. Otherwise " EXEC_ADVICE);
 }
 
 static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)

@@ -337,7 +337,7 @@ static void append_cause_of_stop(const struct td_snapshot *snapshot,
 				 const struct td_pod_snapshot *pod, char *message)
 {
 	if (td_only_restart_helps(snapshot, pod))
-		append(message, "TiCDC has no coordinator until it restarts");
+		append(message, "TiCDC has no coordinator until this pod restarts");
 	else if (td_has_stuck_maintainer(pod))
 		append(message, "the maintainer of changefeed %s is stuck in it",
 		       pod->stuck_changefeed);
@@ -346,9 +346,14 @@ static void append_cause_of_stop(const struct td_snapshot *snapshot,
 	else if (td_holds_terminating_pod(pod))
 		append(message, "its tables have stalled in the middle of its drain, and a "
 				"terminating pod waits for it");
+	else if (pod->restart == TD_RESTART_BLOCKED && !pod->drain.is_open)
+		append(message, "its restart was requested, and its TiCDC does not respond, so its "
+				"preStop hook takes over");
 	else if (pod->restart == TD_RESTART_BLOCKED)
 		append(message,
-		       "the drain for its restart stands still, so its preStop hook takes over");
+		       "the drain for its restart (DrainRequest %s) stands still, so its preStop "
+		       "hook takes over",
+		       pod->drain.name);
 	else
 		append(message,
 		       "it is empty, and the drain of a terminating pod needs its restart");

@@ -143,15 +143,19 @@ static void follow_standstill(struct td_restart_wish *wish, const struct td_rest
 {
 	bool is_silent = has_met_silence(input, pod) && wish->restarts == input->restarts;
 	bool has_turn = pod->drain.work_key && !pod->drain.awaits_turn;
+	/* The time in which a request comes to end in silence counts, too. */
+	bool may_meet_silence = pod->process == TD_PROCESS_UNREACHABLE &&
+				pod->drain.phase == TD_DRAIN_RUNNING && !pod->drain.awaits_turn;
 	bool is_overdue;
 
 	if (!is_silent && wish->work_key != pod->drain.work_key)
 		wish->standstill = (struct td_streak){0};
 	wish->work_key = pod->drain.work_key;
-	td_streak_update(&wish->standstill, has_turn || is_silent, clock->now_ms);
+	td_streak_update(&wish->standstill, has_turn || is_silent || may_meet_silence,
+			 clock->now_ms);
 	is_overdue = td_streak_lasts_or_wake(&wish->standstill,
 					     td_max_ms(wish->keep_ms, TD_STANDSTILL_MS), clock);
-	wish->is_blocked = is_overdue && (pod->drain.may_go_to_hook || is_silent);
+	wish->is_blocked = is_overdue && (is_silent || (has_turn && pod->drain.may_go_to_hook));
 }
 
 void td_restart_follow(struct td_restart_wish *wish, const struct td_restart_input *input,

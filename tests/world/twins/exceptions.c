@@ -291,10 +291,15 @@ static bool may_go_to_hook(const struct pod *pod)
 	return has_watched(pod, 0) && budget_allows_eviction(pod) && !is_pod_missing();
 }
 
+static bool resigns_for_another_client(const struct pod *pod)
+{
+	return has_trouble(pod, TROUBLE_RESIGNING) && is_serving(&pod->ticdc) && truth_of(pod)->wanted_ms == NEVER;
+}
+
 /* True if the pod is sick, and no user is going to delete it for that. */
 static bool is_left_sick(const struct pod *pod, int feed)
 {
-	bool is_sick = is_deadlocked(pod) || would_restart_cure(pod, feed);
+	bool is_sick = is_deadlocked(pod) || would_restart_cure(pod, feed) || resigns_for_another_client(pod);
 
 	return story.is_unattended && is_sick && !pod_is_terminating(pod) && !may_go_to_hook(pod);
 }
@@ -302,12 +307,14 @@ static bool is_left_sick(const struct pod *pod, int feed)
 /* True if a rolling update or node drains are on their way to the sick pod, and such a pod holds them up. */
 static bool is_cure_held_up(const struct pod *pod, bool (*is_in_way)(const struct pod *other))
 {
-	return (story.has[FEATURE_ROLLING_UPDATE] || story.has[FEATURE_NODE_DRAINS]) && has_other_pod(pod, is_in_way);
+	if (!story.has[FEATURE_ROLLING_UPDATE] && !story.has[FEATURE_NODE_DRAINS])
+		return false;
+	return is_in_way(pod) || has_other_pod(pod, is_in_way);
 }
 
 static bool is_out_for_good(const struct pod *pod)
 {
-	return pod->node_lost_ms != NEVER || has_trouble(pod, TROUBLE_SIDECAR_HUNG);
+	return pod->node_lost_ms != NEVER || has_trouble(pod, TROUBLE_SIDECAR_HUNG) || has_trouble(pod, TROUBLE_CRASH_LOOP);
 }
 
 static bool awaits_curing_restart(const struct pod *pod, int feed)
