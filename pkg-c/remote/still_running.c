@@ -94,8 +94,7 @@ static void append_other_containers(const json_t *pod, const char *list, const c
 }
 
 #define EXEC_ADVICE                                                                                \
-	"check TiCDC's start script: it must start TiCDC with exec, "                              \
-	"or forward SIGTERM to TiCDC"
+	"check TiCDC's start script: it must start TiCDC with exec, or forward SIGTERM to TiCDC"
 
 static void describe_cause(enum ticdc_state ticdc, const char *others, char into[TD_MESSAGE_MAX])
 {

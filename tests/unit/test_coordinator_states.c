@@ -1708,6 +1708,23 @@ static void the_deadline_ends_it(void **state)
 	assert_false(script_is_empty(&s));
 }
 
+static void a_failed_reminder_is_soon_repeated_but_only_for_the_time_of_an_election(void **state)
+{
+	struct script s;
+	unsigned asked;
+
+	(void)state;
+	drain_for_a_request(&s);
+	s.fails[TD_REQUEST_DRAIN] = "the coordinator is starting";
+	asked = s.asked[TD_REQUEST_DRAIN];
+	script_pass(&s, 20000);
+	assert_in_range(s.asked[TD_REQUEST_DRAIN] - asked, 5, 7);
+	script_pass(&s, 20000);
+	asked = s.asked[TD_REQUEST_DRAIN];
+	script_pass(&s, 100000);
+	assert_in_range(s.asked[TD_REQUEST_DRAIN] - asked, 9, 11);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1809,6 +1826,7 @@ int main(void)
 		cmocka_unit_test(the_first_proof_is_not_delayed_by_a_terminating_peer),
 		cmocka_unit_test(a_remote_coordinator_does_not_wait_long_for_a_drained_pod),
 		cmocka_unit_test(the_end_of_a_third_pod_does_not_expose_a_drained_pod),
+		cmocka_unit_test(a_failed_reminder_is_soon_repeated_but_only_for_the_time_of_an_election),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,8 +13,8 @@
 #define LATE_MARK_MS 15000
 /* status.keptSince is rounded down to a second. */
 #define ROUNDING_MS 1000
-/* A silent TiCDC counts as the silence that has ended a request for this long afterwards. */
-#define SAME_SILENCE_MS 300000
+/* A new controller takes up a request that has ended in silence, if that is this recent. */
+#define RECENT_END_MS 300000
 
 /* ---- the wish ---- */
 
@@ -93,8 +93,8 @@ static void follow_closed_request(struct td_restart_wish *wish,
 				  const struct td_restart_input *input,
 				  const struct td_pod_snapshot *pod, const struct td_clock *clock)
 {
-	bool is_recent = input->request &&
-			 clock->wall_ms - input->request->finished_wall_ms < SAME_SILENCE_MS;
+	bool is_recent =
+		input->request && clock->wall_ms - input->request->finished_wall_ms < RECENT_END_MS;
 	bool takes_work;
 	bool is_other_process;
 
