@@ -248,6 +248,7 @@ static void an_earlier_probe_does_not_vouch_for_a_capture_that_appears(void **st
 	assert_int_equal(s.asked[TD_REQUEST_PEERS], 1);
 	s.others = (struct td_peers){.registered = true, .coordinator = "mine", .available = 1, .has_unresponsive = true};
 	s.peers.alive = false;
+	s.takes_ms[TD_REQUEST_PEERS] = TD_PROBE_MS;
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, BOUND_MS);
 	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
 }

@@ -1725,6 +1725,20 @@ static void a_failed_reminder_is_soon_repeated_but_only_for_the_time_of_an_elect
 	assert_in_range(s.asked[TD_REQUEST_DRAIN] - asked, 9, 11);
 }
 
+static void a_capture_that_empties_while_ticdc_says_0_is_not_handed_off(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_request(&s);
+	s.left = 0;
+	script_pass(&s, 5000);
+	assert_int_equal(s.core.state, TD_STATE_ASKING);
+	s.counts = (struct td_work_counts){0};
+	script_until(&s, TD_STATE_DRAINED, 40000);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1827,6 +1841,7 @@ int main(void)
 		cmocka_unit_test(a_remote_coordinator_does_not_wait_long_for_a_drained_pod),
 		cmocka_unit_test(the_end_of_a_third_pod_does_not_expose_a_drained_pod),
 		cmocka_unit_test(a_failed_reminder_is_soon_repeated_but_only_for_the_time_of_an_election),
+		cmocka_unit_test(a_capture_that_empties_while_ticdc_says_0_is_not_handed_off),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

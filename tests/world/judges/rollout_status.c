@@ -72,7 +72,7 @@ static bool has_cause(const char *reason, const char *uid)
 		unsigned mishaps;
 	} causes[] = {
 		{"WaitingForPod", OF(POD) | OF(MOVES) | OF(REFUSAL) | OF(INJECTION)},
-		{"Draining", OF(POD) | OF(MOVES)},
+		{"Draining", OF(POD) | OF(MOVES) | OF(CHANGEFEED)},
 		{"NotDrained", OF(POD) | OF(MOVES) | OF(CONTROLLER)},
 		{"NoProgress", OF(POD) | OF(CHANGEFEED)},
 		{"Refused", OF(POD) | OF(REFUSAL) | OF(INJECTION) | OF(CONTROLLER)},
