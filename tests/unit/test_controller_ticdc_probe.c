@@ -332,8 +332,8 @@ static void only_a_lasting_claim_in_the_leaderless_cluster_is_a_hung_resignation
 	assert_false(stays_in_office("another", 0));
 }
 
-/* Returns after how many seconds without a coordinator TiCDC counts as leaderless, if its only process has this liveness. */
-static int leaderless_after_s(enum td_liveness liveness)
+/* True if TiCDC counts as leaderless after span_ms without a coordinator. Its only process has this liveness. */
+static bool is_leaderless_after(int64_t span_ms, enum td_liveness liveness)
 {
 	const struct td_response response = {.status = {.id = "a", .liveness = liveness}};
 	struct caches caches = {.pod_items = POD("a", SUBJECT_IP)};
@@ -342,27 +342,28 @@ static int leaderless_after_s(enum td_liveness liveness)
 	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = &pod};
 	struct td_queue queue;
 	struct td_ticdc_probe *probe = start_probe(&caches, &queue);
-	int now_s;
+	bool is_leaderless;
 
-	for (now_s = 0; now_s < 60; now_s += 6) {
+	for (int survey = 0; survey < 2; survey++) {
 		struct td_clock clock = td_loop_clock(caches.peer.loop);
 
 		td_ticdc_probe_run(probe, &scope, TD_PACE_IDLE, &clock);
 		status.done(&response, &success, status.userdata);
 		captures_list.done(NULL, 0, &no_leader, captures_list.userdata);
-		if (td_ticdc_probe_is_leaderless(probe))
-			break;
-		peer_run_for(&caches.peer, 6000);
+		peer_run_for(&caches.peer, span_ms);
 	}
+	is_leaderless = td_ticdc_probe_is_leaderless(probe);
 	stop_probe(probe, &caches, &queue);
-	return now_s;
+	return is_leaderless;
 }
 
 static void a_candidate_gets_the_time_of_an_election_and_no_more(void **state)
 {
 	(void)state;
-	assert_int_equal(leaderless_after_s(TD_STOPPING), 12);
-	assert_int_equal(leaderless_after_s(TD_ALIVE), 24);
+	assert_false(is_leaderless_after(9999, TD_STOPPING));
+	assert_true(is_leaderless_after(10000, TD_STOPPING));
+	assert_false(is_leaderless_after(19999, TD_ALIVE));
+	assert_true(is_leaderless_after(20000, TD_ALIVE));
 }
 
 int main(void)
