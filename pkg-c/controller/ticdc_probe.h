@@ -71,6 +71,8 @@ const char *td_ticdc_probe_racy_version(const struct td_ticdc_probe *probe);
 
 /* Returns is_leaderless of struct td_ticdc_snapshot. */
 bool td_ticdc_probe_is_leaderless(const struct td_ticdc_probe *probe);
+/* Returns has_outside_destination of struct td_ticdc_snapshot. */
+bool td_ticdc_probe_has_outside_destination(const struct td_ticdc_probe *probe);
 
 enum td_destination { TD_DESTINATION_UNKNOWN, TD_DESTINATION_NONE, TD_DESTINATION_FOUND };
 

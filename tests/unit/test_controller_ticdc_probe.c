@@ -242,9 +242,14 @@ static void a_slow_list_hides_no_election(void **state)
 	assert_true(finds_coordinator_beside_silence(1500));
 }
 
+struct destinations {
+	enum td_destination of_subject;
+	bool has_outside;
+};
+
 /* TiCDC lists the captures of the subject "a" and of the pod "b", and the capture "c" outside of the pods. Only those in
  * `responding` respond. The second survey is the first that asks "c". */
-static enum td_destination destination_with(const char *responding)
+static struct destinations destinations_after(int surveys, const char *responding)
 {
 	static const struct td_capture captures[] = {{.id = "c", .address = "127.0.0.4:8301"},
 						     {.id = "b", .address = "127.0.0.3:8301"},
@@ -256,12 +261,12 @@ static enum td_destination destination_with(const char *responding)
 	const struct td_snapshot snapshot = {.pods = pods, .count = COUNT(pods)};
 	const struct td_probe_scope scope = {.snapshot = &snapshot, .subject = pods};
 	struct td_ticdc_snapshot ticdc = {0};
-	enum td_destination destination;
+	struct destinations found;
 	struct td_ticdc_probe *probe;
 	struct td_queue queue;
 
 	probe = start_probe(&caches, &queue);
-	for (int survey = 0; survey < 2; survey++) {
+	for (int survey = 0; survey < surveys; survey++) {
 		struct td_clock clock = td_loop_clock(caches.peer.loop);
 
 		asked.count = 0;
@@ -276,18 +281,19 @@ static enum td_destination destination_with(const char *responding)
 		captures_list.done(captures, COUNT(captures), &success, captures_list.userdata);
 		peer_run_for(&caches.peer, 10000);
 	}
-	destination = td_ticdc_probe_report(probe, &scope, td_loop_now_ms(caches.peer.loop), &ticdc);
+	found.of_subject = td_ticdc_probe_report(probe, &scope, td_loop_now_ms(caches.peer.loop), &ticdc);
+	found.has_outside = td_ticdc_probe_has_outside_destination(probe);
 	stop_probe(probe, &caches, &queue);
-	return destination;
+	return found;
 }
 
 static void beside_a_silent_pod_only_a_responding_capture_is_a_destination(void **state)
 {
 	(void)state;
-	assert_int_equal(destination_with("a"), TD_DESTINATION_UNKNOWN);
-	assert_int_equal(destination_with("ab"), TD_DESTINATION_FOUND);
-	assert_int_equal(destination_with("ac"), TD_DESTINATION_FOUND);
-	assert_int_equal(destination_with(""), TD_DESTINATION_FOUND);
+	assert_int_equal(destinations_after(2, "a").of_subject, TD_DESTINATION_UNKNOWN);
+	assert_int_equal(destinations_after(2, "ab").of_subject, TD_DESTINATION_FOUND);
+	assert_int_equal(destinations_after(2, "ac").of_subject, TD_DESTINATION_FOUND);
+	assert_int_equal(destinations_after(2, "").of_subject, TD_DESTINATION_FOUND);
 }
 
 /* True if pod "b" counts as staying in office after 30 s in which pod "a" says that TiCDC has no coordinator. The claimant
@@ -366,6 +372,22 @@ static void a_candidate_gets_the_time_of_an_election_and_no_more(void **state)
 	assert_true(is_leaderless_after(20000, TD_ALIVE));
 }
 
+static void a_capture_outside_of_the_pods_is_a_destination_until_it_is_found_silent(void **state)
+{
+	(void)state;
+	assert_true(destinations_after(1, "ab").has_outside);
+	assert_true(destinations_after(2, "abc").has_outside);
+	assert_false(destinations_after(2, "ab").has_outside);
+}
+
+static void the_capture_of_a_silent_pod_is_no_outside_destination(void **state)
+{
+	(void)state;
+	assert_false(destinations_after(1, "a").has_outside);
+	assert_false(destinations_after(2, "a").has_outside);
+	assert_true(destinations_after(2, "ac").has_outside);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -378,6 +400,8 @@ int main(void)
 		cmocka_unit_test(only_a_lasting_claim_in_the_leaderless_cluster_is_a_hung_resignation),
 		cmocka_unit_test(beside_a_silent_pod_only_a_responding_capture_is_a_destination),
 		cmocka_unit_test(a_candidate_gets_the_time_of_an_election_and_no_more),
+		cmocka_unit_test(a_capture_outside_of_the_pods_is_a_destination_until_it_is_found_silent),
+		cmocka_unit_test(the_capture_of_a_silent_pod_is_no_outside_destination),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

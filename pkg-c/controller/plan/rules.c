@@ -200,7 +200,7 @@ static bool strands_terminating_pod(const struct td_snapshot *snapshot,
 				    const struct td_pod_snapshot *drained)
 {
 	bool needs_destination = false;
-	bool has_destination = false;
+	bool has_destination = snapshot->ticdc.has_outside_destination;
 
 	for (size_t i = 0; i < snapshot->count; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];

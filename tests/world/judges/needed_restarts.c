@@ -218,19 +218,6 @@ void judge_budget_refusal(const struct pod *pod)
 	need_of(pod)->refused_ms = sim_now_ms();
 }
 
-static bool can_take_work(const struct pod *pod)
-{
-	return truth_of(pod)->has_joined && is_serving(&pod->ticdc) && !is_draining(pod) && !pod_is_terminating(pod);
-}
-
-/* True if a terminating pod could drain only into another namespace, whose captures the controller does not count. */
-static bool seems_awaited(const struct pod *pod)
-{
-	bool has_only_foreign_capture = world.traits.has_foreign_capture && !has_other_pod(pod, can_take_work);
-
-	return has_only_foreign_capture && !holds_work(pod) && has_other_pod(pod, is_held);
-}
-
 void judge_deletion(const struct pod *pod, const struct api_request *request)
 {
 	struct need *need = need_of(pod);
@@ -242,8 +229,6 @@ void judge_deletion(const struct pod *pod, const struct api_request *request)
 	sim_count("judge: a pod was deleted past a budget");
 	if (need->refused_ms < request->sent_ms - FRESH_MS)
 		sim_fail("budget: %s is deleted, although no budget has refused its eviction", pod->name);
-	if (is_listed("other-namespace", seems_awaited(pod)))
-		return;
 	if (!may_pass_budget(pod) && needed_ms < request->sent_ms - FRESH_MS - REPORT_MS)
 		sim_fail("budget: %s is deleted, although replication does not need its restart", pod->name);
 }
