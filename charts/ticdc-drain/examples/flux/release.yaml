@@ -30,6 +30,13 @@ spec:
   interval: 10m
   driftDetection:
     mode: enabled # creates a deleted SidecarTemplate or token again
+    # `kubectl ticdc-drain off` changes these fields. Flux corrects drift when its wait for a
+    # rollout ends, even if it was suspended meanwhile, and so would resume the rollout.
+    ignore:
+      - target: {kind: SidecarTemplate}
+        paths: [/spec/rollout]
+      - target: {kind: ConfigMap}
+        paths: [/data/settings.yaml]
   # Do not add `remediation`. A rollout can outlast Flux's timeout, and a rollback would replace the
   # TiCDC pods again. RetryOnFailure lets the rollout go on, and retryInterval makes the release
   # Ready soon after a stall has passed.
