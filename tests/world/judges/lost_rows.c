@@ -110,7 +110,9 @@ static void judge_guard(const struct pod *caller, const struct pod *pod, int64_t
 {
 	if (!can_read(caller, pod))
 		return;
-	if (has_unfinished_moves(pod, read_ms))
+	if (has_unfinished_moves(pod, read_ms) && maintains_stuck_move(pod))
+		sim_fail("%s begins to empty %s, whose maintainer has a stuck move", caller->name, pod->name);
+	else if (has_unfinished_moves(pod, read_ms))
 		sim_object("%s begins to empty %s, whose maintainer has unfinished moves", caller->name, pod->name);
 	if (has_run_ddls_since(pod, read_ms))
 		sim_object("%s begins to empty %s, whose maintainer runs a DDL", caller->name, pod->name);
@@ -175,8 +177,8 @@ static bool is_ahead(const struct pod *other, const struct pod *pod)
 		return false;
 	if (its_rank != own_rank)
 		return its_rank < own_rank;
-	/* If the tables of both pods hang, no order is safe. A later hang looks like a wait for the earlier. */
-	if (own_rank == RANK_SICK && may_seem_to_wait_at_barrier(other))
+	/* A later hang looks like a wait for the earlier. No order is safe if both pods maintain a stuck move. */
+	if (own_rank == RANK_SICK && may_seem_to_wait_at_barrier(other) && maintains_stuck_move(other))
 		return false;
 	/* The API server gives a deadline in whole seconds. */
 	return truth_of(other)->grace_end_ms < truth_of(pod)->grace_end_ms - SECOND;
