@@ -411,6 +411,7 @@ static const struct kind kinds[INCIDENT_KIND_COUNT] = {
 						TROUBLE_STALE_REQUESTS},
 	[INCIDENT_KUBELET_LOST] = {"only a kubelet is lost", 2, .begin = lose_kubelet},
 	[INCIDENT_TICDC_HUNG] = {"TiCDC hangs", 2, begin_trouble, TROUBLE_TICDC_HUNG},
+	[INCIDENT_LOOP_STUCK] = {"the loop for coordinating is stuck", 0, begin_trouble, TROUBLE_LOOP_STUCK},
 	[INCIDENT_COORDINATOR_STUCK] = {"a stuck coordinator is deleted", 2, delete_stuck_coordinator, TROUBLE_LOOP_STUCK},
 	[INCIDENT_SINK_BLOCKED] = {"a sink is blocked", 0, .begin = block_sink},
 	[INCIDENT_SINK_HUNG] = {"a sink hangs in one process", 0, stall_process, TROUBLE_SINK_HUNG},

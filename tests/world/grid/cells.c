@@ -18,6 +18,7 @@
 #define LONG_BEFORE_S (-90) /* the checkpoint has then stalled when the first pod stops */
 #define JUST_BEFORE_S (-5)
 #define IN_DRAIN_S 2
+#define WHEN_DRAINED 99 /* stands for the moment between the end of the first drain and its eviction */
 #define WATCH_MS SECONDS(5)
 
 const char *const scenario_names[SCENARIO_COUNT] = {
@@ -43,21 +44,23 @@ static const struct single_fault faults[] = {
 	{"slow-pods",          TARGET_TRAIT,      .limits = {15, 0}, .traits.pod_start_delay_ms = SECONDS(90)},
 	{"slow-scans",         TARGET_TRAIT,      .limits = {15, 0}, .traits.scan_ms = SECONDS(15)},
 	{"redo-log",           TARGET_TRAIT,      .limits = {15, 0}, .only_in = "new", .traits.feeds[0].has_redo = true},
-	{"stuck-maintainer",   TARGET_TRAIT,      .limits = {40, 1}, .only_in = "new", .traits = {.ddls = 1, .stuck_maintainers = 1}},
+	{"stuck-maintainer",   TARGET_TRAIT,      .limits = {40, 1}, .percent_with_work = 60, .only_in = "new", .traits = {.ddls = 1, .stuck_maintainers = 1}},
 	{"api-restart",        TARGET_CLUSTER,    .limits = {15, 1}, .incident = INCIDENT_API_RESTART},
 	{"election",           TARGET_CLUSTER,    .limits = {15, 0}, .incident = INCIDENT_NEW_COORDINATOR, .is_brief = true},
-	{"sink-blocked",       TARGET_CLUSTER,    .limits = {15, 3}, .incident = INCIDENT_SINK_BLOCKED},
-	{"kafka-blocked",      TARGET_CLUSTER,    .limits = {40, 3}, .incident = INCIDENT_SINK_BLOCKED, KAFKA},
+	{"sink-blocked",       TARGET_CLUSTER,    .limits = {15, 3}, .percent_with_work = 80, .incident = INCIDENT_SINK_BLOCKED},
+	{"kafka-blocked",      TARGET_CLUSTER,    .limits = {40, 3}, .percent_with_work = 80, .incident = INCIDENT_SINK_BLOCKED, KAFKA},
 	{"ticdc-killed",       TARGET_TICDC,      .limits = {15, 1}, .incident = INCIDENT_TICDC_KILLED, .is_brief = true},
 	{"node-lost",          TARGET_TICDC,      .limits = {40, 1}, .incident = INCIDENT_NODE_LOST},
-	{"ticdc-hung",         TARGET_TICDC,      .limits = {100, 2}, PER_POD, .incident = INCIDENT_TICDC_HUNG},
-	{"sink-hung",          TARGET_TICDC,      .limits = {80, 3}, PER_POD, .incident = INCIDENT_SINK_HUNG},
-	{"kafka-hung",         TARGET_TICDC,      .limits = {80, 3}, PER_POD, .incident = INCIDENT_SINK_HUNG, KAFKA},
-	{"queue-blocked",      TARGET_TICDC,      .limits = {80, 3}, PER_POD, .incident = INCIDENT_QUEUE_BLOCKED, QUEUE},
+	{"ticdc-hung",         TARGET_TICDC,      .limits = {100, 2}, .percent_with_work = 30, PER_POD, .incident = INCIDENT_TICDC_HUNG},
+	{"owner-stuck",        TARGET_TICDC,      .limits = {100, 2}, .percent_with_work = 30, PER_POD, .incident = INCIDENT_LOOP_STUCK, .only_in = "classic"},
+	{"sink-hung",          TARGET_TICDC,      .limits = {80, 3}, .percent_with_work = 40, PER_POD, .incident = INCIDENT_SINK_HUNG},
+	{"kafka-hung",         TARGET_TICDC,      .limits = {80, 3}, .percent_with_work = 40, PER_POD, .incident = INCIDENT_SINK_HUNG, KAFKA},
+	{"queue-blocked",      TARGET_TICDC,      .limits = {80, 3}, .percent_with_work = 30, PER_POD, .incident = INCIDENT_QUEUE_BLOCKED, QUEUE},
 	{"sidecar-killed",     TARGET_SIDECAR,    .limits = {15, 1}, .incident = INCIDENT_SIDECAR_KILLED, .is_brief = true},
 	{"sidecar-crash-loop", TARGET_SIDECAR,    .limits = {15, 0}, .incident = INCIDENT_CRASH_LOOP},
 	{"sidecar-frozen",     TARGET_SIDECAR,    .limits = {15, 1}, .incident = INCIDENT_SIDECAR_HUNG},
 	{"sidecar-cut-off",    TARGET_SIDECAR,    .limits = {15, 1}, .incident = INCIDENT_API_SILENT},
+	{"sidecar-stale",      TARGET_SIDECAR,    .limits = {15, 1}, .incident = INCIDENT_STALE_PODS},
 	{"controller-killed",  TARGET_CONTROLLER, .limits = {15, 0}, .of_controller = FAULT_CONTROLLER_DIES, .is_brief = true},
 	{"controller-down",    TARGET_CONTROLLER, .limits = {15, 0}, .of_controller = FAULT_CONTROLLER_DIES},
 	{"controller-frozen",  TARGET_CONTROLLER, .limits = {15, 0}, .of_controller = FAULT_CONTROLLER_FREEZES},
@@ -77,6 +80,11 @@ static const char *arch_name(enum arch arch)
 	return arch == CLASSIC ? "classic" : "new";
 }
 
+const struct single_fault *single_fault_at(size_t index)
+{
+	return index < COUNT_OF(faults) ? &faults[index] : NULL;
+}
+
 bool hits_sink(const struct single_fault *fault)
 {
 	enum incident_kind kind = fault->incident;
@@ -89,11 +97,18 @@ static bool hits_one_pod(const struct single_fault *fault)
 	return fault->target == TARGET_TICDC || fault->target == TARGET_SIDECAR;
 }
 
+static bool has_controller_stop_pods(const struct cell *cell)
+{
+	return cell->scenario == SCENARIO_REQUEST || cell->scenario == SCENARIO_ROLLOUT;
+}
+
 static bool is_moment_tried(const struct cell *cell)
 {
 	const struct single_fault *fault = cell->fault;
 	bool stops_first = cell->victim == cell->pods - 1 || cell->scenario == SCENARIO_DELETE_ALL;
 
+	if (cell->moment_s == WHEN_DRAINED)
+		return fault->target == TARGET_CONTROLLER && has_controller_stop_pods(cell);
 	if (fault->target == TARGET_TRAIT)
 		return cell->moment_s == JUST_BEFORE_S;
 	/* Only a fault that stops replication looks different when it is old. */
@@ -121,7 +136,7 @@ static void add_cell(struct cell cell, const char *pattern)
 
 static void add_victims(struct cell cell, const char *pattern)
 {
-	static const int moments_s[] = {LONG_BEFORE_S, JUST_BEFORE_S, IN_DRAIN_S};
+	static const int moments_s[] = {LONG_BEFORE_S, JUST_BEFORE_S, IN_DRAIN_S, WHEN_DRAINED};
 	int victims = hits_one_pod(cell.fault) ? cell.pods : 1;
 
 	if (cell.fault->only_in && !is_equal(cell.fault->only_in, arch_name(cell.arch)))
@@ -279,20 +294,30 @@ static void add_to_one_pod(const struct cell *cell)
 	sim_after(fault.at_ms, outlast_fault, &fault);
 }
 
+static void add_to_controller(const struct cell *cell)
+{
+	struct incident fault = describe_fault(cell);
+	struct fault_plan plan = {
+		.fault = cell->fault->of_controller, .delay_ms = fault.at_ms, .duration_ms = fault.span_ms};
+
+	if (cell->moment_s == WHEN_DRAINED) {
+		plan.moment = MOMENT_DRAINED;
+		plan.delay_ms = 1;
+	}
+	faults_add(plan);
+}
+
 void cell_set_up(const struct cell *cell, bool has_ticdc_drain)
 {
 	enum target target = cell->fault->target;
-	struct incident fault;
 
 	write_cluster(cell);
 	write_scenario(cell, has_ticdc_drain);
-	fault = describe_fault(cell);
 	if (target == TARGET_CLUSTER)
-		incidents_add(fault);
+		incidents_add(describe_fault(cell));
 	if (target == TARGET_TICDC || (target == TARGET_SIDECAR && has_ticdc_drain))
 		add_to_one_pod(cell);
 	if (target == TARGET_CONTROLLER && has_ticdc_drain)
-		faults_add((struct fault_plan){
-			.fault = cell->fault->of_controller, .delay_ms = fault.at_ms, .duration_ms = fault.span_ms});
+		add_to_controller(cell);
 	story_set_up(has_ticdc_drain);
 }

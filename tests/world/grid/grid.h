@@ -44,6 +44,7 @@ struct single_fault {
 	enum target target;
 	struct limits limits;
 	bool is_limit_per_pod; /* each pod that stops may add the stall */
+	int percent_with_work; /* a limit on all its cells together, or 0 for none */
 	enum incident_kind incident;
 	enum fault of_controller;
 	bool is_brief;	     /* it is over at once, so it is not tried long before the first stop */
@@ -64,6 +65,7 @@ struct cell {
 
 extern const char *const scenario_names[SCENARIO_COUNT];
 
+const struct single_fault *single_fault_at(size_t index); /* NULL after the last */
 bool hits_sink(const struct single_fault *fault);
 /* Returns the cells that match, in an order of which each beginning is an even sample. */
 const struct cell *cells_list(const char *pattern, size_t *ret_count);
@@ -92,7 +94,7 @@ void limits_judge(const struct outcome *outcome);
 
 void grid_summary_init(void); /* before the first fork */
 void grid_summary_add(const struct outcome *outcome);
-/* False if ticdc-drain has put rows at risk too often. */
-bool grid_summary_print(bool lists_cells);
+/* False if ticdc-drain has put rows at risk, or stopped pods with work, too often. */
+bool grid_summary_print(bool lists_cells, bool is_whole_grid);
 
 #endif

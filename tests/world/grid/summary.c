@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define OUTCOMES_MAX 100000
-#define LUCKY_RESTARTS 2 /* by which chance lets ticdc-drain exceed no hook in a small run */
+#define LUCKY_RESTARTS 2 /* by which chance lets ticdc-drain exceed no hook in a sample of the grid */
 
 static struct {
 	atomic_size_t count;
@@ -107,10 +107,42 @@ static void print_limits(void)
 		next = print_worst(next);
 }
 
+/* ---- stops with work ---- */
+
+/* Beside a sick sink, some cells stop each pod with work. So only this share shows whether any pod is still drained. */
+static bool check_share_with_work(const struct single_fault *fault)
+{
+	int stops = 0, with_work = 0, percent;
+	bool has_passed;
+
+	for (const struct outcome *outcome = run->outcomes; outcome < run->outcomes + run->count; outcome++) {
+		if (outcome->cell->fault != fault)
+			continue;
+		stops += cell_count_stops(outcome->cell);
+		with_work += outcome->with.stops_with_work;
+	}
+	percent = stops ? 100 * with_work / stops : 0;
+	has_passed = percent <= fault->percent_with_work;
+	(void)printf("%s %s: %d %% of the pods stop with work, and the limit is %d %%\n",
+		     has_passed ? " " : "FAILED:", fault->name, percent, fault->percent_with_work);
+	return has_passed;
+}
+
+static bool check_shares_with_work(void)
+{
+	bool has_passed = true;
+	const struct single_fault *fault;
+
+	for (size_t i = 0; (fault = single_fault_at(i)); i++)
+		if (fault->percent_with_work)
+			has_passed &= check_share_with_work(fault);
+	return has_passed;
+}
+
 /* ---- rows ---- */
 
 /* Prints the restarts of both sides. False if ticdc-drain has more in the rolling restarts, whose sides pause equally. */
-static bool compare_rows_at_risk(enum scenario scenario)
+static bool compare_rows_at_risk(enum scenario scenario, int lucky_restarts)
 {
 	bool is_rolling = scenario == SCENARIO_ROLLING || scenario == SCENARIO_SLOW_ROLLING;
 	int with = 0, without = 0;
@@ -123,21 +155,23 @@ static bool compare_rows_at_risk(enum scenario scenario)
 	}
 	if (with || without)
 		(void)printf("  %-20s %4d with ticdc-drain, %4d without\n", scenario_names[scenario], with, without);
-	if (!is_rolling || with <= without + LUCKY_RESTARTS)
+	if (!is_rolling || with <= without + lucky_restarts)
 		return true;
 	(void)printf("FAILED: in %s, ticdc-drain endangers rows more often than no hook\n", scenario_names[scenario]);
 	return false;
 }
 
-bool grid_summary_print(bool lists_cells)
+bool grid_summary_print(bool lists_cells, bool is_whole_grid)
 {
 	bool has_passed = true;
 
 	if (lists_cells)
 		print_cells();
 	print_limits();
+	if (is_whole_grid)
+		has_passed = check_shares_with_work();
 	(void)printf("maintainers that restarted beside a table that cannot close:\n");
 	for (enum scenario scenario = 0; scenario < SCENARIO_COUNT; scenario++)
-		has_passed &= compare_rows_at_risk(scenario);
+		has_passed &= compare_rows_at_risk(scenario, is_whole_grid ? 0 : LUCKY_RESTARTS);
 	return has_passed;
 }

@@ -93,6 +93,8 @@ static bool has_cause(const char *reason, const char *uid)
 
 	if (is_equal(reason, "Refused") && world.traits.refuses_image_updates)
 		return true;
+	if (is_listed("stale-watch", is_equal(reason, "RestartedForStall") && has_fault(FAULT_STALE_WATCH)))
+		return true;
 	if (is_equal(reason, "BudgetBypassed"))
 		return pod_with_uid(uid) && record_of(pod_with_uid(uid))->was_deleted;
 	/* A new pod keeps its lack of a sidecar, however long ago the mishap was. */

@@ -66,6 +66,7 @@ int main(int argc, char **argv)
 	static char target[240] = "simulate-grid";
 	const char *pattern = getenv("CELL");
 	bool has_pattern = pattern && pattern[0];
+	bool is_whole_grid = !has_pattern && !names_seeds(argc, argv);
 	struct simulation simulation = {.make_target = target, .live = live, .required_counts = no_counts};
 	int status;
 
@@ -83,5 +84,5 @@ int main(int argc, char **argv)
 		status = sim_main(3, (char *[]){argv[0], (char[]){"--seed"}, (char[]){"1"}}, &simulation);
 	else
 		status = sim_main(argc, argv, &simulation);
-	return grid_summary_print(has_pattern || sim_is_tracing()) ? status : 1;
+	return grid_summary_print(has_pattern || sim_is_tracing(), is_whole_grid) ? status : 1;
 }
