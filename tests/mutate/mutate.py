@@ -95,11 +95,12 @@ def core_tests(path):
     return [(binary, ["prlimit", "--cpu=%d:" % SECONDS, *command]) for binary, command in commands]
 
 
-def controller_tests():
-    """[(binary, command)]: first the simulated world, which ends at its first failures and limits the time of each life."""
+def controller_tests(path):
+    """[(binary, command)]: first the unit test that is named like the file, and last the simulated world, which takes minutes."""
+    twin = "%s/unit/test_controller_%s" % (BUILD, os.path.basename(path)[:-2])
+    units = sorted(unit_tests("controller_") + unit_tests("health_"), key=lambda test: test[0] != twin)
     named, simulate = BUILD + "/simulate-named", BUILD + "/simulate-controller"
-    world = [(named, [named]), (simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])]
-    return world + unit_tests("controller_") + unit_tests("health_")
+    return units + [(named, [named]), (simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])]
 
 
 def unit_tests(prefix):
@@ -138,7 +139,7 @@ def tests_of(mutation):
     if mutation.file.startswith("pkg-c/health/"):
         return unit_tests("health_")
     is_of_rollout = mutation.file.startswith(("pkg-c/controller/", "pkg-c/api/", "pkg-c/messages/"))
-    return controller_tests() if is_of_rollout else core_tests(mutation.file)
+    return controller_tests(mutation.file) if is_of_rollout else core_tests(mutation.file)
 
 
 def first_failure(tree, mutation):
