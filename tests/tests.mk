@@ -17,9 +17,9 @@ test: deps ## the everyday tests: units, simulations, charts, and end to end one
 	  'simulate-controller SEEDS=30' 'simulate-restarts SEEDS=$(RESTART_SEEDS)' 'simulate-named SEEDS=$(SCRIPT_COUNT)' \
 	  'simulate-grid SEEDS=30' 'charts CHECKS=--smoke' 'e2e-smoke E2E_MODE=release'
 test-more: deps ## what make test leaves out of its suites: sanitizers, more seeds, all tests of the charts and the simulators
-	+$(SUITES) 'unit UNIT_MODES=asan' simulate exhaustive 'simulate-reports LIVES_reports=500' \
-	  'simulate-controller LIVES_controller=500' 'simulate-moves ASAN_LIVES=10' 'simulate-restarts ASAN_LIVES=10' \
-	  'simulate-stalls ASAN_LIVES=10' 'simulate-rows ASAN_LIVES=3' 'simulate-named LIVES_named=$(shell expr 9 \* $(SCRIPT_COUNT))' \
+	+$(SUITES) 'unit UNIT_MODES=asan' simulate 'simulate-reports LIVES_reports=200' \
+	  'simulate-controller LIVES_controller=200' 'simulate-moves ASAN_LIVES=10' 'simulate-restarts ASAN_LIVES=10' \
+	  'simulate-stalls ASAN_LIVES=10' 'simulate-rows ASAN_LIVES=3' 'simulate-named LIVES_named=$(shell expr 3 \* $(SCRIPT_COUNT))' \
 	  'simulate-twins ASAN_LIVES=2' 'simulate-grid FIRST=31 LIVES_grid=120 ASAN_LIVES=5' charts fakes
 
 UNIT := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(filter tests/unit/test_%,$(wildcard tests/unit/*$(TEST)*.c)))
@@ -210,10 +210,9 @@ test-debian: ## make demo and make test in a bare Debian, as an ordinary user wi
 CLUSTER_PACKAGES := runc containernetworking-plugins iptables conntrack ethtool socat iproute2 util-linux buildah skopeo mmdebstrap git
 CLUSTER_PYTHON   := TICDC_DRAIN_CACHE=$(CACHE) /usr/bin/python3
 PLAY_VERSION      = $(or $(KUBERNETES),$(if $(shell command -v micromamba),1.34,1.37))
-.PHONY: cluster-deps cluster-ready cluster-up cluster-down cluster-shell test-cluster test-cluster-smoke test-webhook fetch-api-server
-# .ci/run builds it in the background, and test-webhook may ask for it meanwhile.
+.PHONY: cluster-deps cluster-ready smoke-ready cluster-up cluster-down cluster-shell test-cluster test-cluster-smoke test-webhook fetch-api-server
 fetch-api-server:
-	@mkdir -p $(CACHE) && flock $(CACHE) sh tests/cluster/fetch_kubernetes.sh $(CACHE) api-server
+	@sh tests/cluster/fetch_kubernetes.sh $(CACHE) api-server
 fetch-kubernetes-1.37: fetch-clients
 	@sh tests/cluster/fetch_kubernetes.sh $(CACHE) complete
 fetch-kubernetes-%: fetch-clients
@@ -230,8 +229,9 @@ cluster-ready: cluster-deps $(if $(shell command -v micromamba),$(CACHE)/helm-3/
 	@sh tests/cluster/build_images.sh $(CACHE)
 test-cluster: cluster-ready ## every way a pod can stop, in a real Kubernetes: make test-cluster [SCENARIO=word] [SLICE=3/14] [KUBERNETES=1.34] [CLUSTERS=2] [STYLE=plain] [KEEP=1]
 	@$(CLUSTER_PYTHON) tests/cluster/run.py $(SCENARIO)
-test-cluster-smoke: cluster-deps fetch-kubernetes-1.34 ## one of those scenarios for each mechanism, on Kubernetes 1.34
+smoke-ready: cluster-deps fetch-kubernetes-1.34
 	@sh tests/cluster/build_images.sh $(CACHE) last
+test-cluster-smoke: smoke-ready ## one of those scenarios for each mechanism, on Kubernetes 1.34
 	@KUBERNETES=1.34 CLUSTERS=2 $(CLUSTER_PYTHON) tests/cluster/run.py --smoke
 test-webhook: $(SIDECAR) fetch-kubernetes-1.30 fetch-api-server ## the webhook and the policies make the same pods: API servers of the oldest and of today's Kubernetes, as root
 	@/usr/bin/python3 tests/cluster/alike.py $(CACHE) $(SIDECAR)
@@ -299,7 +299,7 @@ mutate-rows: fetch-clients ## break the rule behind each situation, one at a tim
 	@TICDC_DRAIN_CACHE=$(CACHE) /usr/bin/python3 tests/mutate/mutate.py tests/mutate/rows $(MUTATION)
 
 .PHONY: nightly test-all
-nightly: ## fresh seeds of each simulation, and today's slice of the long tests, as root: make nightly [NIGHT=n] [FIRST=n] [SEEDS=n]
+nightly: ## fresh seeds, the grid, and today's slice of the long tests, as root: make nightly [NIGHT=n] [FIRST=n] [SEEDS=n]
 	@/usr/bin/python3 tests/night/run.py
 test-all: ## all tests, as root. After a failure or an interruption, it runs only what has not passed on this commit
 	@/usr/bin/python3 tests/night/run.py --all

@@ -58,7 +58,6 @@ jobs:
       matrix:
         target:
           - test-cluster-smoke
-          - test-webhook
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:

@@ -126,14 +126,14 @@ class Workflows(unittest.TestCase):
         return parse(read(".github", "workflows", name))[0]["jobs"]
 
     def test_each_test_of_ci_has_a_job(self):
-        lines = re.findall(r"(?m)^(?:step make|in_background make fetch-\S+) (.*)$", read(".ci", "run"))
-        targets = " ".join(lines).split()
+        lines = re.findall(r"(?m)^(?:step|in_background) make (.*)$", read(".ci", "run"))
+        targets = [target for target in " ".join(lines).split() if target != "smoke-ready"]
         jobs = self.jobs("test.yaml").values()
         self.assertCountEqual([target for job in jobs for target in job["strategy"]["matrix"]["target"]], targets)
 
     def test_a_release_waits_for_no_cluster(self):
         for job in self.jobs("test.yaml").values():
-            if re.search("test-(cluster|webhook)", " ".join(job["strategy"]["matrix"]["target"])):
+            if "test-cluster" in " ".join(job["strategy"]["matrix"]["target"]):
                 self.assertEqual(job["if"], "github.ref_type != 'tag'")
 
     def test_a_release_only_calls_make_targets(self):

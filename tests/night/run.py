@@ -24,6 +24,8 @@ PASSED = pathlib.Path("build/passed")  # a file for each commit, with a line for
 SIMULATIONS = {"simulate": 1, "simulate-controller": 1, "simulate-reports": 1, "simulate-restarts": 1,
                "simulate-stalls": 1, "simulate-moves": 10, "simulate-rows": 10, "simulate-twins": 2,
                "simulate-large-twins": 20}
+# Each night runs these steps whole. The grid gets all its cells, whatever make has inherited.
+DAILY = ("simulate-grid FIRST=1 SEEDS=", "simulate-named", "exhaustive", "test-webhook")
 # These steps take SLICE, and each night runs a slice of each.
 SLICED = ("test-cluster CLUSTERS=2", "mutate", "mutate-rows")
 # These steps cannot be sliced, so they take turns.
@@ -33,7 +35,8 @@ WHOLE = ("costs", "contract", "unit-arm64", "cover", "sweep", "test-debian",
          "test-cluster KUBERNETES=1.37 CLUSTERS=2 SCENARIO='publish upgrade_from_0_4_0'")
 # A step must not inherit these variables. With them, a part of a step could pass in the name of the whole.
 NOT_INHERITED = ("MAKEFLAGS", "FIRST", "SEEDS", "SEED", "SLICE", "SCENARIO", "SCRIPT", "MUTATION", "TEST", "CLAIM",
-                 "CELL", "OBJECT", "KUBERNETES", "ONLY", "RECORD")
+                 "CELL", "OBJECT", "KUBERNETES", "ONLY", "RECORD", "STYLE", "GOALS", "CHECKS", "UNIT_MODES",
+                 "FUZZ_RUNS")
 
 
 def read_number(name: str, default: int, least: int, most: int) -> int:
@@ -47,18 +50,18 @@ def seed_steps(default_first: int) -> list[str]:
     first = read_number("FIRST", default_first, 0, 2**32)
     seeds = read_number("SEEDS", SEEDS, 1, 2**30)
     print(f"The seeds begin at {first}.")
-    drawn = [f"{target} FIRST={first} SEEDS={max(seeds // divisor, 1)}" for target, divisor in SIMULATIONS.items()]
-    return [*drawn, "simulate-grid FIRST=1 SEEDS="]  # the whole grid, whatever make has inherited
+    return [f"{target} FIRST={first} SEEDS={max(seeds // divisor, 1)}" for target, divisor in SIMULATIONS.items()]
 
 
 def rotating_steps(night: int) -> list[str]:
-    return [*(f"{step} SLICE={night}/{NIGHTS}" for step in SLICED), *WHOLE[night - 1::NIGHTS]]
+    """The first slices have the longest cluster scenarios, so the whole steps take the last nights."""
+    return [*(f"{step} SLICE={night}/{NIGHTS}" for step in SLICED), *WHOLE[NIGHTS - night::NIGHTS]]
 
 
 def ci_steps() -> list[str]:
     """Returns the targets of .ci/run, but for the cluster scenarios, which the slices have."""
     lines = re.findall(r"(?m)^(?:step|in_background) make ([a-z0-9 -]+)$", pathlib.Path(".ci/run").read_text())
-    return [target for line in lines for target in line.split() if target != "test-cluster-smoke"]
+    return [target for line in lines for target in line.split() if "smoke" not in target]
 
 
 def clean_commit() -> str | None:
@@ -116,7 +119,7 @@ def run_night() -> bool:
     tonight = int(time.time()) // DAY_S % NIGHTS + 1
     night = read_number("NIGHT", tonight, 1, NIGHTS)
     print(f"This is night {night} of {NIGHTS}.")
-    return run_steps(seed_steps(secrets.randbits(32)) + rotating_steps(night))
+    return run_steps([*seed_steps(secrets.randbits(32)), *DAILY, *rotating_steps(night)])
 
 
 def run_everything() -> bool:
@@ -124,7 +127,7 @@ def run_everything() -> bool:
     if not commit:
         sys.exit("make test-all records its results for a commit. Run it in a clone in which `git status` is clean.")
     # The commit decides the seeds, so that a second run cannot draw a failure away.
-    steps = ci_steps() + seed_steps(int(commit[:8], 16))
+    steps = [*ci_steps(), *seed_steps(int(commit[:8], 16)), *DAILY]
     for night in range(1, NIGHTS + 1):
         steps += rotating_steps(night)
     return run_steps(steps, commit)
