@@ -39,6 +39,7 @@ class CannedApi(http.server.ThreadingHTTPServer):
         self.policies, self.adds, self.refuse, self.made, self.broken = False, True, lambda pod: None, [], None
         self.forbidden, self.drained, self.logs, self.asked, self.controller = set(), {}, {}, [], lambda: None
         self.may_patch = lambda path: True
+        self.replaced_pod = None  # the name of a pod that is gone for a patch, and back for the next request
         self.metrics = {}  # by "scheme:pod:port"
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()  # shutdown waits for that poll
 
@@ -152,6 +153,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             patch = json.loads(body)
             code, answer = _test_and_remove(item, patch) if isinstance(patch, list) else (200, _merge(item, patch))
             item["metadata"]["generation"] = item["metadata"].get("generation", 1) + (item["spec"] != before)
+        elif self.command == "PATCH" and url.path.endswith(f"/pods/{self.server.replaced_pod}"):
+            code, answer = 404, {"reason": "NotFound", "message": f'pods "{self.server.replaced_pod}" not found'}
         elif self.command == "PATCH" and "/pods/" in url.path:
             code, answer = 200, self._patch_pod(url.path.rpartition("/")[2], json.loads(body))
         elif self.command == "PATCH" and self.server.merge:

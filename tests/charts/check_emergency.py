@@ -149,6 +149,10 @@ class OffAndOn(Emergency):
             self.assertIn(message, self.call("off", 1))
             self.assertEqual(self.switches(), switches)
 
+    def test_a_pod_that_is_replaced_meanwhile_needs_no_prompt(self):
+        self.api.replaced_pod = "ticdc-0"
+        self.assertNotIn("NotFound", self.call("off"))
+
     def test_a_concurrent_change_is_not_overwritten(self):
         def change(_):
             self.release["metadata"]["resourceVersion"] += "1"
