@@ -151,7 +151,7 @@ static int added_healthy_stall_s(const struct comparison *life)
 }
 
 /* The records count the lives from seed 1 on. A commit that records a worse count says why. */
-#define RECORDED_LIVES (IS_LARGE ? 40 : 400)
+#define RECORDED_LIVES (IS_LARGE ? 100 : 2000)
 
 static const struct rate {
 	const char *name;
@@ -159,12 +159,12 @@ static const struct rate {
 	int above;
 	int recorded, recorded_large;
 } rates[] = {
-	{"a table stalls over 15 s longer", added_stall_s, 15, 119, 8},
-	{"a table stalls over 60 s longer", added_stall_s, 60, 30, 4},
-	{"a table stalls over 300 s longer", added_stall_s, 300, 4, 1},
-	{"a healthy table stalls over 15 s longer", added_healthy_stall_s, 15, 65, 5},
-	{"a pod stops with work", stops_with_work, 0, 257, 26},
-	{"more maintainer restarts endanger rows", added_risky_restarts, 0, 6, 1},
+	{"a table stalls over 15 s longer", added_stall_s, 15, 508, 21},
+	{"a table stalls over 60 s longer", added_stall_s, 60, 128, 10},
+	{"a table stalls over 300 s longer", added_stall_s, 300, 18, 1},
+	{"a healthy table stalls over 15 s longer", added_healthy_stall_s, 15, 279, 15},
+	{"a pod stops with work", stops_with_work, 0, 1168, 64},
+	{"more maintainer restarts endanger rows", added_risky_restarts, 0, 32, 2},
 };
 
 /* Chance moves both this run's count and the record. This allows three standard deviations of their difference. */

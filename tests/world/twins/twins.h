@@ -19,7 +19,7 @@
 
 #define CALM_MS SECONDS(75) /* all first pods have joined by then, and the story has not begun */
 
-#define LASTING_MS SECONDS(800) /* longer than a grace period */
+#define LASTING_MS SECONDS(1100) /* outlasts a whole grace period, and the start of a replacement */
 
 enum feature {
 	FEATURE_TWO_PODS,
