@@ -292,7 +292,7 @@ run-cover: core-tests controller-tests
 	@/usr/bin/python3 tests/lint/cover.py --least 80 $(BUILD)/pkg-c/health
 
 mutate: ## break the product on purpose, one way at a time: some test must fail: make mutate [MUTATION=name] [SLICE=3/14]
-	@$(MAKE) -s -j$$(nproc) MODE=mutate core-tests controller-tests $(addprefix build/mutate/simulate-,reports restarts grid)
+	@$(MAKE) -s -j$$(nproc) MODE=mutate core-tests controller-tests $(addprefix build/mutate/simulate-,reports restarts grid twins)
 	@/usr/bin/python3 tests/mutate/mutate.py tests/mutate/mutations,tests/mutate/controller,tests/mutate/reports,tests/mutate/stalls,tests/mutate/units $(MUTATION)
 mutate-rows: fetch-clients ## break the rule behind each situation, one at a time: its scenario must fail: make mutate-rows [MUTATION=name] [SLICE=3/14]
 	@$(MAKE) -s -j$$(nproc) MODE=mutate all
