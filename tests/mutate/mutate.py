@@ -142,14 +142,14 @@ def tests_of(mutation):
     return controller_tests(mutation.file) if is_of_rollout else core_tests(mutation.file)
 
 
-def first_failure(tree, mutation):
+def first_failure(tree, tests):
     """What notices it, or None."""
-    for binary, command in tests_of(mutation):
+    for binary, command in tests:
         status, output = run(["make", "-s", "MODE=mutate", binary], tree)
         if status and "static assertion failed" in output:
             return "a static assertion"
         if status:
-            sys.exit("mutate: %s does not build with a mutation of %s:\n%s" % (binary, mutation.file, output))
+            sys.exit("mutate: %s does not build:\n%s" % (binary, output))
         status, output = run(command, tree)
         if status:
             begun = re.findall(r"^\[ RUN      \] (\w+)", output.partition("[  FAILED  ]")[0], re.M)
@@ -165,7 +165,7 @@ def judge(mutation):
             shutil.copytree(folder, os.path.join(tree, folder))
         with open(os.path.join(tree, mutation.file), "w", encoding="utf-8") as file:
             file.write(mutation.broken())
-        return first_failure(tree, mutation)
+        return first_failure(tree, tests_of(mutation))
 
 
 def main():
@@ -181,11 +181,10 @@ def main():
     scenarios, unbroken = any(mutation.scenario for mutation in chosen), Mutation("")
     if scenarios:
         unbroken.scenario = "deleted_native"  # that all others pass as well, `make e2e` tells
-    suites = {repr(sorted(tests_of(mutation))): mutation for mutation in ([unbroken] if scenarios else chosen)}
-    for sample in suites.values():
-        caught = first_failure(".", sample)
-        if caught:
-            sys.exit("mutate: fails as it is, before any mutation: " + caught)
+    samples = [unbroken] if scenarios else chosen
+    caught = first_failure(".", sorted({(binary, tuple(command)) for sample in samples for binary, command in tests_of(sample)}))
+    if caught:
+        sys.exit("mutate: fails as it is, before any mutation: " + caught)
     missed = 0
     with concurrent.futures.ThreadPoolExecutor(SCENARIOS if scenarios else os.cpu_count()) as pool:
         for mutation, caught in zip(chosen, pool.map(judge, chosen)):
