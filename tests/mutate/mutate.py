@@ -22,6 +22,8 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 from slices import chosen_slice  # noqa: E402
 
 BUILD = "build/mutate"
+# The check of the packages and make's built-in rules would take longer than most tests.
+MAKE = ["make", "--silent", "--no-builtin-rules", "--old-file=deps", "MODE=mutate"]
 # Of CPU time, for each process. The core never waits, so what hangs uses it up, in a child too; and no test fails because the machine
 # is busy.
 SECONDS = 5
@@ -145,7 +147,7 @@ def tests_of(mutation):
 def first_failure(tree, tests):
     """What notices it, or None."""
     for binary, command in tests:
-        status, output = run(["make", "-s", "MODE=mutate", binary], tree)
+        status, output = run([*MAKE, binary], tree)
         if status and "static assertion failed" in output:
             return "a static assertion"
         if status:
