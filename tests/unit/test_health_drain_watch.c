@@ -311,6 +311,18 @@ static void the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock(vo
 	assert_int_equal(test.health.behind_ms, 2000);
 }
 
+static void the_clock_begins_again_when_a_changefeed_resumes(void **state)
+{
+	(void)state;
+	begin(1000);
+	observe(30, 0);
+	test.orders.lacks_sink = true;
+	observe(60, 0);
+	test.orders.lacks_sink = false;
+	observe(2, 0);
+	assert_int_equal(test.health.behind_ms, 2000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -331,6 +343,7 @@ int main(void)
 		cmocka_unit_test(tables_at_a_barrier_are_not_sick_beside_a_backlog_unless_the_list_is_older),
 		cmocka_unit_test(a_lagging_table_that_arrives_at_a_barrier_is_watched_before_it_has_stalled),
 		cmocka_unit_test(the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock),
+		cmocka_unit_test(the_clock_begins_again_when_a_changefeed_resumes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
