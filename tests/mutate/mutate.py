@@ -98,9 +98,10 @@ def core_tests(path):
 
 
 def controller_tests(path):
-    """[(binary, command)]: first the unit test that is named like the file, and last the simulated world, which takes minutes."""
-    twin = "%s/unit/test_controller_%s" % (BUILD, os.path.basename(path)[:-2])
-    units = sorted(unit_tests("controller_") + unit_tests("health_"), key=lambda test: test[0] != twin)
+    """[(binary, command)]: first the unit tests that are named like the file or its folder, and last the simulated world,
+    which takes minutes."""
+    likely = ["%s/unit/test_controller_%s" % (BUILD, name) for name in path.removesuffix(".c").split("/")[-2:]]
+    units = sorted(unit_tests("controller_") + unit_tests("health_"), key=lambda test: test[0] not in likely)
     named, simulate = BUILD + "/simulate-named", BUILD + "/simulate-controller"
     return units + [(named, [named]), (simulate, [simulate, "--seeds", str(CONTROLLER_LIVES)])]
 
