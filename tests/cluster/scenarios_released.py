@@ -11,7 +11,7 @@ import time
 import node
 from machine import CACHE, ENVIRONMENT, FOLDER
 from scenarios_plugin import lose_sidecar, plugin
-from scenarios_requests import apply, wait_phase
+from scenarios_requests import apply, status, wait_phase
 from scenarios_stops import delete, expect_drained
 from scenarios_rollout import ticdc
 from schedule import OWN_CLUSTER, runs
@@ -138,6 +138,18 @@ class MergedWorld(World):
         held = self.capture(self.pod(pod_name))["truth"]
         assert not any(held.values()), f"Drained, and truth says {held}"
 
+    def upgrade_crd(self):
+        """A new CRD soon ends all watches of DrainRequests. This returns when the sidecars watch them again, because a
+        pod of 0.2.0 that stops in between may leave its report open. The namespace must have a request."""
+        path = f"{self._path('drainrequests')}?watch=1&timeoutSeconds=60"
+        with subprocess.Popen(["kubectl", "get", "--raw", path], env=ENVIRONMENT, stdout=subprocess.PIPE) as watch:
+            assert watch.stdout.readline(), "the watch has not begun"
+            cluster_part(NEW, "apply")
+            watch.communicate()
+        for name in [pod["metadata"]["name"] for pod in self.pods()]:
+            apply(self, f"dry-run-{name}", podName=name, dryRun=True)
+            wait_for(f"the sidecar of {name} watches again", lambda name=name: status(self, f"dry-run-{name}"), 60)
+
 
 @runs(when=OWN_CLUSTER, seconds=70)
 def scenario_released_upgrade(name):
@@ -151,7 +163,7 @@ def scenario_released_upgrade(name):
         kubectl("package", str(NEW), "--version=99.0.0", "--app-version=99.0.0", f"--destination={FOLDER}", program="helm")
         world.kubectl("upgrade", "ticdc-drain", f"{FOLDER}/ticdc-drain-99.0.0.tgz", "--reset-then-reuse-values", "--set=image.tag=latest",
                       "--kube-as-user=jane", program="helm")
-        cluster_part(NEW, "apply")
+        world.upgrade_crd()
         assert [pod["metadata"]["uid"] for pod in world.pods()] == [pod["metadata"]["uid"] for pod in before]
 
         world.kubectl("patch", "statefulset", "ticdc", "-p", '{"spec": {"updateStrategy": {"rollingUpdate": {"partition": 2}}}}')
