@@ -335,9 +335,8 @@ lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, s
 	$(Q)/usr/bin/python3 tests/lint/sleeps.py $(wildcard tests/e2e/*.py)
 	$(Q)/usr/bin/flake8 --max-line-length 120 $(NEWER_PYTHON)
 	$(Q)/usr/bin/python3 tests/mutate/mutate.py --check tests/mutate/mutations tests/mutate/controller tests/mutate/reports tests/mutate/stalls tests/mutate/units tests/mutate/rows
-	$(Q)cppcheck -j$$(nproc) --quiet --std=c11 --error-exitcode=1 --enable=warning,portability --inline-suppr -Ipkg-c --suppress=varFuncNullUB \
-	  --suppress=missingIncludeSystem $(LINTED_C)
-	$(Q)printf '%s\n' $(LINTED_C) | xargs -P$$(nproc) -I{} clang-tidy --quiet {} -- $(CPPFLAGS) -std=c11
+	$(Q)/usr/bin/python3 tests/lint/test_analyze.py
+	$(Q)/usr/bin/python3 tests/lint/analyze.py '$(CACHE)/lint' '$(CPPFLAGS) -std=c11' $(LINTED_C)
 
 format: ## rewrite the sources with clang-format
 	clang-format -i $(SOURCES) $(HEADERS)
