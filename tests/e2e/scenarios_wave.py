@@ -52,6 +52,7 @@ def scenario_wave_outlasts_the_move_of_its_maintainer():
 
 
 def scenario_wave_avoids_a_pod_that_is_deleted_later():
+    """Only the sidecar's requests count, because TiCDC's own drain does not know that the second pod is terminating."""
     with cluster_of("N1", pods=4, changefeeds=1, tables=4 * 60, grace=600, sidecar_args=ALL_AT_ONCE) as cluster:
         first = plain_stop(cluster)
         second = Stop(cluster, next(pod for pod in followers(cluster) if pod != first.pod))
@@ -63,12 +64,11 @@ def scenario_wave_avoids_a_pod_that_is_deleted_later():
         wait_for("the second pod has its report", second.status)
         listed = listings(cluster)
         wait_for("a further pass", lambda: listings(cluster) > listed)
-        earlier = len(events(cluster, "move_start"))
         cluster.sim("DELETE", "/sim/fault")
         first.drained()
-        moves = [move for move in moves_until_a_stop(cluster)[earlier:] if move["origin"] == first.id]
-        misled = [move for move in moves if move["destination"] == second.id]
-        assert len(moves) >= 40 and len(misled) <= MOVES_AT_A_TIME, f"{len(misled)} of {len(moves)} moves"
+        destinations = [request["destination"] for request in move_requests(cluster)]
+        assert len(destinations) > MOVES_AT_A_TIME, "no wave has followed the fault, so this proves nothing"
+        assert second.id not in destinations, f"{destinations.count(second.id)} of {len(destinations)} requests"
 
 
 def scenario_wave_is_not_repeated_for_a_blocked_sink_or_a_restarted_daemon():

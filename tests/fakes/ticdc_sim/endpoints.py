@@ -197,7 +197,8 @@ def move_table(cluster, capture, request, changefeed_id):
     """Section 4.4, in a version that knows `wait` and adopts a move that is already running."""
     table_id, wait = _integer(request, "tableID"), _wait(request)
     with cluster.lock:
-        cluster.judge.event("move_request", changefeed=changefeed_id, table=table_id, mode=_mode(request), waits=wait)
+        cluster.judge.event("move_request", changefeed=changefeed_id, table=table_id, mode=_mode(request), waits=wait,
+                            destination=request.query.get("targetNodeID"))
     while True:
         with cluster.lock:
             operator, again = _begin_move_table(cluster, capture, request, changefeed_id, table_id, wait)
