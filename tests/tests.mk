@@ -1,11 +1,11 @@
 # The targets that test and check the project: tests/README.md. The Makefile includes this file.
 
-.PHONY: test test-more unit simulate fuzz run-fuzz fakes e2e demo bench valgrind lint lint-deps format checks
+.PHONY: test test-more test-seeds unit simulate fuzz fuzz-deps run-fuzz fakes e2e demo bench valgrind lint lint-deps format checks
 
 demo: all ## a live demo on simulators: make demo [FAMILY=native|managed|classic|undrainable]
 	@/usr/bin/python3 tests/e2e/demo.py $(FAMILY)
 
-# Each word is a suite. One build serves those of test; test-more and e2e have their longer forms.
+# Each word is a suite. One build serves those of test; test-more, test-seeds and e2e have their longer forms.
 SUITES = @MAKE='$(MAKE)' /usr/bin/python3 tests/run.py
 # The seeds of simulate-named take turns through its scripts, so this many seeds run each script once.
 SCRIPT_COUNT = $(shell grep -c '^\s*\.name = "' tests/world/mixes/named.c)
@@ -16,11 +16,13 @@ test: deps ## the everyday tests: units, simulations, charts, and end to end one
 	+$(SUITES) 'checks $(ALL_CORES)' 'unit UNIT_MODES=release' 'simulate SEEDS=500' 'simulate-reports SEEDS=50' \
 	  'simulate-controller SEEDS=30' 'simulate-restarts SEEDS=$(RESTART_SEEDS)' 'simulate-named SEEDS=$(SCRIPT_COUNT)' \
 	  'simulate-grid SEEDS=30' 'charts CHECKS=--smoke' 'e2e-smoke E2E_MODE=release'
-test-more: deps ## what make test leaves out of its suites: sanitizers, more seeds, all tests of the charts and the simulators
-	+$(SUITES) 'unit UNIT_MODES=asan' simulate 'simulate-reports LIVES_reports=200' \
+test-more: deps ## the unit tests with sanitizers, and all tests of the charts and the simulators
+	+$(SUITES) 'unit UNIT_MODES=asan' charts fakes
+test-seeds: deps ## more seeds of the simulations than make test has, and some with sanitizers
+	+$(SUITES) simulate 'simulate-reports LIVES_reports=200' \
 	  'simulate-controller LIVES_controller=200' 'simulate-moves ASAN_LIVES=10' 'simulate-restarts ASAN_LIVES=10' \
 	  'simulate-stalls ASAN_LIVES=10' 'simulate-rows ASAN_LIVES=3' 'simulate-named LIVES_named=$(shell expr 3 \* $(SCRIPT_COUNT))' \
-	  'simulate-twins ASAN_LIVES=2' 'simulate-grid FIRST=31 LIVES_grid=120 ASAN_LIVES=5' charts fakes
+	  'simulate-twins ASAN_LIVES=2' 'simulate-grid FIRST=31 LIVES_grid=120 ASAN_LIVES=5'
 
 UNIT := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(filter tests/unit/test_%,$(wildcard tests/unit/*$(TEST)*.c)))
 
@@ -156,8 +158,9 @@ $(BUILD)/fuzz/%: $(BUILD)/tests/fuzz/%.o $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(LDFLAGS) -fsanitize=fuzzer $^ $(LDLIBS) -o $@
-fuzz: ## fuzz the code that reads outside input, with libFuzzer: make fuzz [FUZZ_RUNS=n]
+fuzz-deps:
 	@$(NEED) clang libclang-rt-dev
+fuzz: fuzz-deps ## fuzz the code that reads outside input, with libFuzzer: make fuzz [FUZZ_RUNS=n]
 	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=fuzz CC=clang run-fuzz
 run-fuzz: $(FUZZ)
 	@for f in $^; do rm -rf $$f.found && mkdir $$f.found && \

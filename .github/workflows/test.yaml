@@ -19,11 +19,11 @@ jobs:
         target:
           - test
           - test-more
+          - test-seeds
           - lint
           - e2e
           - fuzz
           - demo
-          - plugin
           - test-trial
     runs-on: ubuntu-24.04
     timeout-minutes: 90
