@@ -66,7 +66,8 @@ def scenario_wave_avoids_a_pod_that_is_deleted_later():
         wait_for("a further pass", lambda: listings(cluster) > listed)
         cluster.sim("DELETE", "/sim/fault")
         first.drained()
-        destinations = [request["destination"] for request in move_requests(cluster)]
+        emptied_ms = first.stop()["emptied_ms"]  # later requests are the second sidecar's
+        destinations = [request["destination"] for request in move_requests(cluster) if request["t"] <= emptied_ms]
         assert len(destinations) > MOVES_AT_A_TIME, "no wave has followed the fault, so this proves nothing"
         assert second.id not in destinations, f"{destinations.count(second.id)} of {len(destinations)} requests"
 
