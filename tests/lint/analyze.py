@@ -16,15 +16,17 @@ import sys
 
 CPPCHECK = ("cppcheck", "--quiet", "--std=c11", "--error-exitcode=1", "--enable=warning,portability", "--inline-suppr",
             "-Ipkg-c", "--suppress=varFuncNullUB", "--suppress=missingIncludeSystem")
+SETTINGS = ".clang-tidy"  # clang-tidy must read no other settings, because the digest covers only these
+CLANG_TIDY = ("clang-tidy", "--quiet", f"--config-file={SETTINGS}")
 
 
 def commands_for(source: str, flags: list[str]) -> list[list[str]]:
-    return [[*CPPCHECK, source], ["clang-tidy", "--quiet", source, "--", *flags]]
+    return [[*CPPCHECK, source], [*CLANG_TIDY, source, "--", *flags]]
 
 
 def digest_of(source: str, flags: list[str], versions: list[bytes]) -> str:
     rule = subprocess.check_output(["cc", "-M", *flags, source], text=True)
-    files = [".clang-tidy", *shlex.split(rule.replace("\\\n", " "))[1:]]
+    files = [SETTINGS, *shlex.split(rule.replace("\\\n", " "))[1:]]
     contents = [pathlib.Path(name).read_bytes() for name in files]
     return hashlib.sha256(repr((versions, commands_for(source, flags), contents)).encode()).hexdigest()
 
