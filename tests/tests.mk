@@ -164,7 +164,7 @@ fuzz: fuzz-deps ## fuzz the code that reads outside input, with libFuzzer: make 
 	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=fuzz CC=clang run-fuzz
 run-fuzz: $(FUZZ)
 	@for f in $^; do rm -rf $$f.found && mkdir $$f.found && \
-	  $$f -seed=1 -runs=$(FUZZ_RUNS) -max_total_time=60 -max_len=4096 -artifact_prefix=$$f. $$f.found tests/fuzz/seeds/$${f##*/} >$$f.log 2>&1 || \
+	  $$f -seed=1 -runs=$(FUZZ_RUNS) -max_len=4096 -artifact_prefix=$$f. $$f.found tests/fuzz/seeds/$${f##*/} >$$f.log 2>&1 || \
 	  { cat $$f.log; exit 1; }; printf '%s: ' $${f##*/}; tail -1 $$f.log; done
 
 fakes: deps ## tests of the simulators themselves, of make deps, make same and make nightly
