@@ -304,7 +304,7 @@ mutate-rows: fetch-clients ## break the rule behind each situation, one at a tim
 .PHONY: nightly test-all
 nightly: ## fresh seeds, the grid, and today's slice of the long tests, as root: make nightly [NIGHT=n] [FIRST=n] [SEEDS=n]
 	@/usr/bin/python3 tests/night/run.py
-test-all: ## all tests, as root. After a failure or an interruption, it runs only what has not passed on this commit
+test-all: ## the tests of .ci/run and of all nights, as root. After a failure or an interruption, it runs only what has not passed on this commit
 	@/usr/bin/python3 tests/night/run.py --all
 
 # ---- checks ----
@@ -342,4 +342,4 @@ lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, s
 	$(Q)/usr/bin/python3 tests/lint/analyze.py '$(CACHE)/lint' '$(CPPFLAGS) -std=c11' $(LINTED_C)
 
 format: ## rewrite the sources with clang-format
-	clang-format -i $(SOURCES) $(HEADERS)
+	$(Q)clang-format -i $(SOURCES) $(HEADERS)

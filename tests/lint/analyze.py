@@ -57,6 +57,7 @@ def main(folder: str, flags: str, *sources: str) -> bool:
     passed = pathlib.Path(folder)
     passed.mkdir(parents=True, exist_ok=True)
     versions = [subprocess.check_output([analyzer, "--version"]) for analyzer in ("cppcheck", "clang-tidy")]
+    print(f"cppcheck and clang-tidy: {len(sources)} files. The first run takes minutes.", flush=True)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda source: check(source, shlex.split(flags), versions, passed), sources))
     counts = [f"{results.count(result)} {result}" for result in ("passed earlier", "passed", "failed")]
