@@ -14,10 +14,10 @@
 		flag, offsetof(struct td_config, member), TD_OPTION_NUMBER, TD_OPTIONS_##group,    \
 			traits, default_value, min, max, NULL, help                                \
 	}
-#define LIMIT(group, flag, member, max, help)                                                      \
+#define LIMIT(group, flag, member, min, max, help)                                                 \
 	{                                                                                          \
 		flag, offsetof(struct td_config, member), TD_OPTION_LIMIT, TD_OPTIONS_##group, 0,  \
-			"", 0, max, NULL, help                                                     \
+			"", min, max, NULL, help                                                   \
 	}
 #define SWITCH(group, flag, member, traits, help)                                                  \
 	{                                                                                          \
@@ -92,10 +92,14 @@ const struct td_option td_options[] = {
 	NUMBER(DAEMON, "shutdown-reserve-seconds", shutdown_reserve_seconds, 0, "30", 0, 3600,
 	       "seconds of the grace period that are reserved for TiCDC's own shutdown (at most a "
 	       "quarter of that period)"),
-	LIMIT(DAEMON, "max-drain-seconds", max_drain_seconds, 604800,
+	LIMIT(DAEMON, "max-drain-seconds", max_drain_seconds, 0, 604800,
 	      "longest time that a terminating pod is held, also with --on-timeout=Hold; 0 lets it "
 	      "stop at once, and DrainRequests and rollouts still drain"),
-	LIMIT(DAEMON, "max-batch-size", max_batch_size, TD_OPTION_BATCH_SIZE_MAX,
+	LIMIT(DAEMON, "pause-lagging-seconds", pause_lagging_seconds, 10, 604800,
+	      "before a pod of TiCDC's new architecture stops, pause each changefeed that lags by "
+	      "more than this, and resume it after the restart; DrainRequests and rollouts wait "
+	      "for such a changefeed instead"),
+	LIMIT(DAEMON, "max-batch-size", max_batch_size, 0, TD_OPTION_BATCH_SIZE_MAX,
 	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "
 	      "off, and tables that TiCDC will not move still go ten at a time; setting any other "
 	      "number, even 100, "
