@@ -102,6 +102,11 @@ def skip_releases(name, tag):
 
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
+def scenario_upgrade_from_0_11_0(name):
+    return skip_releases(name, "0.11.0")
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
 def scenario_upgrade_from_0_10_0(name):
     """Its pods have a hook without the exit timer."""
     return skip_releases(name, "0.10.0")

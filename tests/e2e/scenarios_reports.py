@@ -11,8 +11,8 @@ from harness import NAMESPACE, PODS, ROOT, wait_for
 
 # The last release in which any number of helpers could write a report.
 RELEASED_COMMIT = "0816bc0"
-# 0.11.0, beside which today's sidecars run in an upgrade.
-LAST_COMMIT = "c65635c5"
+# 0.12.0, beside which today's sidecars run in an upgrade.
+LAST_COMMIT = "ffe39019"
 # Longer than the first helper waits for a silent sidecar.
 HELP_DELAY_SECONDS = 14
 
