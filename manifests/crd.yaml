@@ -138,6 +138,31 @@ spec:
                       changefeed: {type: string, description: The changefeed as KEYSPACE/NAME.}
                       checkpointTs: {type: string, description: "Its checkpoint as first read: a TSO, in decimal digits."}
                 laggingChangefeedsOmitted: {type: integer, format: int64, minimum: 1, description: "If that list was cut, how many changefeeds it lacks at least. Their checkpoints are no older than its last."}
+                pause:
+                  type: object
+                  description: >-
+                    In a report, the changefeeds that the pod's sidecar has paused because of pauseLaggingSeconds.
+                    Do not delete the report until each has the state Ended, or it stays paused.
+                  properties:
+                    changefeeds:
+                      type: array
+                      maxItems: 100
+                      items:
+                        type: object
+                        required: [changefeed, checkpointTs, state]
+                        properties:
+                          changefeed: {type: string, description: The changefeed as KEYSPACE/NAME.}
+                          createTime: {type: string, description: "TiCDC's create_time, which tells a later changefeed of the same name apart."}
+                          checkpointTs: {type: string, description: "Its checkpoint before the pause: a TSO, in decimal digits."}
+                          pauseTime: {type: string, format: date-time}
+                          state: {type: string, enum: [Pausing, Paused, Resuming, Ended]}
+                          reason: {type: string, description: "Why the pause has ended, or has not, in one word."}
+                          message: {type: string, description: "The reason in a sentence, and what to do about it."}
+                          attempts: {type: integer, format: int32, minimum: 0, description: "The number of requests to TiCDC, which sets the backoff."}
+                          attemptTime: {type: string, format: date-time}
+                    pods: {type: integer, format: int32, minimum: 0, description: The number of TiCDC pods at the pause. The resume waits up to 120 s for as many.}
+                    resumeDueTime: {type: string, format: date-time, description: When the resume first became due.}
+                    message: {type: string, description: Why lagging changefeeds were not paused.}
                 keptSince: {type: string, format: date-time, description: The time from which spec.restartAfterSeconds counts.}
                 startTime: {type: string, format: date-time}
                 deadline: {type: string, format: date-time}

@@ -91,6 +91,8 @@ enum td_error_cause {
 	TD_ERROR_CAUSE_NOT_LISTED,
 	/* A changefeed runs on no capture. */
 	TD_ERROR_CAUSE_CHANGEFEED_NOT_RUNNING,
+	/* TiCDC refused a resume, because it takes the changefeed for running. */
+	TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED,
 	TD_ERROR_CAUSE_COUNT
 };
 

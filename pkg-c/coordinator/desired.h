@@ -14,6 +14,20 @@ struct td_restart_turn {
 	char pod_ahead[TD_NAME_MAX];
 };
 
+/* What a drain holds back for the automatic pause of lagging changefeeds (autopause/). */
+enum td_pause_hold {
+	TD_PAUSE_HOLD_NONE,
+	/* A terminating pod neither resigns, drains nor stops until it has listed the changefeeds.
+	 */
+	TD_PAUSE_HOLD_FOR_LIST,
+	/* The same, until the lagging changefeeds have the state "stopped". */
+	TD_PAUSE_HOLD_FOR_PAUSES,
+	/* A terminating pod causes no election until the pauses have finished. */
+	TD_PAUSE_HOLD_ELECTION,
+	/* A request's drain does not begin until the paused changefeeds are resumed. */
+	TD_PAUSE_HOLD_FOR_RESUMES,
+};
+
 struct td_desired {
 	bool pod_terminating;
 	/* The pod is terminating, and TiCDC's preStop hook waits for the sidecar's response. */
@@ -23,6 +37,7 @@ struct td_desired {
 	/* A DrainRequest asks to drain the capture even though its pod is not terminating. */
 	bool requested;
 	struct td_restart_turn turn;
+	enum td_pause_hold pause_hold;
 	/* A DrainRequest asks what a drain would move. Nothing is changed in TiCDC. */
 	bool dry_run;
 	bool namespace_terminating;

@@ -22,6 +22,8 @@ enum td_holdup {
 	TD_HOLDUP_NEW_POD,
 	/* The requests that would begin the drain fail. */
 	TD_HOLDUP_FAILING_CALLS,
+	/* The automatic pause of lagging changefeeds comes first. */
+	TD_HOLDUP_PAUSE,
 	/* A drain could make TiCDC lose rows (guard.h). */
 	TD_HOLDUP_GUARD,
 	/* Another pod's drain or restart comes first. The status has the reason WaitingForSlot. */

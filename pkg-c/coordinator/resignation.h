@@ -21,6 +21,9 @@ void td_resignation_request_list(struct td_core *core);
  * resignation need not wait for that. */
 void td_resignation_prepare(struct td_core *core);
 
+/* True if a resignation that this drain has requested may still be under way. */
+bool td_core_is_resigning(const struct td_core *core);
+
 /* True if the local capture is not asked to resign, because it would wait for the sink of
  * blocked_changefeed. */
 bool td_core_spares_blocked_owner(const struct td_core *core);

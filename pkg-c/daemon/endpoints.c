@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "api/drainrequest.h"
+#include "autopause/overview.h"
 #include "coordinator/states.h"
 
 #include <string.h>
@@ -144,6 +145,7 @@ struct stops {
 		int64_t figures[FIGURES];
 	} rows[32]; /* Enough for all reasons that ticdc-drain writes. Any excess is dropped. */
 	size_t count;
+	struct td_pause_tally pauses;
 };
 
 static bool has_same_result(const struct td_drainrequest *a, const struct td_drainrequest *b)
@@ -179,9 +181,11 @@ static struct stops group_reports(const struct td_informer *drains)
 	const struct td_kube_object *object;
 	struct stops stops = {.count = 0};
 
-	for (size_t i = 0; (object = td_informer_at(drains, i)); i++)
+	for (size_t i = 0; (object = td_informer_at(drains, i)); i++) {
 		if (td_drainrequest_of(object)->phase[0])
 			count_report(&stops, td_drainrequest_of(object));
+		td_pause_tally_add(&stops.pauses, td_drainrequest_of(object));
+	}
 	return stops;
 }
 
@@ -234,6 +238,19 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 			object->name, drain->pod, drain->is_finished ? drain->phase : "Draining");
 	}
 	return fits;
+}
+
+static bool append_pauses(struct td_buf *out, const struct td_pause_tally *pauses, int64_t wall_ms)
+{
+	int64_t overdue_s = td_pause_tally_overdue_ms(pauses, wall_ms) / 1000;
+
+	return append_metric(
+		       out, "ticdc_drain_changefeeds_paused", "gauge",
+		       "Pauses of changefeeds that ticdc-drain has yet to end." SAME_EVERYWHERE,
+		       pauses->open) &&
+	       append_metric(out, "ticdc_drain_resume_overdue_seconds", "gauge",
+			     "For how long the oldest resume has been due, or 0." SAME_EVERYWHERE,
+			     (uint64_t)overdue_s);
 }
 
 static bool append_lost_sidecars(struct td_buf *out, const char *const *pods)
@@ -298,6 +315,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append_stops(&out, &stops, LONGEST_S, "ticdc_drain_longest_seconds",
 			 "Duration of the longest drain of these pods." SAME_EVERYWHERE) &&
 	    append_stopping(&out, state.drains, state.wall_ms) &&
+	    append_pauses(&out, &stops.pauses, state.wall_ms) &&
 	    append_metric(&out, "ticdc_drain_kube_failures_total", "counter",
 			  "Failed lists and watches of the Kubernetes API.", state.kube_failures))
 		td_http_reply(exchange, 200, "text/plain; version=0.0.4; charset=utf-8",

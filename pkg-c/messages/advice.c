@@ -111,6 +111,9 @@ static const struct td_advice table[] = {
 	[TD_ERROR_CAUSE_CHANGEFEED_NOT_RUNNING] = {
 		.fact = "a changefeed is not running",
 		.cure = "Check the changefeed that the error names with cdc cli changefeed query"},
+	[TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED] = {
+		.fact = "TiCDC takes the changefeed for running",
+		.cure = "If its state is stopped, pause it again, and then resume it"},
 };
 /* clang-format on */
 static_assert(sizeof(table) / sizeof(table[0]) == TD_ERROR_CAUSE_COUNT, "advice for every cause");

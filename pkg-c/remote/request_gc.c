@@ -175,6 +175,9 @@ static void plan_for_report(const struct td_request_gc *gc, const struct td_drai
 		plan_deletion(created_wall_ms + TD_DRAINREQUEST_TTL_S * 1000LL, ret);
 	else if (is_of_this_cluster(gc, drain) && !pod_runs(gc, drain->report_of))
 		plan_for_report_without_pod(gc, drain, ret);
+	/* Without its record, a paused changefeed would never be resumed. */
+	if (ret->deletes && drain->pause.open)
+		ret->due_wall_ms = NEVER;
 }
 
 static bool is_ticdc_pod(const struct td_request_gc *gc, const char *name)

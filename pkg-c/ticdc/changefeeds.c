@@ -7,7 +7,6 @@
 #include "ticdc/client.h"
 #include "ticdc/response.h"
 
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,34 +75,10 @@ static bool is_meant_to_run(const json_t *item)
 	return !td_strv_contains(resting, sizeof(resting) / sizeof(resting[0]), state);
 }
 
-/* Returns 0 if the changefeed has no valid checkpoint. */
-static double checkpoint_tso(const json_t *item)
-{
-	double tso = json_real_value(json_object_get(item, TSO_KEY));
-
-	return tso > 0 && tso < 0x1p64 ? tso : 0;
-}
-
-/* Returns the item's exact checkpoint, or 0 if it has no valid checkpoint. The parser has rounded
- * it, and a replay from a later TSO would skip rows. So the digits come from the response's text,
- * in which *cursor follows the items. If they do not fit, the result errs on the early side. */
-static uint64_t read_exact_tso(const json_t *item, const char **cursor)
-{
-	static const char key[] = "\"" TSO_KEY "\"";
-	double rounded = checkpoint_tso(item);
-	const char *found = json_object_get(item, TSO_KEY) ? strstr(*cursor, key) : NULL;
-	uint64_t exact = 0;
-
-	if (found) {
-		*cursor = found + strlen(key);
-		exact = strtoull(*cursor + strspn(*cursor, ": \t\r\n"), NULL, 10);
-	}
-	return (double)exact == rounded ? exact : (uint64_t)nextafter(rounded, 0);
-}
-
 static bool is_worth_watching(const json_t *item)
 {
-	return is_running(item) || (is_meant_to_run(item) && checkpoint_tso(item) > 0);
+	return is_running(item) ||
+	       (is_meant_to_run(item) && td_ticdc_rounded_tso(item, TSO_KEY) > 0);
 }
 
 /* Returns NULL on success, or the reason why the JSON is no valid list of changefeeds. */
@@ -120,7 +95,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 	json_array_foreach (items, i, item) {
 		const char *id = td_ticdc_text(item, "id");
 		const char *state = td_ticdc_text(item, "state");
-		uint64_t tso = read_exact_tso(item, &text);
+		uint64_t tso = td_ticdc_exact_tso(item, TSO_KEY, &text);
 
 		if (!id || !state)
 			return "the response has a changefeed without id or state";

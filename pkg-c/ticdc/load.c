@@ -31,6 +31,7 @@ struct load_call {
 	const char **names[TD_WORK_COUNT];
 	const char **ddl_names;
 	struct td_dispatcher_counts *dispatchers;
+	const char **manager_names;
 };
 
 static void deliver(struct td_ticdc_call *call, const struct td_error *err)
@@ -49,6 +50,7 @@ static void release(struct td_ticdc_call *call)
 		free(op->names[work]);
 	free(op->ddl_names);
 	free(op->dispatchers);
+	free(op->manager_names);
 }
 
 /* Returns a new sorted array of the changefeed names, without duplicates. The names come from
@@ -151,6 +153,9 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 					  &op->load.ddl_count);
 	op->load.ddl_changefeeds = op->ddl_names;
 	op->load.is_classic = is_classic;
+	op->manager_names = sort_unique_names(&op->metrics.manager_names, op->metrics.manager_count,
+					      &op->load.manager_count);
+	op->load.manager_changefeeds = op->manager_names;
 	op->load.has_processors = op->metrics.seen[TD_SERIES_TABLES];
 	op->load.moves = (const void *)op->metrics.moves.data;
 	op->load.move_count = op->metrics.moves.len / sizeof(*op->load.moves);

@@ -30,6 +30,9 @@ enum td_ticdc_series {
 	TD_SERIES_DDLS,
 	/* The lowest checkpoint of a changefeed's dispatchers in this process, as a TSO. */
 	TD_SERIES_CHECKPOINTS,
+	/* A series that each dispatcher manager exports until it has closed, even without tables.
+	 */
+	TD_SERIES_MANAGERS,
 	/* The number of unfinished operations of the maintainers, such as moves. */
 	TD_SERIES_OPERATORS,
 	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
@@ -62,6 +65,9 @@ struct td_ticdc_metrics {
 	/* Another such list, and an array with a checkpoint for each name, as an int64_t wall time.
 	 */
 	struct td_buf checkpoint_names, checkpoints;
+	/* Another such list, of the changefeeds that have a dispatcher manager. */
+	struct td_buf manager_names;
+	size_t manager_count;
 	/* An array of struct td_move_count. */
 	struct td_buf moves;
 };

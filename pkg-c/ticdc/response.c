@@ -9,6 +9,8 @@
 #include "base/json.h"
 #include "base/text.h"
 
+#include <math.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -20,6 +22,29 @@ const char *td_ticdc_text(const json_t *object, const char *key)
 	const char *text = json_string_value(value);
 
 	return text && strlen(text) == json_string_length(value) ? text : NULL;
+}
+
+double td_ticdc_rounded_tso(const json_t *object, const char *key)
+{
+	double tso = json_real_value(json_object_get(object, key));
+
+	return tso > 0 && tso < 0x1p64 ? tso : 0;
+}
+
+uint64_t td_ticdc_exact_tso(const json_t *object, const char *key, const char **cursor)
+{
+	double rounded = td_ticdc_rounded_tso(object, key);
+	uint64_t exact = 0;
+	char quoted[32];
+	const char *found;
+
+	td_snprintf_utf8(quoted, sizeof(quoted), "\"%s\"", key);
+	found = json_object_get(object, key) ? strstr(*cursor, quoted) : NULL;
+	if (found) {
+		*cursor = found + strlen(quoted);
+		exact = strtoull(*cursor + strspn(*cursor, ": \t\r\n"), NULL, 10);
+	}
+	return (double)exact == rounded ? exact : (uint64_t)nextafter(rounded, 0);
 }
 
 static json_t *parse(const struct td_http_response *response, size_t flags, struct td_error *err)

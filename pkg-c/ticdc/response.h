@@ -32,6 +32,14 @@ bool td_ticdc_response_is_unknown_route(const struct td_http_response *response)
  * byte, which would cut it short. */
 const char *td_ticdc_text(const json_t *object, const char *key);
 
+/* Returns a member that is a TSO, and was decoded as a real, or 0 if it is not valid. */
+double td_ticdc_rounded_tso(const json_t *object, const char *key);
+
+/* Returns that member exactly, because a replay from a later TSO would skip rows. The digits come
+ * from the response's text, in which *cursor follows the objects. If they do not fit the rounded
+ * value, the result errs on the early side. */
+uint64_t td_ticdc_exact_tso(const json_t *object, const char *key, const char **cursor);
+
 /* True if the text can be a capture ID: it fits TD_ID_MAX, and needs no escaping. */
 bool td_ticdc_is_id(const char *text);
 

@@ -131,10 +131,37 @@ static void every_status_fits_and_fills_the_schema(void **state)
 		assert_non_null(patch);
 		assert_fits(schema("status"), json_object_get(patch, "status"), "status");
 		json_object_foreach (json_object_get(schema("status"), "properties"), key, ignored)
-			if (!json_object_get(json_object_get(patch, "status"), key))
+			if (strcmp(key, "pause") != 0 && !json_object_get(json_object_get(patch, "status"), key))
 				fail_msg("status.%s is never written", key);
+		assert_null(json_object_get(json_object_get(patch, "status"), "pause"));
 		json_decref(patch);
 	}
+}
+
+static void a_pause_fits_and_fills_the_schema(void **state)
+{
+	const json_t *field = schema("status.properties.pause");
+	struct td_pause pause = {.changefeed = "default/orders",
+				 .create_time = "t",
+				 .paused_wall_ms = 1000,
+				 .reason = TD_PAUSE_RUNNING,
+				 .message = "m",
+				 .attempts = 1,
+				 .attempt_wall_ms = 1000};
+	const struct td_pause_record record = {.at = &pause, .count = 1, .due_wall_ms = 1000, .message = "m"};
+
+	(void)state;
+	for (pause.state = TD_PAUSE_PAUSING; pause.state < TD_PAUSE_STATE_COUNT; pause.state++) {
+		json_t *patch = td_pause_field_patch(&record);
+		json_t *written = td_pause_field_get(patch);
+
+		assert_fits(field, written, "pause");
+		assert_int_equal(json_object_size(written), json_object_size(json_object_get(field, "properties")));
+		assert_int_equal(json_object_size(json_array_get(json_object_get(written, "changefeeds"), 0)),
+				 json_object_size(td_json_get_path(field, "properties.changefeeds.items.properties")));
+		json_decref(patch);
+	}
+	assert_int_equal(json_integer_value(td_json_get_path(field, "properties.changefeeds.maxItems")), TD_PAUSES_MAX);
 }
 
 static void a_rollout_fits_and_fills_the_schemas(void **state)
@@ -299,6 +326,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_report_fits),
 		cmocka_unit_test(every_status_fits_and_fills_the_schema),
+		cmocka_unit_test(a_pause_fits_and_fills_the_schema),
 		cmocka_unit_test(a_rollout_fits_and_fills_the_schemas),
 		cmocka_unit_test(people_find_every_phase_and_reason),
 		cmocka_unit_test(both_refuse_the_same_specs),

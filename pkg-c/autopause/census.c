@@ -1,0 +1,104 @@
+/* Implements census.h. */
+#include "autopause/census.h"
+
+#include "base/memory.h"
+#include "ticdc/captures.h"
+
+#include <stdlib.h>
+
+/* With many tables, the first byte of the metrics can take 11 s. */
+#define METRICS_MS 30000
+
+void td_census_done(struct td_census *census)
+{
+	census->probe = td_captures_probe_cancel(census->probe);
+	for (size_t i = 0; i < census->count; i++) {
+		td_strv_done(&census->captures[i].maintainers);
+		td_strv_done(&census->captures[i].managers);
+	}
+	free(census->captures);
+	census->captures = NULL;
+	census->count = 0;
+	census->silent_pod[0] = '\0';
+	census->joined_pods = 0;
+}
+
+static void on_load(const struct td_capture_load *load, void *userdata)
+{
+	struct td_census *census = userdata;
+	struct td_census_capture capture = {0};
+
+	memcpy(capture.id, load->status.id, sizeof(capture.id));
+	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
+		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
+	td_strv_add(&capture.managers, load->manager_changefeeds, load->manager_count);
+	census->captures = td_realloc(census->captures, (census->count + 1) * sizeof(capture));
+	census->captures[census->count++] = capture;
+}
+
+static void add_pod(struct td_census *census, const struct td_probed_capture *probed)
+{
+	const struct td_kube_object *pod =
+		td_pod_for_address(census->context->pods, probed->capture.address, "");
+	const char *name = pod ? pod->name : probed->capture.address;
+
+	if (probed->reachability != TD_PROBED_ALIVE)
+		(void)td_strlcpy_utf8(census->silent_pod, TD_ADDRESS_MAX, name);
+	else if (pod && probed->status.liveness == TD_ALIVE)
+		census->joined_pods++;
+	for (size_t i = 0; i < census->count; i++)
+		if (strcmp(census->captures[i].id, probed->capture.id) == 0)
+			(void)td_strlcpy_utf8(census->captures[i].pod, TD_ADDRESS_MAX, name);
+}
+
+static void on_probed(struct td_probed_capture *probed, size_t count,
+		      const struct td_strv *maintained, const struct td_error *err, void *userdata)
+{
+	struct td_census *census = userdata;
+
+	(void)maintained;
+	census->probe = NULL;
+	census->ended_ms = td_loop_now_ms(census->context->loop);
+	census->err = *err;
+	td_relay_observe(&census->relay, err);
+	for (size_t i = 0; i < count; i++)
+		add_pod(census, &probed[i]);
+	census->done(census->userdata);
+}
+
+void td_census_start(struct td_census *census)
+{
+	const struct td_captures_probe_options options = {
+		.ticdc = census->context->ticdc,
+		.loop = census->context->loop,
+		.through = td_relay_pick(&census->relay, census->context),
+		.except = "",
+		.loads = true,
+		.observed = on_load,
+		.timeout_ms = METRICS_MS};
+
+	td_census_done(census);
+	census->probe = td_captures_probe_start(&options, on_probed, census);
+}
+
+static bool contains(const struct td_strv *names, const char *name)
+{
+	return td_strv_contains((const char *const *)names->at, names->count, name);
+}
+
+void td_census_describe(const struct td_census *census, const char *changefeed,
+			struct td_pause_view *view)
+{
+	if (census->err.code != TD_OK)
+		view->error = census->err.text;
+	if (census->silent_pod[0])
+		view->silent_pod = census->silent_pod;
+	for (size_t i = 0; i < census->count; i++) {
+		const struct td_census_capture *capture = &census->captures[i];
+
+		if (contains(&capture->maintainers, changefeed))
+			view->maintainer_pod = capture->pod;
+		if (contains(&capture->managers, changefeed))
+			view->manager_pod = capture->pod;
+	}
+}

@@ -1,0 +1,229 @@
+/* Implements drain_pauses.h. A drain that is under way ticks, so no wait here needs a timer. */
+#include "autopause/drain_pauses.h"
+
+#include "autopause/overview.h"
+#include "autopause/pauser.h"
+#include "coordinator/facts.h"
+#include "coordinator/guard.h"
+#include "messages/message.h"
+
+/* How long a drain waits for its first list of checkpoints. */
+#define LIST_WAIT_MS 10000
+/* A drain's own moves hold checkpoints back, so a shorter standstill pauses nothing. */
+#define STANDSTILL_MIN_MS 30000
+/* An election this long after the end of all pauses no longer loses their checkpoints. */
+#define SETTLE_MS 3000
+#define CENSUS_POLL_MS 1000
+
+static int64_t now_ms(const struct td_drain_pauses *pauses)
+{
+	return td_loop_now_ms(pauses->context->loop);
+}
+
+/* Returns the end of a wait, which leaves the drain at least half of its remaining time. */
+static int64_t wait_end_ms(const struct td_desired *desired, int64_t from_ms, int64_t span_ms)
+{
+	return from_ms + td_min_ms(span_ms, (desired->deadline_ms - from_ms) / 2);
+}
+
+/* Returns when TiCDC last listed the changefeeds, or 0. */
+static int64_t listed_ms(const struct td_drain_pauses *pauses)
+{
+	return td_max_ms(pauses->listed->listed_ms, pauses->listed->last_empty_ms);
+}
+
+/* ---- choosing the changefeeds ---- */
+
+static bool may_pause(const struct td_drain_pauses *pauses, const struct td_desired *desired)
+{
+	const struct td_context *context = pauses->context;
+
+	if (!context->config->pause_lagging_seconds.is_set || context->is_remote)
+		return false;
+	return !desired->stops_at_once && now_ms(pauses) < desired->deadline_ms;
+}
+
+static bool needs_pause(const struct td_drain_pauses *pauses,
+			const struct td_checkpoint *checkpoint)
+{
+	const struct td_strv *chosen = &pauses->termination.chosen;
+	int64_t limit_ms = pauses->context->config->pause_lagging_seconds.value * 1000;
+	int64_t lag_ms = pauses->listed->listed_wall_ms - checkpoint->value_wall_ms;
+	int64_t still_ms = td_checkpoint_unchanged_ms(pauses->listed, checkpoint);
+
+	if (checkpoint->lacks_sink || !td_is_changefeed_name(checkpoint->name))
+		return false;
+	if (td_strv_contains((const char *const *)chosen->at, chosen->count, checkpoint->name))
+		return false;
+	if (!pauses->termination.has_judged_lags && lag_ms > limit_ms)
+		return true;
+	return still_ms >= td_max_ms(limit_ms, STANDSTILL_MIN_MS);
+}
+
+static void begin_batch(struct td_drain_pauses *pauses, const struct td_desired *desired,
+			const struct td_strv *changefeeds)
+{
+	struct td_termination_pauses *state = &pauses->termination;
+
+	td_strv_add(&state->chosen, (const char *const *)changefeeds->at, changefeeds->count);
+	td_strv_sort(state->chosen.at, state->chosen.count);
+	if (!state->pauser)
+		state->pauser = td_pauser_new(pauses->context, pauses->core, pauses->changed,
+					      pauses->userdata);
+	state->wait_ms = now_ms(pauses);
+	td_pauser_begin(state->pauser, changefeeds,
+			wait_end_ms(desired, state->wait_ms, TD_PAUSE_WAIT_MS));
+}
+
+/* True if a list since the termination comes from a TiCDC of the new architecture. */
+static bool has_usable_list(const struct td_drain_pauses *pauses)
+{
+	const struct td_core *core = pauses->core;
+	bool knows_architecture = td_core_has_counts(core) || core->family != TD_FAMILY_UNKNOWN;
+
+	if (!knows_architecture || td_state_is_terminal(core->state))
+		return false;
+	return td_core_can_lose_rows(core) && listed_ms(pauses) >= pauses->termination.since_ms;
+}
+
+static void choose_changefeeds(struct td_drain_pauses *pauses, const struct td_desired *desired)
+{
+	struct td_termination_pauses *state = &pauses->termination;
+	bool is_late = now_ms(pauses) - state->since_ms >= TD_PAUSE_WAIT_MS;
+	struct td_strv changefeeds = {0};
+
+	if (!has_usable_list(pauses) || td_pauser_is_busy(state->pauser))
+		return;
+	/* A sidecar that has restarted must not pause for the lag of its own drain. */
+	if (is_late && td_core_is_marked(pauses->core))
+		state->has_judged_lags = true;
+	for (size_t i = 0; i < td_checkpoints_current_count(pauses->listed); i++) {
+		const char *name = pauses->listed->at[i].name;
+
+		if (needs_pause(pauses, &pauses->listed->at[i]))
+			td_strv_add(&changefeeds, &name, 1);
+	}
+	/* A resume that was under way at the deletion can still start a lagging changefeed. */
+	if (listed_ms(pauses) > state->resuming_ms)
+		state->has_judged_lags = true;
+	if (changefeeds.count)
+		begin_batch(pauses, desired, &changefeeds);
+	td_strv_done(&changefeeds);
+}
+
+/* ---- keeping elections apart ---- */
+
+/* True if the census has read all captures, and none has a maintainer of a stopped changefeed. */
+static bool have_pauses_finished(const struct td_drain_pauses *pauses)
+{
+	const struct td_census *census = &pauses->termination.census;
+
+	if (census->err.code != TD_OK || census->silent_pod[0])
+		return false;
+	for (size_t i = 0; i < census->count; i++) {
+		const struct td_strv *names = &census->captures[i].maintainers;
+
+		for (size_t j = 0; j < names->count; j++)
+			if (td_checkpoints_show_stopped(pauses->listed, names->at[j]))
+				return false;
+	}
+	return true;
+}
+
+static void on_census(void *userdata)
+{
+	struct td_drain_pauses *pauses = userdata;
+
+	if (have_pauses_finished(pauses))
+		pauses->termination.finished_ms = now_ms(pauses);
+}
+
+/* Follows the pauses of all pods, because the coordinator's pod need not have requested them. */
+static void observe_pauses(struct td_drain_pauses *pauses, const struct td_open_pauses *open)
+{
+	struct td_termination_pauses *state = &pauses->termination;
+	bool is_busy = td_pauser_is_busy(state->pauser);
+	bool has_new_pause = open->paused_wall_ms > state->newest_wall_ms;
+
+	if (open->is_resuming)
+		state->resuming_ms = now_ms(pauses);
+	if (has_new_pause)
+		state->newest_wall_ms = open->paused_wall_ms;
+	if (has_new_pause && !is_busy)
+		state->wait_ms = now_ms(pauses);
+	if (has_new_pause || open->is_pausing || is_busy) {
+		state->pausing_ms = now_ms(pauses);
+		state->finished_ms = 0;
+		td_census_done(&state->census);
+	}
+}
+
+static void poll_census(struct td_drain_pauses *pauses)
+{
+	struct td_termination_pauses *state = &pauses->termination;
+	/* Only a list since the pauses says which changefeeds are stopped. */
+	bool has_list = listed_ms(pauses) > state->pausing_ms;
+	bool is_due = now_ms(pauses) - state->census.ended_ms >= CENSUS_POLL_MS;
+
+	if (has_list && is_due && !state->census.probe && !state->finished_ms)
+		td_census_start(&state->census);
+}
+
+/* ---- the hold ---- */
+
+static enum td_pause_hold hold_of_termination(const struct td_drain_pauses *pauses,
+					      const struct td_desired *desired,
+					      const struct td_open_pauses *open)
+{
+	const struct td_termination_pauses *state = &pauses->termination;
+	int64_t time_ms = now_ms(pauses);
+	bool awaits_list = may_pause(pauses, desired) && !state->has_judged_lags;
+	bool has_pauses = open->has_any || td_pauser_has_requested(state->pauser);
+	bool is_settled = state->finished_ms && time_ms - state->finished_ms >= SETTLE_MS;
+
+	if (time_ms >= wait_end_ms(desired, state->wait_ms, TD_PAUSE_WAIT_MS))
+		return TD_PAUSE_HOLD_NONE;
+	if (td_pauser_is_busy(state->pauser))
+		return TD_PAUSE_HOLD_FOR_PAUSES;
+	if (awaits_list && time_ms < wait_end_ms(desired, state->since_ms, LIST_WAIT_MS))
+		return TD_PAUSE_HOLD_FOR_LIST;
+	return has_pauses && !is_settled ? TD_PAUSE_HOLD_ELECTION : TD_PAUSE_HOLD_NONE;
+}
+
+void td_drain_pauses_done(struct td_drain_pauses *pauses)
+{
+	td_pauser_free(pauses->termination.pauser);
+	td_census_done(&pauses->termination.census);
+	td_strv_done(&pauses->termination.chosen);
+	pauses->termination = (struct td_termination_pauses){0};
+}
+
+static void update_termination(struct td_drain_pauses *pauses, struct td_desired *desired)
+{
+	const struct td_open_pauses open = td_open_pauses_find(pauses->context);
+
+	if (!pauses->termination.since_ms)
+		pauses->termination = (struct td_termination_pauses){
+			.since_ms = desired->since_ms,
+			.wait_ms = desired->since_ms,
+			.census = {
+				.context = pauses->context, .done = on_census, .userdata = pauses}};
+	observe_pauses(pauses, &open);
+	if (may_pause(pauses, desired))
+		choose_changefeeds(pauses, desired);
+	desired->pause_hold = hold_of_termination(pauses, desired, &open);
+	if (desired->pause_hold == TD_PAUSE_HOLD_ELECTION &&
+	    td_core_may_need_election(pauses->core))
+		poll_census(pauses);
+}
+
+void td_drain_pauses_update(struct td_drain_pauses *pauses, struct td_desired *desired)
+{
+	if (desired->pod_terminating) {
+		update_termination(pauses, desired);
+		return;
+	}
+	td_drain_pauses_done(pauses);
+	if (desired->requested && td_open_pauses_find(pauses->context).has_any)
+		desired->pause_hold = TD_PAUSE_HOLD_FOR_RESUMES;
+}

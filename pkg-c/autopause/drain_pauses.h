@@ -1,0 +1,52 @@
+/* Fits the automatic pause into one drain: it chooses the changefeeds to pause, and says what the
+ * drain must hold back for them. It uses the drain's own lists of checkpoints, so a healthy drain
+ * sends no further request. */
+#ifndef TD_AUTOPAUSE_DRAIN_PAUSES_H
+#define TD_AUTOPAUSE_DRAIN_PAUSES_H
+
+#include "autopause/census.h"
+#include "coordinator/desired.h"
+#include "health/checkpoints.h"
+
+struct td_core;
+
+/* To initialize the struct, set the first five members, and zero the rest. */
+struct td_drain_pauses {
+	const struct td_context *context;
+	const struct td_core *core;
+	const struct td_checkpoints *listed;
+	/* Runs from the event loop when td_drain_pauses_update() is due again. */
+	void (*changed)(void *userdata);
+	void *userdata;
+
+	struct td_termination_pauses {
+		/* When the pod began to terminate, or 0. */
+		int64_t since_ms;
+		/* When the present wait began: with the termination, or with any later pause. */
+		int64_t wait_ms;
+		/* When a resume was last under way. */
+		int64_t resuming_ms;
+		/* True if the lags have been judged, so that only a standstill counts from now on.
+		 */
+		bool has_judged_lags;
+		/* The sorted names of the changefeeds that have had their batch. */
+		struct td_strv chosen;
+		/* NULL before the first batch. */
+		struct td_pauser *pauser;
+
+		/* The time of the cluster's newest pause, and when any was last about to be sent.
+		 */
+		int64_t newest_wall_ms;
+		int64_t pausing_ms;
+		struct td_census census;
+		/* When a census showed that all pauses had finished, or 0. */
+		int64_t finished_ms;
+	} termination;
+};
+
+void td_drain_pauses_done(struct td_drain_pauses *pauses);
+
+/* Begins the pauses that are due, and sets desired->pause_hold from the rest of *desired. */
+void td_drain_pauses_update(struct td_drain_pauses *pauses, struct td_desired *desired);
+
+#endif

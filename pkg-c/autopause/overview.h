@@ -1,0 +1,55 @@
+/* What the caches of pods and reports say about pauses and restarts. This module does no I/O. */
+#ifndef TD_AUTOPAUSE_OVERVIEW_H
+#define TD_AUTOPAUSE_OVERVIEW_H
+
+#include "api/context.h"
+#include "api/drainrequest.h"
+
+/* A resume is due at the latest this long after the last pod has gone. */
+#define TD_RESUME_LIMIT_MS 120000
+
+/* The open pauses of the context's TiCDC cluster. */
+struct td_open_pauses {
+	bool has_any;
+	/* When the newest was recorded. */
+	int64_t paused_wall_ms;
+	/* True if a sidecar may be about to request a pause. */
+	bool is_pausing;
+	/* True if a daemon may be requesting a resume. */
+	bool is_resuming;
+};
+
+struct td_open_pauses td_open_pauses_find(const struct td_context *context);
+
+/* Returns the cluster's next report with an open pause after this name, in a circle, or NULL. */
+const struct td_kube_object *td_open_pauses_next_report(const struct td_context *context,
+							const char *after);
+
+/* The pods of the context's TiCDC cluster, without those that have ended or lost their node. */
+struct td_pod_overview {
+	unsigned count;
+	/* The number of pods whose TiCDC has started. */
+	unsigned running;
+	bool has_terminating;
+	/* When the last drain of a terminating pod ended, or 0. */
+	int64_t stopped_wall_ms;
+};
+
+struct td_pod_overview td_pod_overview_take(const struct td_context *context);
+
+/* Adds up the pauses for the metrics, which cover the whole namespace. So they also show a pause
+ * that no daemon serves, as after a change of the pod selector. The struct starts zeroed. */
+struct td_pause_tally {
+	uint64_t open;
+	/* The earliest recorded time at which a resume became due, or 0. */
+	int64_t due_wall_ms;
+	/* When the last pod has stopped, or is expected to. */
+	int64_t stop_wall_ms;
+};
+
+void td_pause_tally_add(struct td_pause_tally *tally, const struct td_drainrequest *drain);
+
+/* Returns for how long the oldest resume has been due, or 0. */
+int64_t td_pause_tally_overdue_ms(const struct td_pause_tally *tally, int64_t wall_ms);
+
+#endif

@@ -1,0 +1,429 @@
+/* A batch consists of rounds, each of which takes one step of pause/steps.h for every unfinished
+ * pause. Normally the first round identifies the changefeeds, and saves the record. The second
+ * requests the pauses, without waiting for their responses. The third sees them stopped. */
+#include "autopause/pauser.h"
+
+#include "api/drainrequest.h"
+#include "autopause/overview.h"
+#include "autopause/relay.h"
+#include "autopause/store.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "coordinator/facts.h"
+#include "coordinator/guard.h"
+#include "coordinator/resignation.h"
+#include "messages/message.h"
+#include "pause/steps.h"
+
+#include <stdlib.h>
+
+#define ROUND_MS 250
+/* How long a batch waits for the drain to create its report. */
+#define REPORT_MS 5000
+/* The other sidecars get this long to see the record, and to hold their resignations back. */
+#define NOTICE_MS 1000
+/* Pods that terminate together request their pauses this far apart, so that only the first does. A
+ * second request makes TiCDC lose track of the closing maintainer. */
+#define TURN_MS 2000
+#define TURNS_MAX 5
+
+/* The request that pauses one changefeed. It can outlast its batch. */
+struct pause_call {
+	struct td_pauser *pauser;
+	struct td_ticdc_call *call;
+};
+
+struct pause_batch {
+	/* The changefeeds that have yet to enter the record. */
+	struct td_strv waiting;
+	int64_t began_ms;
+	int64_t until_ms;
+	/* When the record was last saved. */
+	int64_t saved_ms;
+	/* The position of the round in the record. */
+	size_t index;
+	/* True if the round has brought a pause into the state Pausing. */
+	bool must_save;
+	struct td_name_list paused;
+	/* The changefeeds that were not seen to stop in time, and the last error. */
+	struct td_name_list missed;
+	char error[TD_TEXT_MAX];
+};
+
+struct td_pauser {
+	const struct td_context *context;
+	const struct td_core *core;
+	void (*changed)(void *userdata);
+	void *userdata;
+	struct td_timer *timer;
+	struct td_pause_store store;
+	struct td_relay relay;
+	struct td_ticdc_call *read;
+	/* Both arrays are in the order of the record. */
+	struct pause_call calls[TD_PAUSES_MAX];
+	bool is_unfinished[TD_PAUSES_MAX];
+
+	bool is_loaded;
+	bool has_failed;
+	bool has_requested;
+	bool is_busy;
+	struct pause_batch batch;
+};
+
+static void continue_round(struct td_pauser *pauser);
+
+static int64_t now_ms(const struct td_pauser *pauser)
+{
+	return td_loop_now_ms(pauser->context->loop);
+}
+
+/* ---- the end of a batch ---- */
+
+static void warn(const struct td_pauser *pauser, const char *reason, const char *message)
+{
+	td_log(TD_LOG_WARN, "pause", "reason", reason, "message", message, NULL);
+	td_event_record(pauser->context, "Warning", reason, message);
+}
+
+static void end_batch(struct td_pauser *pauser)
+{
+	td_strv_done(&pauser->batch.waiting);
+	pauser->is_busy = false;
+	pauser->changed(pauser->userdata);
+}
+
+static void give_up(struct td_pauser *pauser, const char *error)
+{
+	char message[TD_MESSAGE_MAX];
+
+	td_snprintf_utf8(message, sizeof(message),
+			 "lagging changefeeds are not paused, because the pod's report cannot "
+			 "record that. The drain continues. The error: %s",
+			 error);
+	warn(pauser, "PauseSkipped", message);
+	pauser->has_failed = true;
+	end_batch(pauser);
+}
+
+/* The record has all pauses of the batch already, so a failure only keeps later batches out. */
+static void on_result_saved(const struct td_error *err, void *userdata)
+{
+	struct td_pauser *pauser = userdata;
+
+	pauser->has_failed = err->code != TD_OK;
+	end_batch(pauser);
+}
+
+static void report_result(struct td_pauser *pauser)
+{
+	const struct pause_batch *batch = &pauser->batch;
+	struct td_pause_record *record = &pauser->store.record;
+	char message[TD_MESSAGE_MAX];
+
+	if (batch->paused.count) {
+		td_snprintf_utf8(message, sizeof(message),
+				 "ticdc-drain has paused %s, because a restart can lose rows of a "
+				 "lagging changefeed. The resume follows after the restart. To see "
+				 "it: kubectl get drain %s -o yaml",
+				 batch->paused.text, pauser->store.report);
+		warn(pauser, "ChangefeedsPaused", message);
+	}
+	if (batch->missed.count) {
+		td_snprintf_utf8(record->message, sizeof(record->message),
+				 "the drain continued before TiCDC had shown %s as paused%s%s",
+				 batch->missed.text, batch->error[0] ? ". The last error: " : "",
+				 batch->error);
+		warn(pauser, "PauseSkipped", record->message);
+	}
+	td_pause_store_save(&pauser->store, on_result_saved);
+}
+
+/* ---- a round ---- */
+
+/* True if the drain no longer waits for the batch, so that an election may follow at any moment. */
+static bool is_late(const struct td_pauser *pauser)
+{
+	const struct td_core *core = pauser->core;
+
+	if (td_state_is_terminal(core->state) || !td_core_can_lose_rows(core))
+		return true;
+	return now_ms(pauser) >= pauser->batch.until_ms;
+}
+
+/* Returns the number of terminating pods whose deadlines come before this pod's. */
+static int64_t count_pods_ahead(const struct td_context *context)
+{
+	const struct td_kube_object *own =
+		td_pod_find(context->pods, context->pod_name, context->pod_uid);
+	const struct td_kube_object *pod;
+	int64_t count = 0;
+
+	for (size_t i = 0; own && count < TURNS_MAX && (pod = td_informer_at(context->pods, i));
+	     i++)
+		count += td_pod_is_terminating(pod) && td_pod_deadline_before(pod, own);
+	return count;
+}
+
+/* True if no pause may be requested now. */
+static bool must_wait(const struct td_pauser *pauser)
+{
+	int64_t delay_ms = NOTICE_MS + count_pods_ahead(pauser->context) * TURN_MS;
+
+	return now_ms(pauser) < pauser->batch.saved_ms + delay_ms ||
+	       td_core_is_resigning(pauser->core);
+}
+
+static void note_error(struct td_pauser *pauser, const struct td_error *err)
+{
+	if (err->code != TD_OK)
+		(void)td_strlcpy_utf8(pauser->batch.error, sizeof(pauser->batch.error), err->text);
+}
+
+static void on_response(const struct td_error *err, void *userdata)
+{
+	struct pause_call *request = userdata;
+	struct td_pauser *pauser = request->pauser;
+	struct td_pause *pause = &pauser->store.record.at[request - pauser->calls];
+
+	request->call = NULL;
+	note_error(pauser, err);
+	td_pause_handle_response(pause, TD_SEND_PAUSE, err, td_loop_wall_ms(pauser->context->loop));
+}
+
+/* Takes the step of the round's current pause. `info` is NULL if the changefeed was not read. */
+static void take_step(struct td_pauser *pauser, const struct td_changefeed_info *info)
+{
+	const struct td_context *context = pauser->context;
+	struct pause_batch *batch = &pauser->batch;
+	struct td_pause *pause = &pauser->store.record.at[batch->index];
+	struct pause_call *request = &pauser->calls[batch->index];
+	const struct td_pause_view view = {.wall_ms = td_loop_wall_ms(context->loop),
+					   .changefeed = info,
+					   .error = info ? NULL : batch->error,
+					   .must_wait = request->call || batch->must_save ||
+							must_wait(pauser),
+					   .is_late = is_late(pauser)};
+	bool was_chosen = pause->state == TD_PAUSE_CHOSEN;
+	bool is_under_way;
+
+	if (td_pause_step_to_pause(pause, &view) == TD_SEND_PAUSE)
+		request->call =
+			td_ticdc_post_pause(context->ticdc, td_relay_pick(&pauser->relay, context),
+					    pause->changefeed, on_response, request);
+	pauser->has_requested |= request->call != NULL;
+	is_under_way = pause->state == TD_PAUSE_CHOSEN || pause->state == TD_PAUSE_PAUSING;
+	pauser->is_unfinished[batch->index] = is_under_way && !view.is_late;
+	batch->must_save |= was_chosen && pause->state == TD_PAUSE_PAUSING;
+	if (pause->state == TD_PAUSE_PAUSED)
+		td_name_list_add(&batch->paused, pause->changefeed);
+	else if (view.is_late)
+		td_name_list_add(&batch->missed, pause->changefeed);
+}
+
+static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
+			  void *userdata)
+{
+	struct td_pauser *pauser = userdata;
+
+	pauser->read = NULL;
+	note_error(pauser, err);
+	td_relay_observe(&pauser->relay, err);
+	take_step(pauser, info);
+	pauser->batch.index++;
+	continue_round(pauser);
+}
+
+static void on_record_saved(const struct td_error *err, void *userdata)
+{
+	struct td_pauser *pauser = userdata;
+
+	if (err->code != TD_OK) {
+		give_up(pauser, err->text);
+		return;
+	}
+	pauser->batch.must_save = false;
+	pauser->batch.saved_ms = now_ms(pauser);
+	td_timer_arm(pauser->timer, NOTICE_MS);
+}
+
+static bool has_unfinished(const struct td_pauser *pauser)
+{
+	for (size_t i = 0; i < pauser->store.record.count; i++)
+		if (pauser->is_unfinished[i])
+			return true;
+	return false;
+}
+
+static void continue_round(struct td_pauser *pauser)
+{
+	const struct td_context *context = pauser->context;
+	const struct td_pause_record *record = &pauser->store.record;
+	struct pause_batch *batch = &pauser->batch;
+
+	for (; batch->index < record->count; batch->index++) {
+		if (!pauser->is_unfinished[batch->index])
+			continue;
+		if (is_late(pauser)) {
+			take_step(pauser, NULL);
+			continue;
+		}
+		pauser->read = td_ticdc_get_changefeed(
+			context->ticdc, td_relay_pick(&pauser->relay, context),
+			record->at[batch->index].changefeed, on_changefeed, pauser);
+		return;
+	}
+	if (!has_unfinished(pauser))
+		report_result(pauser);
+	else if (batch->must_save)
+		td_pause_store_save(&pauser->store, on_record_saved);
+	else
+		td_timer_arm(pauser->timer, ROUND_MS);
+}
+
+/* ---- the beginning of a batch ---- */
+
+static void add_pause(struct td_pauser *pauser, const char *changefeed)
+{
+	struct td_pause_record *record = &pauser->store.record;
+	struct td_pause *pause = td_pause_record_find(record, changefeed);
+	struct td_pause chosen = {.state = TD_PAUSE_CHOSEN,
+				  .paused_wall_ms = td_loop_wall_ms(pauser->context->loop)};
+
+	(void)td_strlcpy_utf8(chosen.changefeed, sizeof(chosen.changefeed), changefeed);
+	if (!pause) {
+		td_pause_record_add(record, &chosen);
+		pause = &record->at[record->count - 1];
+	} else if (td_pause_is_open(pause)) {
+		/* The sidecar has restarted, and may have requested this pause before. */
+		pause->state = TD_PAUSE_PAUSING;
+		pause->paused_wall_ms = chosen.paused_wall_ms;
+		pause->attempts = 1;
+		pauser->batch.must_save = true;
+	} else {
+		*pause = chosen;
+	}
+	pauser->is_unfinished[pause - record->at] = true;
+}
+
+/* Enters the waiting changefeeds into the record, if all of them fit. */
+static void add_waiting(struct td_pauser *pauser)
+{
+	struct td_pause_record *record = &pauser->store.record;
+	const struct td_strv *waiting = &pauser->batch.waiting;
+	unsigned pods = td_pod_overview_take(pauser->context).count;
+	size_t total = record->count;
+
+	for (size_t i = 0; i < waiting->count; i++)
+		total += !td_pause_record_find(record, waiting->at[i]);
+	if (total > TD_PAUSES_MAX) {
+		td_snprintf_utf8(record->message, sizeof(record->message),
+				 "%zu lagging changefeeds were not paused, because a report "
+				 "records at most %d pauses. " TD_SAFE_ORDER,
+				 waiting->count, TD_PAUSES_MAX);
+		warn(pauser, "PauseSkipped", record->message);
+		return;
+	}
+	for (size_t i = 0; i < waiting->count; i++)
+		add_pause(pauser, waiting->at[i]);
+	if (pods > record->pods)
+		record->pods = pods;
+	record->due_wall_ms = 0;
+}
+
+/* The report's status names its cluster, by which the resumers find it. */
+static bool has_status(const json_t *report)
+{
+	struct td_drainrequest drain = {0};
+
+	td_drainrequest_from_json(report, &drain);
+	return drain.has_status;
+}
+
+static void on_loaded(const struct td_error *err, void *userdata)
+{
+	struct td_pauser *pauser = userdata;
+	bool may_come = err->code == TD_OK || err->http_status == 404;
+
+	pauser->is_loaded = err->code == TD_OK && has_status(pauser->store.object);
+	if (pauser->is_loaded)
+		td_timer_arm(pauser->timer, 0);
+	else if (may_come && now_ms(pauser) - pauser->batch.began_ms < REPORT_MS)
+		td_timer_arm(pauser->timer, ROUND_MS);
+	else
+		give_up(pauser, err->code == TD_OK ? "the report has no status" : err->text);
+}
+
+static void load_record(struct td_pauser *pauser)
+{
+	char report[TD_NAME_MAX];
+
+	td_drainrequest_report_name(pauser->context->pod_name, pauser->context->pod_uid, report);
+	td_pause_store_load(&pauser->store, report, on_loaded);
+}
+
+static void begin_round(void *userdata)
+{
+	struct td_pauser *pauser = userdata;
+
+	if (!pauser->is_loaded) {
+		load_record(pauser);
+		return;
+	}
+	add_waiting(pauser);
+	td_strv_done(&pauser->batch.waiting);
+	pauser->batch.index = 0;
+	continue_round(pauser);
+}
+
+void td_pauser_begin(struct td_pauser *pauser, const struct td_strv *changefeeds, int64_t until_ms)
+{
+	if (pauser->has_failed)
+		return;
+	pauser->is_busy = true;
+	pauser->batch = (struct pause_batch){.began_ms = now_ms(pauser), .until_ms = until_ms};
+	td_strv_add(&pauser->batch.waiting, (const char *const *)changefeeds->at,
+		    changefeeds->count);
+	td_timer_arm(pauser->timer, 0);
+}
+
+/* ---- lifecycle ---- */
+
+bool td_pauser_is_busy(const struct td_pauser *pauser)
+{
+	return pauser && pauser->is_busy;
+}
+
+bool td_pauser_has_requested(const struct td_pauser *pauser)
+{
+	return pauser && pauser->has_requested;
+}
+
+struct td_pauser *td_pauser_new(const struct td_context *context, const struct td_core *core,
+				void (*changed)(void *userdata), void *userdata)
+{
+	struct td_pauser *pauser = td_alloc(sizeof(*pauser));
+
+	pauser->context = context;
+	pauser->core = core;
+	pauser->changed = changed;
+	pauser->userdata = userdata;
+	pauser->timer = td_timer_new(context->loop, begin_round, pauser);
+	pauser->store = (struct td_pause_store){.context = context, .userdata = pauser};
+	for (size_t i = 0; i < TD_PAUSES_MAX; i++)
+		pauser->calls[i].pauser = pauser;
+	return pauser;
+}
+
+struct td_pauser *td_pauser_free(struct td_pauser *pauser)
+{
+	if (!pauser)
+		return NULL;
+	for (size_t i = 0; i < TD_PAUSES_MAX; i++)
+		td_ticdc_cancel(pauser->calls[i].call);
+	td_ticdc_cancel(pauser->read);
+	td_pause_store_done(&pauser->store);
+	td_strv_done(&pauser->batch.waiting);
+	td_timer_free(pauser->timer);
+	free(pauser);
+	return NULL;
+}

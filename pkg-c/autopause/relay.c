@@ -1,0 +1,47 @@
+/* Implements relay.h. */
+#include "autopause/relay.h"
+
+static bool can_forward(const struct td_pod *pod)
+{
+	return td_pod_may_serve(pod) && pod->ip[0] && !pod->is_down;
+}
+
+/* Returns the pod at this position among those that can forward a request, or NULL. */
+static const struct td_kube_object *find_pod(const struct td_informer *pods, unsigned position)
+{
+	const struct td_kube_object *pod;
+
+	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++) {
+		if (!can_forward(td_pod_of(pod)))
+			continue;
+		if (position == 0)
+			return pod;
+		position--;
+	}
+	return NULL;
+}
+
+const struct td_ticdc_endpoint *td_relay_pick(struct td_relay *relay,
+					      const struct td_context *context)
+{
+	bool has_own_ticdc = context->is_remote || !context->config->preflight;
+	const struct td_kube_object *pod =
+		relay->failures ? find_pod(context->pods, relay->failures - 1) : NULL;
+
+	if (!pod)
+		relay->failures = 0;
+	if (!pod && !has_own_ticdc) {
+		relay->failures = 1;
+		pod = find_pod(context->pods, 0);
+	}
+	if (!pod)
+		return &context->process;
+	relay->endpoint = td_remote_endpoint(context->config, pod, &relay->storage);
+	return &relay->endpoint;
+}
+
+void td_relay_observe(struct td_relay *relay, const struct td_error *err)
+{
+	if (err->code != TD_OK)
+		relay->failures++;
+}

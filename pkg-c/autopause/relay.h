@@ -1,0 +1,23 @@
+/* Chooses the TiCDC that forwards requests to the coordinator: first the context's own, and after
+ * each failure that of the next pod. */
+#ifndef TD_AUTOPAUSE_RELAY_H
+#define TD_AUTOPAUSE_RELAY_H
+
+#include "api/context.h"
+#include "api/pod_endpoint.h"
+
+/* The struct starts zeroed. */
+struct td_relay {
+	unsigned failures;
+	struct td_ticdc_endpoint endpoint;
+	struct td_pod_endpoint storage;
+};
+
+/* The result is valid until the next call. */
+const struct td_ticdc_endpoint *td_relay_pick(struct td_relay *relay,
+					      const struct td_context *context);
+
+/* Records the result of a read that went through the relay. */
+void td_relay_observe(struct td_relay *relay, const struct td_error *err);
+
+#endif

@@ -1,0 +1,312 @@
+/* The resumer works in rounds. A round loads one report's record, takes a census, and then takes
+ * one step of pause/steps.h for each open pause:
+ *
+ *	read --> step -+--------------------------------------------+-> save --> next pause
+ *	               +-> save the claim --> request --> read, step -+
+ *
+ * A failed load or save ends the round, and so does a pod that terminates. The daemons elect no
+ * leader. Their intervals differ, and a daemon that sees another's claim begins its interval again.
+ */
+#include "autopause/resumer.h"
+
+#include "api/drainrequest.h"
+#include "autopause/census.h"
+#include "autopause/overview.h"
+#include "autopause/store.h"
+#include "base/log.h"
+#include "base/memory.h"
+
+/* The first daemon's interval between rounds. Each further daemon adds as much. */
+#define INTERVAL_MS 3000
+/* A resume that is overdue by this much may take days, and metrics are costly for TiCDC. */
+#define SLOW_AFTER_MS 300000
+#define SLOW_INTERVAL_MS 15000
+/* A round repeats its census after this time. */
+#define CENSUS_VALID_MS 10000
+
+struct td_resumer {
+	const struct td_context *context;
+	struct td_timer *timer;
+	struct td_pause_store store;
+	struct td_census census;
+
+	/* Whether a pod was terminating at the last look, and when that last held. */
+	bool has_terminating;
+	int64_t terminating_wall_ms;
+	/* Since when nothing has kept this daemon from a round. */
+	struct td_streak idle;
+
+	bool is_in_round;
+	/* The position of the round in the record, and the request that it has claimed there. */
+	size_t index;
+	enum td_pause_request request;
+};
+
+static void visit_pause(struct td_resumer *resumer);
+static void read_changefeed(struct td_resumer *resumer);
+
+/* ---- when a resume is due ---- */
+
+static void watch_terminations(struct td_resumer *resumer)
+{
+	bool had_terminating = resumer->has_terminating;
+
+	resumer->has_terminating = td_pod_overview_take(resumer->context).has_terminating;
+	if (had_terminating || resumer->has_terminating)
+		resumer->terminating_wall_ms = td_loop_wall_ms(resumer->context->loop);
+}
+
+/* True if the report's resumes are due, provided that this many pods have joined TiCDC. */
+static bool is_due(const struct td_resumer *resumer, const struct td_kube_object *report,
+		   unsigned joined)
+{
+	const struct td_pause_summary *pause = &td_drainrequest_of(report)->pause;
+	const struct td_pod_overview pods = td_pod_overview_take(resumer->context);
+	/* A daemon that has started since knows the last termination only from the reports. */
+	int64_t reported_wall_ms = td_max_ms(pods.stopped_wall_ms, pause->paused_wall_ms);
+	int64_t gone_wall_ms = td_max_ms(resumer->terminating_wall_ms, reported_wall_ms);
+
+	if (pods.has_terminating)
+		return false;
+	if (joined >= pause->pods && joined >= pods.count)
+		return true;
+	return !td_pause_is_recent(gone_wall_ms, TD_RESUME_LIMIT_MS,
+				   td_loop_wall_ms(resumer->context->loop));
+}
+
+static bool is_round_due(const struct td_resumer *resumer)
+{
+	const struct td_kube_object *report =
+		td_informer_get(resumer->context->drains, resumer->store.report);
+
+	return report && is_due(resumer, report, resumer->census.joined_pods);
+}
+
+/* ---- a round ---- */
+
+static struct td_pause *current_pause(const struct td_resumer *resumer)
+{
+	return &resumer->store.record.at[resumer->index];
+}
+
+static void end_round(struct td_resumer *resumer)
+{
+	td_pause_store_done(&resumer->store);
+	td_census_done(&resumer->census);
+	resumer->is_in_round = false;
+	resumer->idle = (struct td_streak){0};
+	td_timer_arm(resumer->timer, 0);
+}
+
+static void abandon_round(struct td_resumer *resumer, const struct td_error *err)
+{
+	td_log(TD_LOG_INFO, "resume_postponed", "request", resumer->store.report, "error",
+	       err->text, NULL);
+	end_round(resumer);
+}
+
+static void announce(const struct td_resumer *resumer, const struct td_pause *pause)
+{
+	const struct td_kube_object *report =
+		td_informer_get(resumer->context->drains, resumer->store.report);
+	char message[TD_MESSAGE_MAX];
+
+	td_log(TD_LOG_INFO, "pause", "changefeed", pause->changefeed, "state",
+	       td_pause_state_name(pause->state), "message", pause->message, NULL);
+	if (!report || pause->reason != TD_PAUSE_RUNNING || resumer->request != TD_SEND_RESUME)
+		return;
+	td_snprintf_utf8(message, sizeof(message), "ticdc-drain has resumed the changefeed %s",
+			 pause->changefeed);
+	td_event_record_for(resumer->context,
+			    &(struct td_object_reference){"drain.ticdc.dev/v1alpha1",
+							  "DrainRequest", report->name,
+							  report->uid},
+			    "Normal", "ChangefeedResumed", message);
+}
+
+static void visit_next_pause(struct td_resumer *resumer)
+{
+	resumer->index++;
+	visit_pause(resumer);
+}
+
+static void on_step_saved(const struct td_error *err, void *userdata)
+{
+	struct td_resumer *resumer = userdata;
+
+	if (err->code != TD_OK) {
+		abandon_round(resumer, err);
+		return;
+	}
+	announce(resumer, current_pause(resumer));
+	visit_next_pause(resumer);
+}
+
+static void on_response(const struct td_error *err, void *userdata)
+{
+	struct td_resumer *resumer = userdata;
+
+	td_pause_handle_response(current_pause(resumer), resumer->request, err,
+				 td_loop_wall_ms(resumer->context->loop));
+	read_changefeed(resumer);
+}
+
+static void on_claim_saved(const struct td_error *err, void *userdata)
+{
+	struct td_resumer *resumer = userdata;
+	struct td_ticdc_client *ticdc = resumer->context->ticdc;
+	const struct td_ticdc_endpoint *relay =
+		td_relay_pick(&resumer->census.relay, resumer->context);
+	const char *changefeed = current_pause(resumer)->changefeed;
+
+	if (err->code != TD_OK)
+		abandon_round(resumer, err);
+	else if (resumer->request == TD_SEND_RESUME)
+		(void)td_ticdc_post_resume(ticdc, relay, changefeed, on_response, resumer);
+	else
+		(void)td_ticdc_post_pause(ticdc, relay, changefeed, on_response, resumer);
+}
+
+static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
+			  void *userdata)
+{
+	struct td_resumer *resumer = userdata;
+	struct td_pause *pause = current_pause(resumer);
+	struct td_pause_view view = {.wall_ms = td_loop_wall_ms(resumer->context->loop),
+				     .changefeed = info,
+				     .error = info ? NULL : err->text,
+				     .must_wait = resumer->request != TD_SEND_NOTHING ||
+						  !is_round_due(resumer)};
+	enum td_pause_request request;
+
+	td_relay_observe(&resumer->census.relay, err);
+	td_census_describe(&resumer->census, pause->changefeed, &view);
+	if (!resumer->store.record.due_wall_ms)
+		resumer->store.record.due_wall_ms = view.wall_ms;
+	request = td_pause_step_to_resume(pause, &view);
+	if (request != TD_SEND_NOTHING) {
+		resumer->request = request;
+		td_pause_store_save(&resumer->store, on_claim_saved);
+	} else if (td_pause_store_has_changes(&resumer->store)) {
+		td_pause_store_save(&resumer->store, on_step_saved);
+	} else {
+		visit_next_pause(resumer);
+	}
+}
+
+static void read_changefeed(struct td_resumer *resumer)
+{
+	const struct td_context *context = resumer->context;
+
+	(void)td_ticdc_get_changefeed(context->ticdc,
+				      td_relay_pick(&resumer->census.relay, context),
+				      current_pause(resumer)->changefeed, on_changefeed, resumer);
+}
+
+/* Continues the round with the first open pause from its position on. */
+static void visit_pause(struct td_resumer *resumer)
+{
+	size_t count = resumer->store.record.count;
+	int64_t census_age_ms = td_loop_now_ms(resumer->context->loop) - resumer->census.ended_ms;
+
+	resumer->request = TD_SEND_NOTHING;
+	while (resumer->index < count && !td_pause_is_open(current_pause(resumer)))
+		resumer->index++;
+	if (resumer->index == count || !is_round_due(resumer))
+		end_round(resumer);
+	else if (census_age_ms >= CENSUS_VALID_MS)
+		td_census_start(&resumer->census);
+	else
+		read_changefeed(resumer);
+}
+
+static void on_census(void *userdata)
+{
+	visit_pause(userdata);
+}
+
+/* True if the loaded record has a claim. The cache may not have shown it yet. */
+static bool is_claimed(const struct td_resumer *resumer)
+{
+	struct td_pause_summary summary = {0};
+
+	td_pause_field_summarize(td_pause_field_get(resumer->store.object), &summary);
+	return td_pause_is_recent(summary.claimed_wall_ms, TD_PAUSE_CLAIM_MS,
+				  td_loop_wall_ms(resumer->context->loop));
+}
+
+static void on_loaded(const struct td_error *err, void *userdata)
+{
+	struct td_resumer *resumer = userdata;
+
+	if (err->code != TD_OK)
+		abandon_round(resumer, err);
+	else if (is_claimed(resumer))
+		end_round(resumer);
+	else
+		td_census_start(&resumer->census);
+}
+
+/* ---- between rounds ---- */
+
+static int64_t interval_ms(const struct td_context *context, const struct td_kube_object *report)
+{
+	int64_t due_wall_ms = td_drainrequest_of(report)->pause.due_wall_ms;
+	bool is_slow = due_wall_ms && td_loop_wall_ms(context->loop) - due_wall_ms >= SLOW_AFTER_MS;
+	int64_t rank = td_pod_rank(context->pods, context->pod_name);
+
+	return (rank + 1) * (is_slow ? SLOW_INTERVAL_MS : INTERVAL_MS);
+}
+
+/* True unless the caches alone show that a round would be in vain. */
+static bool may_begin_round(const struct td_resumer *resumer, const struct td_kube_object *report)
+{
+	const struct td_context *context = resumer->context;
+
+	if (td_informer_staleness_ms(context->pods) < 0 || td_open_pauses_find(context).is_resuming)
+		return false;
+	return is_due(resumer, report, td_pod_overview_take(context).running);
+}
+
+static void reconcile(void *userdata)
+{
+	struct td_resumer *resumer = userdata;
+	const struct td_context *context = resumer->context;
+	const struct td_kube_object *report =
+		td_open_pauses_next_report(context, resumer->store.report);
+	struct td_clock clock = td_loop_clock(context->loop);
+
+	td_streak_update(&resumer->idle, report && may_begin_round(resumer, report), clock.now_ms);
+	if (!report)
+		return;
+	watch_terminations(resumer);
+	if (resumer->is_in_round)
+		return;
+	/* Claims and waits also end without any change in the caches. */
+	clock.wake_ms = clock.now_ms + INTERVAL_MS;
+	if (!td_streak_lasts_or_wake(&resumer->idle, interval_ms(context, report), &clock)) {
+		td_timer_arm_for(resumer->timer, &clock);
+		return;
+	}
+	resumer->is_in_round = true;
+	resumer->index = 0;
+	td_pause_store_load(&resumer->store, report->name, on_loaded);
+}
+
+struct td_resumer *td_resumer_new(const struct td_context *context)
+{
+	struct td_resumer *resumer = td_alloc(sizeof(*resumer));
+
+	resumer->context = context;
+	resumer->timer = td_timer_new(context->loop, reconcile, resumer);
+	resumer->store = (struct td_pause_store){.context = context, .userdata = resumer};
+	resumer->census =
+		(struct td_census){.context = context, .done = on_census, .userdata = resumer};
+	return resumer;
+}
+
+void td_resumer_enqueue(struct td_resumer *resumer)
+{
+	if (td_open_pauses_find(resumer->context).has_any)
+		td_timer_arm(resumer->timer, 0);
+}

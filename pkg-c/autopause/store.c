@@ -1,0 +1,149 @@
+/* The drain's progress is written to the same report, so a conflict alone does not fail a save. */
+#include "autopause/store.h"
+
+#include "api/drainrequest.h"
+#include "base/json.h"
+#include "kube/version.h"
+
+#define CONFLICTS_MAX 5
+
+static void send_patch(struct td_pause_store *store);
+
+static void replace(json_t **member, json_t *value)
+{
+	json_decref(*member);
+	*member = value;
+}
+
+void td_pause_store_done(struct td_pause_store *store)
+{
+	store->call = td_kube_cancel(store->call);
+	replace(&store->object, NULL);
+	replace(&store->patch, NULL);
+	td_pause_record_done(&store->record);
+}
+
+static void fail(struct td_pause_store *store, const char *text)
+{
+	struct td_error err;
+
+	(void)td_error_set(&err, TD_ERR_PROTOCOL, "%s", text);
+	store->done(&err, store->userdata);
+}
+
+static const char *version_of(const json_t *object)
+{
+	return td_json_get_string_or(object, "metadata.resourceVersion", "");
+}
+
+/* Ends the request in flight. If it has not returned the report, this runs `done`, and returns
+ * false. */
+static bool accept_or_fail(struct td_pause_store *store, const json_t *object,
+			   const struct td_error *err)
+{
+	store->call = NULL;
+	if (err->code != TD_OK)
+		store->done(err, store->userdata);
+	else if (!version_of(object)[0])
+		fail(store, "the API server's response has no resourceVersion");
+	else
+		return true;
+	return false;
+}
+
+static void read_report(struct td_pause_store *store, td_kube_done_fn done)
+{
+	const struct td_kube_request request = {
+		.verb = TD_KUBE_GET, .resource = &td_drainrequests, .name = store->report};
+
+	store->call = td_kube_start(store->context->kube, &request, done, store);
+}
+
+static void on_loaded(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_pause_store *store = userdata;
+
+	if (!accept_or_fail(store, object, err))
+		return;
+	td_pause_field_read(td_pause_field_get(object), &store->record);
+	replace(&store->object, json_incref(object));
+	replace(&store->patch, td_pause_field_patch(&store->record));
+	store->done(err, store->userdata);
+}
+
+void td_pause_store_load(struct td_pause_store *store, const char *report, td_pause_store_fn done)
+{
+	(void)td_strlcpy_utf8(store->report, sizeof(store->report), report);
+	store->done = done;
+	read_report(store, on_loaded);
+}
+
+static bool has_same_record(const json_t *a, const json_t *b)
+{
+	const json_t *of_a = td_pause_field_get(a);
+	const json_t *of_b = td_pause_field_get(b);
+
+	return (!of_a && !of_b) || json_equal(of_a, of_b);
+}
+
+static void on_read_after_conflict(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_pause_store *store = userdata;
+
+	if (!accept_or_fail(store, object, err))
+		return;
+	if (!has_same_record(object, store->object)) {
+		fail(store, "another writer has changed status.pause");
+		return;
+	}
+	replace(&store->object, json_incref(object));
+	send_patch(store);
+}
+
+static void on_patched(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_pause_store *store = userdata;
+
+	if (err->http_status == 409 && store->conflicts++ < CONFLICTS_MAX) {
+		read_report(store, on_read_after_conflict);
+		return;
+	}
+	if (!accept_or_fail(store, object, err))
+		return;
+	if (!td_pause_field_get(object)) {
+		fail(store, "the API server has dropped status.pause. Upgrade the CRD of "
+			    "DrainRequest, which the system chart installs");
+		return;
+	}
+	replace(&store->object, json_incref(object));
+	store->done(err, store->userdata);
+}
+
+static void send_patch(struct td_pause_store *store)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH,
+						.resource = &td_drainrequests,
+						.name = store->report,
+						.subresource = "status",
+						.body = json_copy(store->patch)};
+
+	td_patch_require_version(request.body, version_of(store->object));
+	store->call = td_kube_start(store->context->kube, &request, on_patched, store);
+}
+
+void td_pause_store_save(struct td_pause_store *store, td_pause_store_fn done)
+{
+	replace(&store->patch, td_pause_field_patch(&store->record));
+	store->done = done;
+	store->conflicts = 0;
+	send_patch(store);
+}
+
+bool td_pause_store_has_changes(const struct td_pause_store *store)
+{
+	json_t *patch = td_pause_field_patch(&store->record);
+	bool has_changes = !json_equal(patch, store->patch);
+
+	json_decref(patch);
+	return has_changes;
+}

@@ -1,0 +1,37 @@
+/* Loads the record of pauses from a report, and saves it. A save succeeds only if no other daemon
+ * has changed the record meanwhile, so the API server decides between two daemons. */
+#ifndef TD_AUTOPAUSE_STORE_H
+#define TD_AUTOPAUSE_STORE_H
+
+#include "api/context.h"
+#include "pause/record.h"
+
+typedef void (*td_pause_store_fn)(const struct td_error *err, void *userdata);
+
+/* To initialize the struct, set the first two members, and zero the rest. */
+struct td_pause_store {
+	const struct td_context *context;
+	void *userdata;
+	/* The caller edits the record between a load and a save. */
+	struct td_pause_record record;
+	char report[TD_NAME_MAX];
+
+	/* The report as it was last read, and the patch of the last load or save. */
+	json_t *object;
+	json_t *patch;
+	struct td_kube_call *call;
+	td_pause_store_fn done;
+	unsigned conflicts;
+};
+
+/* Cancels the request in flight, and frees the record. */
+void td_pause_store_done(struct td_pause_store *store);
+
+/* `done` runs from the event loop. After an error, only a load may follow. */
+void td_pause_store_load(struct td_pause_store *store, const char *report, td_pause_store_fn done);
+void td_pause_store_save(struct td_pause_store *store, td_pause_store_fn done);
+
+/* True if a save would change the report. */
+bool td_pause_store_has_changes(const struct td_pause_store *store);
+
+#endif

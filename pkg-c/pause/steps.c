@@ -1,0 +1,336 @@
+/* The two tables of steps, after the tests of their rows. The first row that holds is taken, so a
+ * test may rely on the rows above it. */
+#include "pause/steps.h"
+
+#include "base/clock.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
+#define CLOSING_MS 150000
+#define BACKOFF_FIRST_MS 2000
+#define BACKOFF_MAX_MS 30000
+
+#define CURES "docs/operations.md#a-pause-does-not-end"
+
+struct step_facts {
+	const struct td_pause *pause;
+	const struct td_pause_view *view;
+};
+
+bool td_pause_is_recent(int64_t at_wall_ms, int64_t span_ms, int64_t wall_ms)
+{
+	return at_wall_ms && llabs(wall_ms - at_wall_ms) < span_ms;
+}
+
+/* ---- tests for both tables ---- */
+
+static bool is_paused_within(struct step_facts facts, int64_t span_ms)
+{
+	return td_pause_is_recent(facts.pause->paused_wall_ms, span_ms, facts.view->wall_ms);
+}
+
+static bool is_attempted_within(struct step_facts facts, int64_t span_ms)
+{
+	return td_pause_is_recent(facts.pause->attempt_wall_ms, span_ms, facts.view->wall_ms);
+}
+
+static bool has_state(struct step_facts facts, enum td_changefeed_state state)
+{
+	return facts.view->changefeed && facts.view->changefeed->state == state;
+}
+
+static bool is_running(struct step_facts facts)
+{
+	return has_state(facts, TD_CHANGEFEED_RUNNING);
+}
+
+static bool is_stopped(struct step_facts facts)
+{
+	return has_state(facts, TD_CHANGEFEED_STOPPED);
+}
+
+static bool has_failed(struct step_facts facts)
+{
+	return has_state(facts, TD_CHANGEFEED_FAILED);
+}
+
+static bool has_error(struct step_facts facts)
+{
+	return facts.view->error;
+}
+
+/* True if the changefeed is gone, or if another changefeed has taken its name. */
+static bool is_removed(struct step_facts facts)
+{
+	const struct td_changefeed_info *changefeed = facts.view->changefeed;
+
+	if (has_state(facts, TD_CHANGEFEED_GONE))
+		return true;
+	return changefeed && strcmp(changefeed->create_time, facts.pause->create_time) != 0;
+}
+
+static bool must_wait(struct step_facts facts)
+{
+	int64_t backoff_ms = td_backoff_ms(facts.pause->attempts, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
+
+	return facts.view->must_wait || facts.view->is_late ||
+	       is_attempted_within(facts, backoff_ms);
+}
+
+static bool otherwise(struct step_facts facts)
+{
+	(void)facts;
+	return true;
+}
+
+/* ---- tests for a pause ---- */
+
+static bool is_chosen(struct step_facts facts)
+{
+	return facts.pause->state == TD_PAUSE_CHOSEN;
+}
+
+static bool is_late_and_unsent(struct step_facts facts)
+{
+	return facts.view->is_late && !facts.pause->attempts;
+}
+
+/* True if a user, or another pod's sidecar, has stopped the changefeed before our first request. */
+static bool is_stopped_by_others(struct step_facts facts)
+{
+	return !facts.pause->attempts && !is_running(facts);
+}
+
+/* ---- tests for a resume ---- */
+
+/* True if the changefeed runs, but the request of a sidecar that has gone may yet stop it. */
+static bool may_yet_stop(struct step_facts facts)
+{
+	return facts.pause->state == TD_PAUSE_PAUSING && is_running(facts) &&
+	       is_paused_within(facts, TD_PAUSE_WAIT_MS + TD_PAUSE_CLAIM_MS);
+}
+
+static bool has_silent_pod(struct step_facts facts)
+{
+	return facts.view->silent_pod;
+}
+
+/* True if the caller cannot see all of TiCDC, and the stored cause says more. A controller behind a
+ * NetworkPolicy would otherwise keep replacing the cause that a sidecar has found. */
+static bool has_better_cause(struct step_facts facts)
+{
+	enum td_pause_reason reason = facts.pause->reason;
+
+	if (!has_error(facts) && !has_silent_pod(facts))
+		return false;
+	if (has_error(facts) && reason == TD_PAUSE_NO_ANSWER)
+		return true;
+	return reason == TD_PAUSE_CHECKPOINT_LOST || is_attempted_within(facts, CLOSING_MS);
+}
+
+static bool has_maintainer(struct step_facts facts)
+{
+	return facts.view->maintainer_pod;
+}
+
+/* A dispatcher manager that outlasts CLOSING_MS never closes, and does a resume no harm. */
+static bool is_closing(struct step_facts facts)
+{
+	bool has_parts = has_maintainer(facts) || facts.view->manager_pod;
+
+	return has_parts && is_paused_within(facts, CLOSING_MS);
+}
+
+/* A resume would fail, or else store this checkpoint in place of the true value. */
+static bool lacks_checkpoint(struct step_facts facts)
+{
+	return facts.view->changefeed->checkpoint_tso <= 1;
+}
+
+static bool was_cut_off(struct step_facts facts)
+{
+	return facts.pause->reason == TD_PAUSE_RESUME_CUT_OFF;
+}
+
+/* ---- the tables ---- */
+
+#define SAME_STATE TD_PAUSE_STATE_COUNT
+#define SAME_REASON TD_PAUSE_REASON_COUNT
+
+struct pause_step {
+	bool (*test)(struct step_facts facts);
+	enum td_pause_state state;
+	enum td_pause_reason reason;
+	enum td_pause_request request;
+};
+
+/* clang-format off */
+static const struct pause_step steps_to_pause[] = {
+	{is_late_and_unsent,   TD_PAUSE_WITHDRAWN, SAME_REASON,               TD_SEND_NOTHING},
+	{has_error,            SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
+	{is_stopped_by_others, TD_PAUSE_WITHDRAWN, SAME_REASON,               TD_SEND_NOTHING},
+	{is_chosen,            TD_PAUSE_PAUSING,   SAME_REASON,               TD_SEND_NOTHING},
+	{is_removed,           TD_PAUSE_ENDED,     TD_PAUSE_REMOVED,          TD_SEND_NOTHING},
+	{is_stopped,           TD_PAUSE_PAUSED,    SAME_REASON,               TD_SEND_NOTHING},
+	{has_failed,           SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
+	{must_wait,            SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
+	{otherwise,            SAME_STATE,         SAME_REASON,               TD_SEND_PAUSE},
+};
+
+static const struct pause_step steps_to_resume[] = {
+	{is_removed,           TD_PAUSE_ENDED,     TD_PAUSE_REMOVED,          TD_SEND_NOTHING},
+	{may_yet_stop,         SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
+	{is_running,           TD_PAUSE_ENDED,     TD_PAUSE_RUNNING,          TD_SEND_NOTHING},
+	{has_failed,           TD_PAUSE_ENDED,     TD_PAUSE_FAILED,           TD_SEND_NOTHING},
+	{has_better_cause,     SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
+	{has_error,            SAME_STATE,         TD_PAUSE_NO_ANSWER,        TD_SEND_NOTHING},
+	{has_silent_pod,       TD_PAUSE_PAUSED,    TD_PAUSE_CAPTURE_SILENT,   TD_SEND_NOTHING},
+	{must_wait,            TD_PAUSE_PAUSED,    SAME_REASON,               TD_SEND_NOTHING},
+	{is_closing,           TD_PAUSE_PAUSED,    TD_PAUSE_STILL_CLOSING,    TD_SEND_NOTHING},
+	{has_maintainer,       TD_PAUSE_RESUMING,  TD_PAUSE_MAINTAINER_STAYS, TD_SEND_PAUSE},
+	{lacks_checkpoint,     TD_PAUSE_PAUSED,    TD_PAUSE_CHECKPOINT_LOST,  TD_SEND_NOTHING},
+	{was_cut_off,          TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
+	{otherwise,            TD_PAUSE_RESUMING,  SAME_REASON,               TD_SEND_RESUME},
+};
+/* clang-format on */
+
+/* ---- messages ---- */
+
+#define set_message(pause, ...)                                                                    \
+	td_snprintf_utf8((pause)->message, TD_PAUSE_MESSAGE_MAX, __VA_ARGS__)
+
+static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
+		       const struct td_pause_view *view)
+{
+	pause->reason = reason;
+	switch (reason) {
+	case TD_PAUSE_RUNNING:
+		set_message(pause, "the changefeed is not paused any more");
+		break;
+	case TD_PAUSE_REMOVED:
+		set_message(pause, "the changefeed was removed or recreated, or has finished");
+		break;
+	case TD_PAUSE_FAILED:
+		set_message(pause, "the changefeed has failed. Fix the error that TiCDC lists for "
+				   "it, and resume it yourself");
+		break;
+	case TD_PAUSE_NO_ANSWER:
+		set_message(pause,
+			    "TiCDC gives no usable response. Check that its pods run, and have a "
+			    "coordinator. The error: %s",
+			    view->error);
+		break;
+	case TD_PAUSE_CAPTURE_SILENT:
+		set_message(pause,
+			    "the metrics of %s cannot be read, so it may still run the changefeed. "
+			    "Let the other pods reach its port, or delete it if it hangs",
+			    view->silent_pod);
+		break;
+	case TD_PAUSE_STILL_CLOSING:
+		set_message(pause,
+			    "%s is still closing the changefeed, which can take two minutes. No "
+			    "action is needed",
+			    view->maintainer_pod ? view->maintainer_pod : view->manager_pod);
+		break;
+	case TD_PAUSE_MAINTAINER_STAYS:
+		set_message(pause,
+			    "%s still has the changefeed's maintainer, so the pause is repeated. "
+			    "If this lasts, delete that pod",
+			    view->maintainer_pod);
+		break;
+	case TD_PAUSE_CHECKPOINT_LOST:
+		set_message(pause, "TiCDC's coordinator shows no valid checkpoint. Make it resign, "
+				   "so that the next reads the stored checkpoint: " CURES);
+		break;
+	case TD_PAUSE_RESUME_CUT_OFF:
+	case TD_PAUSE_PAUSED_AGAIN:
+		set_message(pause, "TiCDC has refused the resume as needless, so the pause and the "
+				   "resume are repeated. If this lasts, see " CURES);
+		break;
+	case TD_PAUSE_RESUME_FAILED:
+		set_message(pause,
+			    "the resume has failed, and is retried. Unless the error names another "
+			    "cause, check that TiCDC can reach the sink. The error: %s",
+			    view->error);
+		break;
+	case TD_PAUSE_NO_REASON:
+	case TD_PAUSE_REASON_COUNT:
+		pause->message[0] = '\0';
+		break;
+	}
+}
+
+/* ---- taking a step ---- */
+
+static void enter(struct td_pause *pause, enum td_pause_state state,
+		  const struct td_pause_view *view)
+{
+	if (state == TD_PAUSE_PAUSING) {
+		memcpy(pause->create_time, view->changefeed->create_time, TD_CREATE_TIME_MAX);
+		pause->checkpoint_tso = view->changefeed->checkpoint_tso;
+	} else if (pause->state == TD_PAUSE_PAUSING) {
+		pause->attempts = 0;
+		pause->attempt_wall_ms = 0;
+	}
+	pause->state = state;
+}
+
+static enum td_pause_request take_step(const struct pause_step *step, struct td_pause *pause,
+				       const struct td_pause_view *view)
+{
+	while (!step->test((struct step_facts){pause, view}))
+		step++;
+	if (step->state != SAME_STATE)
+		enter(pause, step->state, view);
+	if (step->reason != SAME_REASON)
+		set_reason(pause, step->reason, view);
+	if (step->request != TD_SEND_NOTHING) {
+		pause->attempts++;
+		pause->attempt_wall_ms = view->wall_ms;
+	}
+	return step->request;
+}
+
+enum td_pause_request td_pause_step_to_pause(struct td_pause *pause,
+					     const struct td_pause_view *view)
+{
+	return take_step(steps_to_pause, pause, view);
+}
+
+enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
+					      const struct td_pause_view *view)
+{
+	return take_step(steps_to_resume, pause, view);
+}
+
+static bool had_no_effect(const struct td_error *err)
+{
+	return err->code == TD_ERR_CONNECT || err->http_status / 100 == 4;
+}
+
+/* The reason counts only if the next read finds the changefeed still stopped. */
+static void handle_resume(struct td_pause *pause, const struct td_error *err)
+{
+	static const char unconfirmed[] =
+		"TiCDC accepted it, but has not shown the changefeed running";
+	const struct td_pause_view view = {.error = err->code == TD_OK ? unconfirmed : err->text};
+	bool is_cut_off = err->cause == TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
+
+	set_reason(pause, is_cut_off ? TD_PAUSE_RESUME_CUT_OFF : TD_PAUSE_RESUME_FAILED, &view);
+}
+
+void td_pause_handle_response(struct td_pause *pause, enum td_pause_request request,
+			      const struct td_error *err, int64_t wall_ms)
+{
+	/* If the changefeed stops after a refused request, that is not our pause. */
+	if (pause->state == TD_PAUSE_PAUSING && had_no_effect(err))
+		pause->attempts--;
+	if (pause->state != TD_PAUSE_RESUMING)
+		return;
+	pause->state = TD_PAUSE_PAUSED;
+	pause->attempt_wall_ms = wall_ms;
+	if (request == TD_SEND_RESUME)
+		handle_resume(pause, err);
+}

@@ -1,0 +1,62 @@
+/* The state machine that pauses one changefeed, and resumes it. It does no I/O.
+ *
+ *	Chosen --> Pausing --> Paused <--> Resuming
+ *	   |        |   |        |           |
+ *	   v        v   +--------+-----------+--> Ended
+ *	   Withdrawn
+ *
+ * Its caller reads the changefeed from TiCDC, takes a step, sends the request that the step
+ * returns, and repeats that. The caller keeps two rules:
+ *  - The state Pausing is stored before the next step, so that no pause is ever unrecorded.
+ *  - The state Resuming is stored before its request, so that only one caller sends it.
+ *
+ * Only a read of the changefeed shows that a request has worked, never its response.
+ * docs/internals/upstream.md has the faults of TiCDC that the steps allow for. */
+#ifndef TD_PAUSE_STEPS_H
+#define TD_PAUSE_STEPS_H
+
+#include "pause/record.h"
+
+/* A drain waits at most this long for its pauses, and requests none of them later. */
+#define TD_PAUSE_WAIT_MS 30000
+/* A request of a caller that has died is over after this time. */
+#define TD_PAUSE_CLAIM_MS (TD_CHANGEFEED_REQUEST_MS + 5000)
+
+enum td_pause_request { TD_SEND_NOTHING, TD_SEND_PAUSE, TD_SEND_RESUME };
+
+/* What the caller has just seen. */
+struct td_pause_view {
+	int64_t wall_ms;
+	/* The changefeed, or NULL if it could not be read. */
+	const struct td_changefeed_info *changefeed;
+	/* Why the changefeed or the list of captures could not be read, or NULL. */
+	const char *error;
+
+	/* True if no request may be sent now, as during an election. */
+	bool must_wait;
+	/* For a pause: true if no request may be sent any more. */
+	bool is_late;
+
+	/* For a resume: a pod whose metrics could not be read, a pod with a maintainer of the
+	 * changefeed, and a pod with a dispatcher manager of it. Each may be NULL. */
+	const char *silent_pod;
+	const char *maintainer_pod;
+	const char *manager_pod;
+};
+
+/* Takes a step from the state Chosen or Pausing towards Paused. */
+enum td_pause_request td_pause_step_to_pause(struct td_pause *pause,
+					     const struct td_pause_view *view);
+
+/* Takes a step from an open pause towards Ended. */
+enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
+					      const struct td_pause_view *view);
+
+/* Records the result of the request that a step has returned. */
+void td_pause_handle_response(struct td_pause *pause, enum td_pause_request request,
+			      const struct td_error *err, int64_t wall_ms);
+
+/* True if a stored time lies within span_ms of now. It may come from a clock that is ahead. */
+bool td_pause_is_recent(int64_t at_wall_ms, int64_t span_ms, int64_t wall_ms);
+
+#endif

@@ -1,0 +1,147 @@
+/* Implements changefeed.h. */
+#include "ticdc/changefeed.h"
+
+#include "ticdc/call.h"
+#include "ticdc/response.h"
+
+#include <string.h>
+
+#define ROUTE(action) "/api/v2/changefeeds/$N" action "?keyspace=$K&namespace=$K"
+
+/* ---- reading ---- */
+
+struct info_call {
+	struct td_ticdc_call call;
+	td_ticdc_changefeed_fn done;
+	struct td_changefeed_info info;
+};
+
+static void deliver_info(struct td_ticdc_call *call, const struct td_error *err)
+{
+	struct info_call *op = (struct info_call *)call;
+
+	op->done(err->code == TD_OK ? &op->info : NULL, err, call->userdata);
+}
+
+static bool parse_state(const char *text, enum td_changefeed_state *ret)
+{
+	static const struct {
+		const char *text;
+		enum td_changefeed_state state;
+	} states[] = {
+		{"normal", TD_CHANGEFEED_RUNNING},  {"warning", TD_CHANGEFEED_RUNNING},
+		{"pending", TD_CHANGEFEED_RUNNING}, {"stopped", TD_CHANGEFEED_STOPPED},
+		{"failed", TD_CHANGEFEED_FAILED},   {"finished", TD_CHANGEFEED_GONE},
+		{"removed", TD_CHANGEFEED_GONE},
+	};
+
+	for (size_t i = 0; text && i < sizeof(states) / sizeof(states[0]); i++) {
+		if (strcmp(text, states[i].text) == 0) {
+			*ret = states[i].state;
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool parse_info(const json_t *root, const char *body, struct td_changefeed_info *ret)
+{
+	const char *create_time = td_ticdc_text(root, "create_time");
+
+	if (!parse_state(td_ticdc_text(root, "state"), &ret->state))
+		return false;
+	if (!create_time || !td_strlcpy_utf8(ret->create_time, TD_CREATE_TIME_MAX, create_time))
+		return false;
+	ret->checkpoint_tso = td_ticdc_exact_tso(root, "checkpoint_ts", &body);
+	return ret->checkpoint_tso != 0;
+}
+
+static void handle_info(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err)
+{
+	struct td_changefeed_info *info = &((struct info_call *)call)->info;
+	/* A parser's error could quote the sink's URI, with its password. */
+	struct td_error ignored = {0};
+	json_t *root;
+
+	if (td_ticdc_response_has_error_code(response, 400, "CDC:ErrChangeFeedNotExists")) {
+		info->state = TD_CHANGEFEED_GONE;
+		return;
+	}
+	if (!td_ticdc_response_check(response, 200, NULL, err))
+		return;
+	root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, &ignored);
+	if (!parse_info(root, response->body, info))
+		td_error_set(err, TD_ERR_PROTOCOL,
+			     "state, checkpoint_ts or create_time is missing or invalid");
+	json_decref(root);
+}
+
+struct td_ticdc_call *td_ticdc_get_changefeed(struct td_ticdc_client *client,
+					      const struct td_ticdc_endpoint *endpoint,
+					      const char *changefeed, td_ticdc_changefeed_fn done,
+					      void *userdata)
+{
+	const struct td_ticdc_request request = {
+		.method = "GET", .path = ROUTE(""), .changefeed = changefeed};
+	struct info_call *op =
+		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver_info, NULL, userdata);
+
+	op->done = done;
+	return td_ticdc_send(&op->call, &request, handle_info);
+}
+
+/* ---- pausing and resuming ---- */
+
+struct post_call {
+	struct td_ticdc_call call;
+	td_ticdc_done_fn done;
+};
+
+static void deliver_post(struct td_ticdc_call *call, const struct td_error *err)
+{
+	((struct post_call *)call)->done(err, call->userdata);
+}
+
+static void handle_post(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err)
+{
+	(void)call;
+	if (td_ticdc_response_check(response, 200, NULL, err))
+		return;
+	if (td_ticdc_response_has_error_code(response, response->status,
+					     "CDC:ErrChangefeedUpdateRefused"))
+		err->cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
+}
+
+static struct td_ticdc_call *post(struct td_ticdc_client *client,
+				  const struct td_ticdc_endpoint *endpoint, const char *path,
+				  const char *changefeed, td_ticdc_done_fn done, void *userdata)
+{
+	const struct td_ticdc_request request = {.method = "POST",
+						 .path = path,
+						 .changefeed = changefeed,
+						 .body = "{}",
+						 .total_ms = TD_CHANGEFEED_REQUEST_MS};
+	struct post_call *op =
+		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver_post, NULL, userdata);
+
+	op->done = done;
+	return td_ticdc_send(&op->call, &request, handle_post);
+}
+
+struct td_ticdc_call *td_ticdc_post_pause(struct td_ticdc_client *client,
+					  const struct td_ticdc_endpoint *endpoint,
+					  const char *changefeed, td_ticdc_done_fn done,
+					  void *userdata)
+{
+	return post(client, endpoint, ROUTE("/pause"), changefeed, done, userdata);
+}
+
+struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client,
+					   const struct td_ticdc_endpoint *endpoint,
+					   const char *changefeed, td_ticdc_done_fn done,
+					   void *userdata)
+{
+	return post(client, endpoint, ROUTE("/resume"), changefeed, done, userdata);
+}

@@ -1,0 +1,51 @@
+/* Reads, pauses and resumes one changefeed, which is named as "keyspace/name". These calls follow
+ * the rules of client.h. */
+#ifndef TD_TICDC_CHANGEFEED_H
+#define TD_TICDC_CHANGEFEED_H
+
+#include "ticdc/client.h"
+
+#define TD_CREATE_TIME_MAX 48
+/* The timeout of a pause or a resume. It is long, because a request that is cut off can leave
+ * TiCDC's coordinator and etcd with different states. */
+#define TD_CHANGEFEED_REQUEST_MS 60000
+
+enum td_changefeed_state {
+	/* The changefeed replicates, or TiCDC retries it by itself. */
+	TD_CHANGEFEED_RUNNING,
+	TD_CHANGEFEED_STOPPED,
+	TD_CHANGEFEED_FAILED,
+	/* The changefeed does not exist, or has reached its target. */
+	TD_CHANGEFEED_GONE,
+};
+
+struct td_changefeed_info {
+	enum td_changefeed_state state;
+	uint64_t checkpoint_tso;
+	/* TiCDC's text, which tells two changefeeds of the same name apart. */
+	char create_time[TD_CREATE_TIME_MAX];
+};
+
+typedef void (*td_ticdc_changefeed_fn)(const struct td_changefeed_info *info,
+				       const struct td_error *err, void *userdata);
+
+struct td_ticdc_call *td_ticdc_get_changefeed(struct td_ticdc_client *client,
+					      const struct td_ticdc_endpoint *endpoint,
+					      const char *changefeed, td_ticdc_changefeed_fn done,
+					      void *userdata);
+
+typedef void (*td_ticdc_done_fn)(const struct td_error *err, void *userdata);
+
+/* The state becomes "stopped" at once, but TiCDC responds only when the maintainer has closed. */
+struct td_ticdc_call *td_ticdc_post_pause(struct td_ticdc_client *client,
+					  const struct td_ticdc_endpoint *endpoint,
+					  const char *changefeed, td_ticdc_done_fn done,
+					  void *userdata);
+
+/* Resumes the changefeed from its own checkpoint. */
+struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client,
+					   const struct td_ticdc_endpoint *endpoint,
+					   const char *changefeed, td_ticdc_done_fn done,
+					   void *userdata);
+
+#endif
