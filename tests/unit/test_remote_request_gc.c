@@ -354,6 +354,20 @@ static void reports_are_kept_for_a_week_whatever_the_clock_says(void **state)
 }
 
 /* A finalizer, or a policy. And a CRD of an older version has taken the selector away. */
+#define REPORT_WITH_PAUSE(name, state)                                                                                      \
+	DRAIN(name, "\"podName\":\"ticdc-2\",\"podUID\":\"gone\"",                                                          \
+	      "\"pause\":{\"changefeeds\":[{\"changefeed\":\"default/a\",\"state\":\"" state "\"}]}")
+
+static void a_report_with_an_open_pause_is_never_deleted(void **state)
+{
+	struct test test = {0};
+
+	(void)state;
+	start(&test, "ticdc-0", REPORT_WITH_PAUSE("a", "Paused") "," REPORT_WITH_PAUSE("b", "Ended"));
+	assert_done(&test, 15000, "delete b; ");
+	stop(&test);
+}
+
 static void one_that_cannot_be_closed_keeps_the_others_from_nothing(void **state)
 {
 #define LOST(name) DRAIN(name, "\"podName\":\"ticdc-1\",\"podUID\":\"former\"", "\"phase\":\"Draining\"")
@@ -533,6 +547,7 @@ int main(void)
 		cmocka_unit_test(capture_has_time_to_be_found),
 		cmocka_unit_test(report_without_a_word_goes_later),
 		cmocka_unit_test(reports_are_kept_for_a_week_whatever_the_clock_says),
+		cmocka_unit_test(a_report_with_an_open_pause_is_never_deleted),
 		cmocka_unit_test(one_that_cannot_be_closed_keeps_the_others_from_nothing),
 		cmocka_unit_test(finished_request_goes_when_its_time_to_live_is_over),
 		cmocka_unit_test(a_pod_that_has_ended_counts_as_gone),

@@ -1,0 +1,185 @@
+/* The steps that pause and resume one changefeed. */
+#include "base_test.h"
+
+#include "pause/steps.h"
+
+#define START_MS INT64_C(1800000000000)
+#define TSO UINT64_C(471546789012345678)
+
+static const struct td_changefeed_info running = {TD_CHANGEFEED_RUNNING, TSO, "monday"};
+static const struct td_changefeed_info stopped = {TD_CHANGEFEED_STOPPED, TSO, "monday"};
+static const struct td_changefeed_info failed = {TD_CHANGEFEED_FAILED, TSO, "monday"};
+static const struct td_changefeed_info recreated = {TD_CHANGEFEED_STOPPED, TSO, "tuesday"};
+static const struct td_changefeed_info without_checkpoint = {TD_CHANGEFEED_STOPPED, 1, "monday"};
+static const struct td_changefeed_info gone = {.state = TD_CHANGEFEED_GONE};
+
+static const struct td_error success;
+static const struct td_error timeout = {.code = TD_ERR_TIMEOUT, .text = "timed out"};
+
+#define VIEW(seconds, ...) (&(const struct td_pause_view){.wall_ms = START_MS + (seconds)*INT64_C(1000), __VA_ARGS__})
+
+static struct td_pause pause_in(enum td_pause_state state)
+{
+	return (struct td_pause){.create_time = "monday", .paused_wall_ms = START_MS, .state = state};
+}
+
+static void a_pause_is_recorded_before_it_is_requested(void **state)
+{
+	struct td_pause pause = {.state = TD_PAUSE_CHOSEN};
+
+	(void)state;
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(0, .error = "500")), TD_SEND_NOTHING);
+	assert_int_equal(pause.state, TD_PAUSE_CHOSEN);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(0, .changefeed = &running)), TD_SEND_NOTHING);
+	assert_int_equal(pause.state, TD_PAUSE_PAUSING);
+	assert_int_equal(pause.checkpoint_tso, TSO);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(1, .changefeed = &running, .must_wait = true)),
+			 TD_SEND_NOTHING);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(2, .changefeed = &running)), TD_SEND_PAUSE);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(3, .changefeed = &running)), TD_SEND_NOTHING);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(3, .changefeed = &stopped)), TD_SEND_NOTHING);
+	assert_int_equal(pause.state, TD_PAUSE_PAUSED);
+}
+
+static void a_pause_is_ours_only_if_our_request_may_have_caused_it(void **state)
+{
+	static const struct td_error refused = {.code = TD_ERR_HTTP, .http_status = 401};
+	static const struct td_error unsent = {.code = TD_ERR_CONNECT};
+	static const struct {
+		const struct td_error *response;
+		enum td_pause_state state;
+	} cases[] = {
+		{NULL, TD_PAUSE_WITHDRAWN},  {&refused, TD_PAUSE_WITHDRAWN}, {&unsent, TD_PAUSE_WITHDRAWN},
+		{&timeout, TD_PAUSE_PAUSED}, {&success, TD_PAUSE_PAUSED},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pause pause = pause_in(TD_PAUSE_PAUSING);
+
+		if (cases[i].response) {
+			(void)td_pause_step_to_pause(&pause, VIEW(1, .changefeed = &running));
+			td_pause_handle_response(&pause, TD_SEND_PAUSE, cases[i].response, START_MS + 1000);
+		}
+		(void)td_pause_step_to_pause(&pause, VIEW(2, .changefeed = &stopped));
+		assert_int_equal(pause.state, cases[i].state);
+	}
+}
+
+static void a_late_pause_stays_open_only_if_it_was_requested(void **state)
+{
+	(void)state;
+	for (unsigned attempts = 0; attempts < 2; attempts++) {
+		struct td_pause pause = pause_in(TD_PAUSE_PAUSING);
+
+		pause.attempts = attempts;
+		assert_int_equal(td_pause_step_to_pause(&pause, VIEW(30, .changefeed = &running, .is_late = true)),
+				 TD_SEND_NOTHING);
+		assert_int_equal(td_pause_is_open(&pause), attempts);
+	}
+}
+
+static void a_resume_makes_its_checks(void **state)
+{
+	const struct {
+		const struct td_pause_view *view;
+		enum td_pause_request request;
+		enum td_pause_state state;
+		enum td_pause_reason reason;
+	} cases[] = {
+		{VIEW(20, .changefeed = &stopped), TD_SEND_RESUME, TD_PAUSE_RESUMING, TD_PAUSE_NO_REASON},
+		{VIEW(20, .changefeed = &stopped, .must_wait = true), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_REASON},
+		{VIEW(20, .changefeed = &running), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_RUNNING},
+		{VIEW(20, .changefeed = &failed), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_FAILED},
+		{VIEW(20, .changefeed = &gone), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_REMOVED},
+		{VIEW(20, .changefeed = &recreated), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_REMOVED},
+		{VIEW(20, .changefeed = &without_checkpoint), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_CHECKPOINT_LOST},
+		{VIEW(999, .error = "500"), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_ANSWER},
+		{VIEW(999, .changefeed = &stopped, .error = "500"), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_ANSWER},
+		{VIEW(999, .changefeed = &stopped, .silent_pod = "a"), TD_SEND_NOTHING, TD_PAUSE_PAUSED,
+		 TD_PAUSE_CAPTURE_SILENT},
+		{VIEW(149, .changefeed = &stopped, .manager_pod = "a"), TD_SEND_NOTHING, TD_PAUSE_PAUSED,
+		 TD_PAUSE_STILL_CLOSING},
+		{VIEW(150, .changefeed = &stopped, .manager_pod = "a"), TD_SEND_RESUME, TD_PAUSE_RESUMING,
+		 TD_PAUSE_NO_REASON},
+		{VIEW(149, .changefeed = &stopped, .maintainer_pod = "a"), TD_SEND_NOTHING, TD_PAUSE_PAUSED,
+		 TD_PAUSE_STILL_CLOSING},
+		{VIEW(150, .changefeed = &stopped, .maintainer_pod = "a"), TD_SEND_PAUSE, TD_PAUSE_RESUMING,
+		 TD_PAUSE_MAINTAINER_STAYS},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+		enum td_pause_request request = td_pause_step_to_resume(&pause, cases[i].view);
+
+		if (request != cases[i].request || pause.state != cases[i].state || pause.reason != cases[i].reason)
+			fail_msg("case %zu: request %d, state %d, reason %d", i, request, pause.state, pause.reason);
+		assert_int_equal(pause.message[0] != '\0', pause.reason != TD_PAUSE_NO_REASON);
+	}
+}
+
+static void a_request_of_a_dead_sidecar_gets_its_time(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSING);
+
+	(void)state;
+	(void)td_pause_step_to_resume(&pause, VIEW(90, .changefeed = &running));
+	assert_true(td_pause_is_open(&pause));
+	(void)td_pause_step_to_resume(&pause, VIEW(95, .changefeed = &running));
+	assert_false(td_pause_is_open(&pause));
+}
+
+/* Takes a step for a stopped changefeed, and responds to its request at once. */
+static enum td_pause_request attempt(struct td_pause *pause, int64_t at_s, const struct td_error *response)
+{
+	enum td_pause_request request = td_pause_step_to_resume(pause, VIEW(at_s, .changefeed = &stopped));
+
+	if (request != TD_SEND_NOTHING)
+		td_pause_handle_response(pause, request, response, START_MS + at_s * 1000);
+	return request;
+}
+
+static void a_failed_resume_is_retried_with_backoff(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+	char times[100] = "";
+
+	(void)state;
+	for (int at_s = 0; at_s < 100; at_s++)
+		if (attempt(&pause, at_s, &timeout) == TD_SEND_RESUME)
+			td_snprintf_utf8(times, sizeof(times), "%s %d", times, at_s);
+	assert_string_equal(times, " 0 2 6 14 30 60 90");
+	(void)td_pause_step_to_resume(&pause, VIEW(100, .error = "this daemon cannot reach TiCDC"));
+	assert_int_equal(pause.reason, TD_PAUSE_RESUME_FAILED);
+	assert_non_null(strstr(pause.message, "timed out"));
+}
+
+static void a_resume_that_was_cut_off_is_cured_by_a_pause(void **state)
+{
+	static const struct td_error refused = {.code = TD_ERR_HTTP, .cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED};
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+
+	(void)state;
+	assert_int_equal(attempt(&pause, 10, &refused), TD_SEND_RESUME);
+	assert_int_equal(attempt(&pause, 20, &success), TD_SEND_PAUSE);
+	assert_int_equal(attempt(&pause, 30, &success), TD_SEND_RESUME);
+	assert_true(td_pause_is_open(&pause));
+	(void)td_pause_step_to_resume(&pause, VIEW(30, .changefeed = &running));
+	assert_false(td_pause_is_open(&pause));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_pause_is_recorded_before_it_is_requested),
+		cmocka_unit_test(a_pause_is_ours_only_if_our_request_may_have_caused_it),
+		cmocka_unit_test(a_late_pause_stays_open_only_if_it_was_requested),
+		cmocka_unit_test(a_resume_makes_its_checks),
+		cmocka_unit_test(a_request_of_a_dead_sidecar_gets_its_time),
+		cmocka_unit_test(a_failed_resume_is_retried_with_backoff),
+		cmocka_unit_test(a_resume_that_was_cut_off_is_cured_by_a_pause),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
