@@ -245,3 +245,22 @@ tests:
               description: "To see the cause and the fix: kubectl ticdc-drain check -n bare"
       - {alertname: TicdcDrainControllerMissing, eval_time: 24h, exp_alerts: *missing}
       - {alertname: TicdcDrainControllerMissing, eval_time: 24h10m}
+
+  - name: a resume is due at minute 10 and succeeds at minute 21, while a sidecar disappears; elsewhere it takes 299 s
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_drain_resume_overdue_seconds{namespace="db", job="sidecars", pod="ticdc-0"}', values: 0+0x9 0+60x6 stale}
+      - {series: 'ticdc_drain_resume_overdue_seconds{namespace="db", job="controller", pod="preflight"}', values: 0+0x9 0+60x10 0+0x5}
+      - {series: 'ticdc_drain_resume_overdue_seconds{namespace="slow", pod="ticdc-0"}', values: 0+0x10 59+60x4 0+0x10}
+    alert_rule_test:
+      - {alertname: TicdcChangefeedLeftPaused, eval_time: 14m}
+      - alertname: TicdcChangefeedLeftPaused
+        eval_time: 15m
+        exp_alerts: &left_paused
+          - exp_labels: {namespace: db, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#ticdcchangefeedleftpaused
+              summary: "A changefeed was paused for a restart, and its resume is at least 5 minutes overdue. Labels: namespace=db"
+              description: "It replicates nothing until it is resumed. To see the changefeed, the cause and the fix: kubectl ticdc-drain status -n db"
+      - {alertname: TicdcChangefeedLeftPaused, eval_time: 20m, exp_alerts: *left_paused}
+      - {alertname: TicdcChangefeedLeftPaused, eval_time: 21m}

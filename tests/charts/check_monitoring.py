@@ -194,6 +194,7 @@ ticdc_drain_stopping{phase="Drained", stopping_pod="ticdc-3"} 1
 ticdc_drain_stopping{phase="Undrained", stopping_pod="ticdc-4"} 1
 ticdc_drain_tables_left{} 8
 ticdc_drain_changefeeds_left{} 9
+ticdc_drain_changefeeds_paused{} 6
 """
 # TiCDC has a label "namespace", too, which Prometheus renames without honorLabels. With keyspaces it is called keyspace_name.
 TICDC_SERIES = """
@@ -216,6 +217,7 @@ PANELS = {
     "Tables of each pod": [({pod: 10 + 20 for pod in PODS}, {pod: 8 for pod in PODS})],
     "Changefeeds of each pod": [({pod: 1 + 1 for pod in PODS}, {pod: 9 for pod in PODS})],
     "How far changefeeds are behind": [({'changefeed="a", exported_namespace="default"': 3, 'changefeed="a", exported_namespace="other"': 4}, {})],
+    "Open pauses": [({"": 6},) * 2],
 }
 
 
