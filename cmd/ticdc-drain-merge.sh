@@ -826,7 +826,7 @@ old_check() {
   check_pod_management
   settings_findings=$(check_settings)
   [ -z "$settings_findings" ] || say "$settings_findings"
-  if has_wrong "$settings_findings"; then
+  if has_wrong "$settings_findings" || has_wrong "$pause_findings"; then
     failed=1
   fi
   if [ "$failed" != 0 ]; then
@@ -1104,6 +1104,8 @@ replace() {
     update_sidecar
     return
   fi
+  # Without a controller, this pod's sidecar may be the last that can resume a changefeed.
+  [ -z "$remove" ] || require_no_open_pause
   [ "$owner" ] || [ "$force" ] ||
     die "$pod is not replaced, since it has no owner that would create a new pod. \
 To delete it anyway, add --force"
@@ -1462,6 +1464,7 @@ To find out: $plugin check"
   done <<END
 $lines
 END
+  require_no_open_pause
   [ -z "$others" ] || {
     say "No pod of $target_name has a sidecar now. These other pods keep theirs:$others"
     return

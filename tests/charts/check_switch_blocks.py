@@ -10,6 +10,7 @@ TOOLS = """
 kubectl() {
   case "$*" in
     'get sidecartemplate'*) printf %s "$LIVE_MODE" ;;
+    'get drains'*) ;;
     get*--ignore-not-found*) printf %s "${STORED-}" ;;
     get*) [ "${STORED+exists}" ] ;;
     create*--dry-run=client*) printf %s "${6#--from-literal=settings.yaml=}" ;;
@@ -55,7 +56,8 @@ class WaitingBlocks(unittest.TestCase):
         for block, mode in self.cases():
             done = paste(block, REGISTRY="registry", LIVE_MODE=self.MODE_AFTER_OFF[mode])
             self.assertNotEqual(done.returncode, 0, block)
-            self.assertEqual([f"rollout={mode}" in line for line in done.stdout.splitlines()], [True], block)
+            commands = done.stdout.removeprefix("Open pauses: none\n").splitlines()
+            self.assertEqual([f"rollout={mode}" in line for line in commands], [True], block)
 
     def test_a_block_succeeds_without_off(self):
         for block, mode in self.cases():
