@@ -70,14 +70,6 @@ bool has_own_stall(const struct pod *pod, int64_t age_ms, int64_t still_ms)
 	return false;
 }
 
-bool may_seem_to_wait_at_barrier(const struct pod *pod)
-{
-	for (int feed = 0; feed < FEEDS; feed++)
-		if (has_stood_still_in(pod, feed, STILL_MS, 0) && !is_ahead_of_changefeed(pod, feed, STILL_MS - SECOND))
-			return false;
-	return !world.traits.hides_checkpoints;
-}
-
 bool has_own_lag(const struct pod *pod, int64_t lag_ms)
 {
 	for (int feed = 0; feed < FEEDS; feed++)

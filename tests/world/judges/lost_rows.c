@@ -177,9 +177,6 @@ static bool is_ahead(const struct pod *other, const struct pod *pod)
 		return false;
 	if (its_rank != own_rank)
 		return its_rank < own_rank;
-	/* A later hang looks like a wait for the earlier. No order is safe if both pods maintain a stuck move. */
-	if (own_rank == RANK_SICK && may_seem_to_wait_at_barrier(other) && maintains_stuck_move(other))
-		return false;
 	/* The API server gives a deadline in whole seconds. */
 	return truth_of(other)->grace_end_ms < truth_of(pod)->grace_end_ms - SECOND;
 }
