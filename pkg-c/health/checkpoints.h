@@ -107,4 +107,7 @@ bool td_checkpoints_any_stalled(const struct td_checkpoints *checkpoints);
  * only if the lists have shown it advance. */
 bool td_checkpoint_replicated_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);
 
+/* True if all of the capture's own tables lag by less than TD_REPLICATING_MS. */
+bool td_load_is_caught_up(const struct td_capture_load *load, int64_t wall_ms);
+
 #endif

@@ -323,6 +323,25 @@ static void the_clock_begins_again_when_a_changefeed_resumes(void **state)
 	assert_int_equal(test.health.behind_ms, 2000);
 }
 
+static void a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier(void **state)
+{
+	(void)state;
+	for (int64_t local_lag_ms = 0; local_lag_ms <= 120000; local_lag_ms += 60000) {
+		struct td_changefeed later_hang = {.name = ORDERS};
+		struct td_checkpoints peer = {0};
+		struct td_stall stall;
+
+		begin(180000);
+		test.own_lead_ms = 180000 - local_lag_ms;
+		later_hang.checkpoint_wall_ms = test.now_ms - 120000;
+		td_checkpoints_add_list(&peer, &later_hang, 1, test.now_ms, test.now_ms);
+		observe(1, 0);
+		td_drain_watch_judge_own(&test.watch, &peer, &stall);
+		assert_string_equal(stall.changefeed, local_lag_ms ? "" : ORDERS);
+		td_checkpoints_done(&peer);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -344,6 +363,7 @@ int main(void)
 		cmocka_unit_test(a_lagging_table_that_arrives_at_a_barrier_is_watched_before_it_has_stalled),
 		cmocka_unit_test(the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock),
 		cmocka_unit_test(the_clock_begins_again_when_a_changefeed_resumes),
+		cmocka_unit_test(a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
