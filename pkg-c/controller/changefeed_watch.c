@@ -73,3 +73,19 @@ void td_changefeed_watch_report(const struct td_changefeed_watch *watch, struct 
 			td_name_list_add(ret, checkpoint->name);
 	}
 }
+
+void td_changefeed_watch_find_backlog(const struct td_changefeed_watch *watch,
+				      struct td_worst_lag *ret)
+{
+	const struct td_checkpoints *checkpoints = &watch->checkpoints;
+	const struct td_checkpoint *worst;
+	int64_t limit_ms;
+
+	td_checkpoints_find_worst_lag(checkpoints, ret);
+	worst = td_checkpoints_find(checkpoints, ret->changefeed);
+	if (!worst)
+		return;
+	limit_ms = td_config_lag_limit_ms(watch->queue->context->config);
+	if (!td_lag_is_backlog(ret, limit_ms) || td_checkpoint_is_stalled(checkpoints, worst))
+		*ret = (struct td_worst_lag){0};
+}

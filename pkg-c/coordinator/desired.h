@@ -63,6 +63,8 @@ struct td_desired {
 	/* How long after SIGTERM the hook's exit timer will end TiCDC, or 0. Only messages use it.
 	 */
 	int64_t exit_timer_ms;
+	/* The value of --pause-lagging-seconds, or 0 if it is unset. */
+	int64_t lag_limit_ms;
 	/* True with --on-timeout=Hold: a terminating pod also waits for work that has stalled. */
 	bool waits_for_stalled;
 	/* True if no hook will hold the pod once it is deleted, so that it may stop at any moment.

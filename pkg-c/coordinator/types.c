@@ -1,6 +1,8 @@
 /* Implements types.h. */
 #include "coordinator/types.h"
 
+#include "coordinator/shared_timing.h"
+
 const char *td_family_name(enum td_family family)
 {
 	static const char *const names[TD_FAMILY_COUNT] = {[TD_FAMILY_UNKNOWN] = "unknown",
@@ -10,6 +12,16 @@ const char *td_family_name(enum td_family family)
 							   [TD_FAMILY_UNDRAINABLE] = "undrainable"};
 
 	return names[family];
+}
+
+bool td_lag_exceeds(const struct td_worst_lag *lag, int64_t limit_ms)
+{
+	return limit_ms && lag->lag_ms > limit_ms;
+}
+
+bool td_lag_is_backlog(const struct td_worst_lag *lag, int64_t limit_ms)
+{
+	return td_lag_exceeds(lag, limit_ms) || lag->lag_ms > TD_STALL_MS;
 }
 
 uint32_t td_work_total(const struct td_work_counts *counts)

@@ -103,6 +103,10 @@ bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
 /* True if a checkpoint of the last list is stalled. */
 bool td_checkpoints_any_stalled(const struct td_checkpoints *checkpoints);
 
+/* Finds the running changefeed that lagged most in the last list. */
+void td_checkpoints_find_worst_lag(const struct td_checkpoints *checkpoints,
+				   struct td_worst_lag *ret);
+
 /* True if the changefeed has replicated at wall_ms or later. A changefeed that lags is recognized
  * only if the lists have shown it advance. */
 bool td_checkpoint_replicated_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);

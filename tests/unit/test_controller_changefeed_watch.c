@@ -146,6 +146,22 @@ static void a_warning_does_not_outlast_its_evidence(void **state)
 	assert_in_range(warned_seconds(*state, RESTS, 300), 0, 10);
 }
 
+static void a_backlog_is_named_until_its_lag_is_70_s(void **state)
+{
+	struct test *test = *state;
+	struct td_worst_lag backlog;
+
+	changefeed.checkpoint_wall_ms -= 71000;
+	(void)warned_seconds(test, ADVANCES, 100);
+	td_changefeed_watch_find_backlog(&test->watch, &backlog);
+	assert_string_equal(backlog.changefeed, "default/orders");
+	assert_int_equal(backlog.lag_ms, 71000);
+	changefeed.checkpoint_wall_ms += 1000;
+	(void)warned_seconds(test, ADVANCES, 60);
+	td_changefeed_watch_find_backlog(&test->watch, &backlog);
+	assert_int_equal(backlog.lag_ms, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -156,6 +172,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_pause_ends_the_warning, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_failed_changefeed_holds_no_drain, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_warning_does_not_outlast_its_evidence, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_backlog_is_named_until_its_lag_is_70_s, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -437,6 +437,37 @@ static void a_drain_awaits_the_read_that_shows_a_gap_between_ddls(void **state)
 	assert_true(s.asked[TD_REQUEST_DRAIN]);
 }
 
+static void only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit(void **state)
+{
+	enum { WAITS, IS_EMPTY, AT_LIMIT, NO_LIMIT, CLASSIC, HAS_BEGUN, TERMINATES, CASES };
+	struct script s;
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		begin(&s, &healthy);
+		s.health.worst_lag = (struct td_worst_lag){ORDERS, i == AT_LIMIT ? 30000 : 30001};
+		s.goal.lag_limit_ms = i == NO_LIMIT ? 0 : 30000;
+		if (i == IS_EMPTY)
+			s.counts = (struct td_work_counts){0};
+		if (i == CLASSIC)
+			s.family = TD_FAMILY_CLASSIC;
+		if (i == HAS_BEGUN)
+			s.status.liveness = TD_DRAINING;
+		request(&s);
+		if (i == TERMINATES)
+			script_delete(&s);
+		if (i == WAITS || i == IS_EMPTY) {
+			script_pass(&s, 200000);
+			assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+			assert_in_range(s.asked[TD_REQUEST_CHECKPOINTS], 50, 70);
+			assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
+			s.health = healthy;
+		}
+		script_pass(&s, 4000);
+		assert_true(s.asked[TD_REQUEST_DRAIN]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -462,6 +493,7 @@ int main(void)
 		cmocka_unit_test(a_terminating_pod_whose_capture_has_left_ticdc_withholds_no_drain),
 		cmocka_unit_test(a_dry_run_gives_its_verdict_before_its_own_timeout),
 		cmocka_unit_test(a_drain_awaits_the_read_that_shows_a_gap_between_ddls),
+		cmocka_unit_test(only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -375,6 +375,19 @@ static void earlier_ddls_of_a_maintainer_aboard_are_watched_for_two_seconds(void
 	assert_false(test.health.may_be_in_ddl);
 }
 
+static void the_lag_of_any_running_changefeed_counts(void **state)
+{
+	(void)state;
+	begin(600000);
+	read_metrics("default/search");
+	assert_true(list(1, &no_error));
+	assert_string_equal(test.health.worst_lag.changefeed, ORDERS);
+	assert_int_equal(test.health.worst_lag.lag_ms, 600000);
+	test.orders.lacks_sink = true;
+	assert_true(list(1, &no_error));
+	assert_int_equal(test.health.worst_lag.lag_ms, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -399,6 +412,7 @@ int main(void)
 		cmocka_unit_test(a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier),
 		cmocka_unit_test(a_ddl_between_two_reads_counts_for_two_seconds),
 		cmocka_unit_test(earlier_ddls_of_a_maintainer_aboard_are_watched_for_two_seconds),
+		cmocka_unit_test(the_lag_of_any_running_changefeed_counts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

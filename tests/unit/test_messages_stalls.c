@@ -241,6 +241,23 @@ static void a_dry_run_names_no_risk_that_passes_and_none_in_classic(void **state
 	assert_int_equal(s.asked[TD_REQUEST_CHECKPOINTS], 0);
 }
 
+static void a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int64_t limit_ms = 0; limit_ms <= 6000000; limit_ms += 3000000) {
+		begin_dry_run(&s, TD_FAMILY_NATIVE, (struct td_capture_health){.worst_lag = {ORDERS, 3600000}});
+		s.goal.lag_limit_ms = limit_ms;
+		script_want(&s);
+		script_until(&s, TD_STATE_DRY_RUN, 11000);
+		compute_status(&s);
+		expect("Changefeed " ORDERS " lags by 3600 s");
+		assert_false(status.is_fault);
+		assert_string_equal(read_report(&s).awaited_changefeed, limit_ms == 3000000 ? ORDERS : "");
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -253,6 +270,7 @@ int main(void)
 		cmocka_unit_test(a_release_without_a_stall_names_what_has_withheld_the_drain),
 		cmocka_unit_test(a_dry_run_names_the_changefeed_that_would_hold_a_request),
 		cmocka_unit_test(a_dry_run_names_no_risk_that_passes_and_none_in_classic),
+		cmocka_unit_test(a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -313,8 +313,8 @@ static void describe_drain(const struct facts *facts, char *message)
 	if (pod->drain.awaited_changefeed)
 		append(message,
 		       "the drain of %s has not begun: it waits for changefeed %s, which runs a "
-		       "DDL, "
-		       "moves tables or stands still. To see why: kubectl get drain %s -o wide",
+		       "DDL, moves tables, lags or stands still. "
+		       "To see why: kubectl get drain %s -o wide",
 		       pod->name, pod->drain.awaited_changefeed, pod->drain.name);
 	else
 		append(message, "%s is draining: kubectl get drains -w", pod->name);
@@ -440,8 +440,8 @@ static void append_warning(const struct td_snapshot *snapshot, enum td_condition
 		append(message, ". Note: %s", warning->message);
 }
 
-void td_plan_append_holding(const struct td_snapshot *snapshot, const char *lead_in, char *text,
-			    size_t size)
+static void append_awaited(const struct td_snapshot *snapshot, const char *lead_in, char *text,
+			   size_t size)
 {
 	const struct td_name_list *holding = &snapshot->holding_changefeeds;
 	size_t len = strlen(text);
@@ -456,12 +456,37 @@ void td_plan_append_holding(const struct td_snapshot *snapshot, const char *lead
 			 holding->count == 1 ? "it" : "them");
 }
 
+/* The plugin recognizes a warning by the words of the last sentence. */
+static void append_backlog(const struct td_worst_lag *backlog, const char *lead_in, char *text,
+			   size_t size)
+{
+	size_t len = strlen(text);
+
+	if (!backlog->lag_ms)
+		return;
+	td_snprintf_utf8(text + len, size - len,
+			 ". %s: changefeed %s lags by %lld s. To lose no rows, let it catch up or "
+			 "pause it before any pod restarts (docs/operations.md#the-safe-order). "
+			 "With a pauseLaggingSeconds below that lag, "
+			 "a DrainRequest or a rollout would wait for it",
+			 lead_in, backlog->changefeed, (long long)backlog->lag_ms / 1000);
+}
+
+void td_plan_append_holding(const struct td_snapshot *snapshot, const char *lead_in, char *text,
+			    size_t size)
+{
+	append_awaited(snapshot, lead_in, text, size);
+	append_backlog(&snapshot->backlog, snapshot->holding_changefeeds.count ? "Also" : lead_in,
+		       text, size);
+}
+
 static void append_rollout_advice(const struct td_snapshot *snapshot, char *message)
 {
+	bool has_warning = snapshot->holding_changefeeds.count || snapshot->backlog.lag_ms;
+
 	append(message, "nothing is changed");
 	td_plan_append_holding(snapshot, "Do not roll out yet", message, TD_PLAN_MESSAGE_MAX);
-	append(message, ". To roll out%s, " SET_ALL_PODS,
-	       snapshot->holding_changefeeds.count ? " afterwards" : "");
+	append(message, ". To roll out%s, " SET_ALL_PODS, has_warning ? " afterwards" : "");
 }
 
 static void describe_look(const struct facts *facts, char *message)
