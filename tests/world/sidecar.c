@@ -33,6 +33,9 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 			td_asprintf("--all-at-once=%s", all_at_once),
 			world.traits.has_drain_limit ? td_asprintf("--max-drain-seconds=%d", world.traits.drain_limit_s)
 						     : td_strdup("--max-drain-seconds="),
+			world.traits.pause_lagging_s
+				? td_asprintf("--pause-lagging-seconds=%d", world.traits.pause_lagging_s)
+				: td_strdup("--pause-lagging-seconds="),
 			td_asprintf("--on-timeout=%s", world.traits.holds_on_timeout ? "Hold" : "Release"),
 			td_asprintf("--preflight=%s", is_controller(pod) ? "true" : "false")};
 	const int argc = sizeof(argv) / sizeof(argv[0]);
