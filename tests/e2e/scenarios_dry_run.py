@@ -65,9 +65,9 @@ def scenario_dry_run_of_a_look_names_a_backlog_for_which_the_rollout_then_waits(
     with rollout_of(changefeeds=4, tables=24, sidecar_args=("--pause-lagging-seconds", "30")) as cluster:
         def await_message(words):
             wait_for(words, lambda: words in cluster.template().get("status", {}).get("message", ""), 60)
-        cluster.fault("connection_hangs", changefeeds=["changefeed-000"], ago_ms=3600000, rate=2)
+        cluster.fault("connection_hangs", changefeeds=["changefeed-000"], ago_ms=120000, rate=1)
         cluster.release(rollout="Look")
-        await_message("changefeed default/changefeed-000 lags by 3")
+        await_message("changefeed default/changefeed-000 lags by 1")
         with untouched(cluster, 5):
             cluster.release(rollout="AllPods")
             await_message("has not begun: it waits for changefeed default/changefeed-000")
