@@ -1,4 +1,4 @@
-"""The endpoints that create, pause and remove a changefeed, for all families.
+"""The endpoints that create and remove a changefeed in all families, and the pause of family C.
 
 A changefeed gets the tables of Cluster.schema that its filter names. Wildcards and sinks are not simulated.
 """
@@ -28,8 +28,8 @@ def create(cluster, capture, request):
     return endpoints.answer({"id": name})
 
 
-def pause(cluster, capture, request, changefeed_id):
-    """See claim_a_paused_changefeed_holds_no_table. Not simulated: that the response waits for the end of the stop."""
+def pause_classic(cluster, capture, request, changefeed_id):
+    """See claim_a_paused_changefeed_holds_no_table."""
     with cluster.lock:
         cluster.pause(endpoints.find_changefeed(cluster, request, changefeed_id))
     return endpoints.answer({})
@@ -49,6 +49,6 @@ def remove(cluster, capture, request, changefeed_id):
 
 ROUTES = [
     ("POST", "/api/v2/changefeeds", "owner", create),
-    ("POST", "/api/v2/changefeeds/:id/pause", "owner", pause),
     ("DELETE", "/api/v2/changefeeds/:id", "owner", remove),
 ]
+CLASSIC_ROUTES = [*ROUTES, ("POST", "/api/v2/changefeeds/:id/pause", "owner", pause_classic)]

@@ -62,7 +62,7 @@ def set_fault(cluster, fault):
         incidents.at_once(cluster, fault)
     elif enabled == (name != "basic_placement"):  # the one knob that is on by default, so its fault is to be off
         cluster.faults.add(fault)
-        if name == "connection_hangs" and fault.get("ago_ms"):
+        if fault.get("ago_ms"):
             stalls.backdate(cluster, fault)
     else:
         cluster.faults.remove(name)

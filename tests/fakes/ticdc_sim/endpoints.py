@@ -7,12 +7,13 @@ import json
 import re
 from dataclasses import dataclass
 
-from . import closing, errors, metrics, tidb, views
+from . import closing, errors, metrics, pauses, tidb, views
 from .errors import ApiError
 
 _NAME = re.compile(r"[a-zA-Z0-9]+(-[a-zA-Z0-9]+)*")
 _WAIT_POLL_SECONDS = 2
 _WAIT_POLLS = 30
+_PAUSE_POLL_SECONDS = 1
 _GO_BOOL = {**dict.fromkeys(("1", "t", "T", "true", "TRUE", "True"), True),
             **dict.fromkeys(("0", "f", "F", "false", "FALSE", "False"), False)}
 
@@ -117,6 +118,40 @@ def changefeed(cluster, capture, request, changefeed_id):
     with cluster.lock:
         _initialized(capture)
         return answer(views.changefeed(cluster, find_changefeed(cluster, request, changefeed_id)))
+
+
+def pause(cluster, capture, request, changefeed_id):
+    """claim_a_pause_responds_when_the_changefeed_has_closed"""
+    authenticate(cluster, capture, request)
+    with cluster.lock:
+        _initialized(capture)
+        found = find_changefeed(cluster, request, changefeed_id)
+        pauses.pause(cluster, found)
+    while True:
+        cluster.clock.sleep(_PAUSE_POLL_SECONDS)
+        with cluster.lock:
+            if not capture.serving() or not pauses.is_closing(cluster, found):
+                return answer({})
+
+
+def resume(cluster, capture, request, changefeed_id):
+    authenticate(cluster, capture, request)
+    _check_resume_body(request.body)
+    with cluster.lock:
+        _initialized(capture)
+        found = find_changefeed(cluster, request, changefeed_id)
+        pauses.resume(cluster, found)
+        return Response(action="reset") if found.pause.is_cut_off else answer({})
+
+
+def _check_resume_body(body):
+    """Unlike TiCDC, the simulator refuses to overwrite a checkpoint, so that a test of such a client fails."""
+    try:
+        overwrites = json.loads(body or "{}").get("overwrite_checkpoint_ts")
+    except (ValueError, AttributeError):
+        raise ApiError("CDC:ErrAPIInvalidParam", "invalid api parameter: cannot bind the body") from None
+    if overwrites:
+        raise ApiError("", "ticdc-sim does not simulate overwrite_checkpoint_ts", 501)
 
 
 def resign(cluster, capture, request):

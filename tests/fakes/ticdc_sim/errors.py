@@ -70,3 +70,17 @@ def cluster_unavailable():
 
 def dial_error(method, address, path, cause="connect: connection refused"):
     return ApiError("", f'{method.title()} "http://{address}{path}": dial tcp {address}: {cause}')
+
+
+def not_resumable(state):
+    return ApiError("CDC:ErrChangefeedUpdateRefused", "changefeed update error: can only resume changefeed when it is "
+                    f"stopped, failed, or finished, but current state is {state}")
+
+
+def sink_is_unreachable():
+    return ApiError("CDC:ErrMySQLConnectionError", "fail to open MySQL connection: invalid connection")
+
+
+def start_ts_before_gc(start_tso, safepoint_tso):
+    return ApiError("CDC:ErrStartTsBeforeGC", f"fail to create or maintain changefeed because start-ts {start_tso} "
+                    f"is earlier than or equal to GC safepoint at {safepoint_tso}")

@@ -45,11 +45,18 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "rest": {"changefeed", "state", "ms"},  # at once as well: stopped, failed or finished, while its dispatchers close for so long
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
-    "sink_hangs": {"changefeeds"},  # it takes nothing, and says no error: their checkpoints stand still, but their tables can close
+    "sink_hangs": {"changefeeds", "ago_ms"},  # it takes nothing, and says no error: their checkpoints stand still, but their tables can close
     "connection_hangs": {"changefeeds", "ago_ms", "rate"},  # this and the next three: see stalls.py
     "close_hangs": set(),
     "queue_blocks": {"changefeeds"},
     "exits_late": {"ms"},
+    "slow_pause": {"changefeeds", "ms"},  # this and the next six: see pauses.py
+    "pause_meets_resignation": {"changefeeds"},
+    "election_loses_checkpoint": {"changefeeds"},
+    "resume_is_cut_off": {"changefeeds"},
+    "sink_is_unreachable": {"changefeeds"},
+    "manager_stays": {"changefeeds"},
+    "table_does_not_start": {"changefeeds"},
     "waits_at_barrier": {"changefeeds", "unix_ms"},  # see own_checkpoints.py
     "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py
     "counted_ddls": {"changefeeds", "every_ms", "count"},  # see closing.finished_ddls

@@ -7,7 +7,7 @@ ticdc_event_service_dispatcher_count drifts negative, because triggers are decre
 from collections import Counter
 from decimal import Decimal
 
-from . import closing, own_checkpoints
+from . import closing, own_checkpoints, pauses
 
 _OLD_NAMES = {
     "ticdc_dispatchermanager_table_dispatcher_count": "ticdc_dispatchermanager_table_event_dispatcher_count",
@@ -87,7 +87,7 @@ def _dispatchers(cluster, capture):
     running = [cf for cf in cluster.changefeeds.values() if cf.running() and cluster.placed]
     crowd = [(f"another-{i}", 0) for i in range((cluster.faults.find("crowd") or {}).get("changefeeds", 0))]
     yield ("ticdc_changefeed_maintainer_counter", "gauge", "The counter of changefeed maintainer",
-           [("", labels(cf), int(cf in capture.maintainers)) for cf in sorted(capture.maintainer_labels)])
+           [("", labels(cf), pauses.maintainer_count(cluster, capture, cf)) for cf in sorted(capture.maintainer_labels)])
     yield ("ticdc_dispatchermanagermanager_event_dispatcher_manager_count", "gauge", "The number of event dispatcher managers",
            [("", labels(cf.id), 1) for cf in running])
     yield ("ticdc_ddl_exec_running", "gauge", "Total count of running ddl.",
@@ -100,6 +100,8 @@ def _dispatchers(cluster, capture):
     checkpoints.update((name, float(int(ms) << 18)) for name, ms in own_checkpoints.of(cluster, capture).items())
     yield ("ticdc_dispatchermanager_checkpoint_ts", "gauge", "The checkpoint of a changefeed's dispatchers here",
            [("", labels(name), tso) for name, tso in checkpoints.items()])
+    yield ("ticdc_dispatchermanager_checkpoint_ts_lag", "gauge", "Checkpoint ts lag of event dispatcher manager(changefeed) in seconds",
+           [("", labels(cf.id), _lag_seconds(cluster, checkpoints.get(cf.id, _NO_CHECKPOINT))) for cf in pauses.with_manager(cluster, capture)])
     kinds = [(cf.id, mode) for cf in running for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
     yield ("ticdc_dispatchermanager_table_dispatcher_count", "gauge", "The number of table event dispatchers",
            _by_type(kinds + [k for k in tables if k not in kinds] + crowd, tables))
@@ -107,6 +109,10 @@ def _dispatchers(cluster, capture):
            _by_type([k for k in kinds if k[0] in capture.maintainer_labels] + [k for k in triggers if k not in kinds], triggers))
     yield ("ticdc_dispatcher_event_collector_registered_dispatcher_count", "gauge",
            "The number of registered dispatchers in event collector", [("", {}, capture.dispatchers_ever)])
+
+
+def _lag_seconds(cluster, tso):
+    return (cluster.unix_ms() - (int(tso) >> 18)) / 1000
 
 
 def _moves(cluster, capture):

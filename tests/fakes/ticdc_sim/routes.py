@@ -51,6 +51,8 @@ def _routes():
         ("GET", "/api/v2/changefeeds/:id/get_dispatcher_count", "maintainer", endpoints.dispatcher_count),
         ("POST", "/api/v2/changefeeds/:id/move_table", "maintainer", endpoints.move_table),
         ("POST", "/api/v2/changefeeds/:id/move_maintainer", "owner", endpoints.move_maintainer),
+        ("POST", "/api/v2/changefeeds/:id/pause", "owner", endpoints.pause),
+        ("POST", "/api/v2/changefeeds/:id/resume", "owner", endpoints.resume),
         ("PUT", "/api/v1/captures/drain", "owner", endpoints.drain),
         ("GET", "/api/v1/processors", "owner", endpoints.processors_v1),
         ("GET", "/api/v2/processors", "self", endpoints.processors_v2),
@@ -68,7 +70,7 @@ def _compiled(table):
 
 
 _ROUTES = _compiled(_routes() + administration.ROUTES)
-_CLASSIC_ROUTES = _compiled(classic_endpoints.routes() + administration.ROUTES)
+_CLASSIC_ROUTES = _compiled(classic_endpoints.routes() + administration.CLASSIC_ROUTES)
 
 
 def match(cluster, request):

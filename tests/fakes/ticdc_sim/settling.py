@@ -6,7 +6,7 @@ dead process that still holds its key blocks both.
 
 from collections import Counter
 
-from . import balancers, classic, closing, incidents, own_checkpoints, stalls
+from . import balancers, classic, closing, incidents, own_checkpoints, pauses, stalls
 
 LOOK_MS = 200  # between two calls of look_at_homes
 _LAG_MS = 400
@@ -55,6 +55,7 @@ def take_over(cluster):
     """A new coordinator has bootstrapped: it knows where maintainers are, and nothing of the moves of its predecessor."""
     for changefeed in cluster.changefeeds.values():
         cluster.cancel_maintainer_operator(changefeed)
+        pauses.note_take_over(cluster, changefeed)
         home = next((c for c in cluster.members() if changefeed.id in c.maintainers), None)
         if home:
             changefeed.maintainer = home.id
@@ -98,7 +99,7 @@ def look_at_homes(cluster):
             changefeed.redo.step(cluster, moving)
     homeless = {key for key in wanted if not homes[key]}
     waiting = {key[0] for key in homeless - moving.keys()} | stalls.stalled(cluster)  # for a part of their work
-    halted = cluster.faults.changefeeds("sink_hangs", "sink_fails") | closing.stalled(cluster)
+    halted = cluster.faults.changefeeds("sink_hangs", "sink_fails") | closing.stalled(cluster) | pauses.stalled(cluster)
     if classic.is_halted(cluster):
         halted.update(cluster.changefeeds)
     before = {cf.id: cf.checkpoint_ms for cf in running}

@@ -7,6 +7,7 @@ States are normal, warning, stopped and finished.
 
 from collections import Counter
 
+from .pauses import Pause
 from .redo import RedoLog
 from .sinks import DEFAULT_URI
 
@@ -40,6 +41,7 @@ class Changefeed:
         self.redo = RedoLog(self, int(created * 1000)) if redo else None
         self.modes = (0, 1) if redo else (0,)
         self.state = "normal"
+        self.pause = Pause()
         self.created = created
         self.gid = (rng.getrandbits(64), rng.getrandbits(64))
         self.maintainer = None  # the coordinator's belief: capture id

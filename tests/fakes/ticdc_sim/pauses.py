@@ -1,0 +1,172 @@
+"""The pause and the resume of the new architecture, with their faults.
+
+The order of the checks is that of PauseChangefeed and ResumeChangefeed, in api/v2/changefeed.go and in
+coordinator/controller.go. Each fault applies to the changefeeds that it names:
+
+- slow_pause: a process in which the changefeed's connection hangs (stalls.py) closes it only `ms` after the pause. An
+  earlier resume succeeds, but starts nothing until then.
+- pause_meets_resignation: the pause is stored, but stops nothing. A second pause stops the changefeed. A resume
+  instead gives it a second maintainer, and leaves it in warning. The cure is to pause it, to end the process of the
+  first maintainer, and to resume it.
+- election_loses_checkpoint: a coordinator that takes over within 3 s of the end of the pause shows the checkpoint 1,
+  and refuses each resume. The next coordinator reads the true value.
+- resume_is_cut_off: the resume reaches etcd, but not the coordinator's memory, and its connection breaks. Further
+  resumes are refused until the next pause.
+- sink_is_unreachable: each resume fails, because TiCDC first connects to a MySQL sink.
+- manager_stays: the pause leaves an empty dispatcher manager in the fault's capture. It does a resume no harm.
+- table_does_not_start: after the resume the state is normal, but the checkpoint stands still until the next pause.
+
+The faults were seen on release-8.5. They are no claims of tests/contract, which has only healthy clusters.
+Not simulated: an overwritten checkpoint, that six unfinished pauses keep other maintainers from starting, and that a
+new coordinator reads a cut-off resume from etcd. The table that does not start is still counted as a dispatcher.
+"""
+
+import math
+
+from . import errors, stalls
+
+LOST_CHECKPOINT_TSO = 1
+_SETTLE_MS = 3000
+_HUNG_COMMIT_MS = 120000
+_RESUMABLE = ("stopped", "failed", "finished")
+
+
+class Pause:
+    """What the pauses and resumes of one changefeed have left behind."""
+
+    def __init__(self):
+        self.slow_until_ms = -math.inf
+        self.closing_ms = -math.inf  # when the stopped changefeed last had a maintainer
+        self.has_missed = False  # the changefeed is listed as stopped, but runs
+        self.awaits_start = False  # the changefeed is listed as normal, but has yet to close
+        self.is_cut_off = False
+        self.has_lost_checkpoint = False
+        self.has_two_maintainers = False
+        self.lacks_table = False
+        self.stray_maintainer = None  # the capture with a maintainer that the coordinator does not know
+        self.stray_managers = []  # the captures with a dispatcher manager that no pause closes
+
+
+def _take_fault(cluster, name, changefeed, capture=None):
+    """Returns the fault if it names the changefeed, and counts it as having acted."""
+    fault = cluster.faults.find(name, capture)
+    if not fault or changefeed.id not in fault["changefeeds"]:
+        return None
+    return cluster.faults.take(name, capture)
+
+
+# ---- what TiCDC shows
+
+
+def shown_state(changefeed):
+    """Returns the state in the coordinator's memory."""
+    if changefeed.pause.has_missed:
+        return "stopped"
+    if changefeed.pause.has_two_maintainers:
+        return "warning"
+    return "normal" if changefeed.pause.awaits_start else changefeed.state
+
+
+def maintainer_count(cluster, capture, name):
+    changefeed = cluster.changefeeds.get(name)
+    has_stray = bool(changefeed) and changefeed.pause.stray_maintainer is capture
+    return (name in capture.maintainers) + has_stray
+
+
+def with_manager(cluster, capture):
+    """Returns the changefeeds that have a dispatcher manager in this process.
+
+    claim_a_pause_responds_when_the_changefeed_has_closed"""
+    with_dispatchers = {key[0] for key in capture.dispatchers | capture.triggers}
+
+    def has_manager(changefeed):
+        if capture is changefeed.pause.stray_maintainer or capture in changefeed.pause.stray_managers:
+            return True
+        return changefeed.id in with_dispatchers or (changefeed.running() and cluster.placed)
+    return [changefeed for changefeed in cluster.changefeeds.values() if has_manager(changefeed)]
+
+
+def is_closing(cluster, changefeed):
+    """True if the changefeed is stopped, and still has its maintainer."""
+    return not changefeed.running() and any(changefeed.id in capture.maintainers for capture in cluster.captures)
+
+
+# ---- requests
+
+
+def pause(cluster, changefeed):
+    """claim_a_second_pause_succeeds_and_a_second_resume_is_refused"""
+    state = changefeed.pause
+    cluster.judge.event("pause", changefeed=changefeed.id)
+    state.has_missed = changefeed.running() and bool(_take_fault(cluster, "pause_meets_resignation", changefeed))
+    if state.has_missed:
+        return
+    state.awaits_start = False
+    state.is_cut_off = False
+    state.has_two_maintainers = False
+    state.lacks_table = False
+    slow = changefeed.running() and _take_fault(cluster, "slow_pause", changefeed)
+    if slow:
+        state.slow_until_ms = cluster.now() + slow.get("ms", _HUNG_COMMIT_MS)
+    state.stray_managers += [capture for capture in cluster.members()
+                             if _take_fault(cluster, "manager_stays", changefeed, capture)]
+    cluster.pause(changefeed)
+
+
+def _check_resume(cluster, changefeed):
+    stored_state = "normal" if changefeed.pause.is_cut_off else shown_state(changefeed)
+    if stored_state not in _RESUMABLE:
+        raise errors.not_resumable(stored_state)
+    if _take_fault(cluster, "sink_is_unreachable", changefeed):
+        raise errors.sink_is_unreachable()
+    if changefeed.pause.has_lost_checkpoint:
+        raise errors.start_ts_before_gc(LOST_CHECKPOINT_TSO, (changefeed.checkpoint_ms << 18) - 1)
+
+
+def resume(cluster, changefeed):
+    """Raises TiCDC's refusal, if there is one. claim_a_resume_starts_the_tables_again"""
+    state = changefeed.pause
+    _check_resume(cluster, changefeed)
+    state.is_cut_off = bool(_take_fault(cluster, "resume_is_cut_off", changefeed))
+    if state.is_cut_off:
+        return
+    cluster.judge.event("resume", changefeed=changefeed.id)
+    if state.has_missed:
+        state.has_missed = False
+        state.stray_maintainer = cluster.maintainer_node(changefeed)
+        cluster.pause(changefeed)
+    state.has_two_maintainers = bool(state.stray_maintainer and state.stray_maintainer.up)
+    state.lacks_table = bool(_take_fault(cluster, "table_does_not_start", changefeed))
+    state.stray_managers = []
+    state.awaits_start = True
+
+
+# ---- the model
+
+
+def slow_to_close(cluster, changefeed):
+    """Returns the processes in which the pause waits for a hung connection."""
+    if cluster.now() >= changefeed.pause.slow_until_ms:
+        return []
+    return [capture for capture in cluster.captures if changefeed.id in stalls.hung_in(cluster, capture)]
+
+
+def stalled(cluster):
+    """Returns the changefeeds whose checkpoints stand still after a resume."""
+    return {name for name, changefeed in cluster.changefeeds.items()
+            if changefeed.pause.has_two_maintainers or changefeed.pause.lacks_table}
+
+
+def note_take_over(cluster, changefeed):
+    """A new coordinator has bootstrapped."""
+    is_unsettled = not changefeed.running() and cluster.now() - changefeed.pause.closing_ms < _SETTLE_MS
+    fault = is_unsettled and _take_fault(cluster, "election_loses_checkpoint", changefeed)
+    changefeed.pause.has_lost_checkpoint = bool(fault)
+
+
+def step(cluster, now):
+    for changefeed in cluster.changefeeds.values():
+        if is_closing(cluster, changefeed):
+            changefeed.pause.closing_ms = now
+        elif changefeed.pause.awaits_start and cluster.try_restart(changefeed):
+            changefeed.pause.awaits_start = False
