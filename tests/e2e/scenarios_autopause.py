@@ -1,0 +1,290 @@
+"""With pause-lagging-seconds, a terminating pod's sidecar pauses the lagging changefeeds, and any daemon resumes them.
+
+The tests in virtual time have the orders and the crashes. These scenarios add HTTP, TLS, files and real processes.
+"""
+
+import contextlib
+import re
+from pathlib import Path
+
+from claims import Stop, cluster_of, daemon_of, followers
+from harness import call, wait_for
+from rollout import Rollout
+from scenarios_drain_limit import final_report
+from scenarios_guard import hang
+from scenarios_outages import changefeed_of, warning_about
+from scenarios_reports import LAST_COMMIT, released_build
+from scenarios_settings import set_and_wait, settings_ok
+
+# No healthy changefeed reaches this lag, even on a busy machine.
+LIMIT_S = 120
+LAG_MS = 150000
+PAUSE_ON = ("--pause-lagging-seconds", str(LIMIT_S))
+SMALL = {"pods": 2, "changefeeds": 3, "tables": 12, "grace": 600}
+FIRST, SECOND, THIRD = (f"changefeed-{index:03d}" for index in range(3))
+RECORD_MAX = 100
+MEMORY_LIMIT_MIB = 64
+# This is less than the 120 s after which a resume is due without the replacement.
+RESUME_S = 100
+
+
+def pausing_cluster(**options):
+    return cluster_of("N1", **{**SMALL, "sidecar_args": PAUSE_ON, **options})
+
+
+def let_lag(cluster, *changefeeds):
+    """The checkpoints stand still in all pods, far behind. Without a pause, a pod may stop undrained for that."""
+    cluster.fault("sink_hangs", changefeeds=changefeeds, ago_ms=LAG_MS)
+
+
+@contextlib.contextmanager
+def sink_unreachable(cluster, changefeed):
+    """Keeps the changefeed's pause open, however slowly the test looks at it."""
+    cluster.fault("sink_is_unreachable", changefeeds=[changefeed])
+    yield
+    cluster.fault("sink_is_unreachable", enabled=False)
+
+
+def accepted(cluster, *kinds):
+    """Returns the (kind, changefeed) of the pauses, the resumes and these other events in TiCDC, oldest first."""
+    return [(event["event"], event.get("changefeed")) for event in cluster.judge()["timeline"]
+            if event["event"] in ("pause", "resume", *kinds)]
+
+
+def pauses_of(stop):
+    """Returns the entries of the report, by the changefeed's name."""
+    entries = stop.status().get("pause", {}).get("changefeeds", [])
+    return {entry["changefeed"].removeprefix("default/"): entry for entry in entries}
+
+
+def wait_for_reason(stop, changefeed, reason):
+    def entry_with_reason():
+        entry = pauses_of(stop).get(changefeed, {})
+        return entry.get("reason") == reason and entry
+    try:
+        return wait_for(f"the pause of {changefeed} has the reason {reason}", entry_with_reason, RESUME_S)
+    except TimeoutError as error:
+        raise TimeoutError(f"{error}; status: {stop.status()}") from None
+
+
+def assert_are_resumed(stop, *changefeeds):
+    for changefeed in changefeeds:
+        entry = wait_for_reason(stop, changefeed, "Running")
+        assert entry["state"] == "Ended", entry
+    assert sorted(pauses_of(stop)) == sorted(changefeeds), pauses_of(stop)
+
+
+def gauge(cluster, pod, name):
+    """Returns None if the daemon does not export the gauge."""
+    found = re.search(rf"^ticdc_drain_{name} (\S+)$", cluster.ask_sidecar(pod, "/metrics"), re.MULTILINE)
+    return found and float(found[1])
+
+
+def wait_for_paused_gauge(cluster, pods, count):
+    wait_for(f"{pods} count {count} open pauses",
+             lambda: all(gauge(cluster, pod, "changefeeds_paused") == count for pod in pods))
+
+
+def scenario_autopause_from_the_pause_to_the_resume():
+    """The coordinator's pod stops beside a hung changefeed, a healthy one, and one that a user has paused."""
+    with pausing_cluster() as cluster:
+        other = followers(cluster)[0]
+        stop = Stop(cluster, cluster.ticdc_owner_pod())
+        cluster.fault("connection_hangs", changefeeds=[FIRST, SECOND], ago_ms=LAG_MS)
+        cluster.fault("election_loses_checkpoint", changefeeds=[FIRST])
+        cluster.sim("POST", f"/sim/changefeed/{SECOND}/pause")
+        before = call(f"http://{stop.address}", "GET", f"/api/v2/changefeeds/{FIRST}")
+
+        cluster.fault("freeze")
+        stop.delete()
+        assert f"has paused default/{FIRST}," in warning_about(stop, "ChangefeedsPaused")
+        wait_for("the report has the pause", lambda: pauses_of(stop)[FIRST]["state"] == "Paused")
+        wait_for_paused_gauge(cluster, cluster.pods, 1)
+        assert gauge(cluster, other, "resume_overdue_seconds") == 0
+        cluster.fault("freeze", enabled=False)
+        stop.drained()
+
+        assert_are_resumed(stop, FIRST)
+        order = [kind for kind, _ in accepted(cluster, "resign", "stop", "registered")]
+        assert order[cluster.count:] == ["pause", "resign", "stop", "registered", "resume"], order
+        record = final_report(stop)["pause"]
+        assert record["pods"] == cluster.count and "resumeDueTime" in record and "message" not in record, record
+        assert record["changefeeds"][0]["checkpointTs"] == str(before["checkpoint_ts"]), (record, before)
+        assert record["changefeeds"][0]["createTime"] == before["create_time"], (record, before)
+        events = wait_for("the resume has an event", lambda: [
+            event for event in cluster.events() if event["reason"] == "ChangefeedResumed"])
+        assert [(event["type"], event["involvedObject"]["name"]) for event in events] == [("Normal", stop.report)]
+        wait_for_paused_gauge(cluster, cluster.pods, 0)
+
+
+def scenario_autopause_is_resumed_by_the_controller_with_tls_and_a_password():
+    """No sidecar runs when the resume is due."""
+    with pausing_cluster(kind=Rollout, first={"rollout": "NewPods"}, tls=True, password="right") as cluster:
+        cluster.fault("auth_401", user="drainer", password="right")
+        wait_for("the sidecars are ready", lambda: all(map(cluster.is_ready, cluster.pods)), 60)
+        let_lag(cluster, FIRST)
+        stop = Stop(cluster)
+        cluster.break_next_sidecar(stop.pod)
+        stop.delete().drained()
+        cluster.break_sidecar(cluster.ticdc_owner_pod())
+        assert_are_resumed(stop, FIRST)
+        assert accepted(cluster) == [("pause", FIRST), ("resume", FIRST)], accepted(cluster)
+        wait_for("the controller has logged the resume", lambda: '"state":"Ended"' in cluster.log_of("preflight"))
+        wait_for_paused_gauge(cluster, ["preflight"], 0)
+
+
+def change_settings(cluster, text):
+    """Returns when all sidecars run with the new settings."""
+    wait_for("the sidecars are ready", lambda: all(map(cluster.is_ready, cluster.pods)), 60)
+    before = {pod: daemon_of(cluster, pod) for pod in cluster.pods}
+    cluster.set_settings(text)
+    wait_for("the sidecars have the new settings", lambda: all(
+        daemon_of(cluster, pod) not in (0, before[pod]) and cluster.is_ready(pod) for pod in cluster.pods), 60)
+
+
+def pause_and_then_change_to(cluster, settings):
+    """The settings change while a pause is open. That pause still ends, and the next stop pauses nothing."""
+    change_settings(cluster, f"pause-lagging-seconds: {LIMIT_S}\n")
+    let_lag(cluster, FIRST)
+    with sink_unreachable(cluster, FIRST):
+        first = Stop(cluster).delete()
+        first.drained()
+        cluster.wait_replaced(first.pod, first.uid)
+        change_settings(cluster, settings)
+    assert_are_resumed(first, FIRST)
+    second = Stop(cluster).delete()
+    second.end(60)
+    assert "pause" not in final_report(second), second.status()
+    assert accepted(cluster) == [("pause", FIRST), ("resume", FIRST)], accepted(cluster)
+
+
+def scenario_autopause_is_set_and_unset_in_the_settings():
+    with pausing_cluster(sidecar_args=(), early_allowed=True) as cluster:
+        pause_and_then_change_to(cluster, "log-level: debug\n")
+
+
+def scenario_autopause_with_the_drains_off():
+    with pausing_cluster(sidecar_args=(), early_allowed=True) as cluster:
+        pause_and_then_change_to(cluster, f"pause-lagging-seconds: {LIMIT_S}\nmax-drain-seconds: 0\n")
+
+
+def assert_drains_without_a_pause(cluster, cause):
+    stop, sick = (Stop(cluster, pod) for pod in followers(cluster))
+    hang(sick, changefeed_of(sick), LAG_MS)
+    stop.delete().drained()
+    warning = warning_about(stop, "PauseSkipped")
+    assert cause in warning, warning
+    assert not accepted(cluster), accepted(cluster)
+
+
+def scenario_autopause_with_an_older_crd():
+    with pausing_cluster(pods=3, tables=18) as cluster:
+        cluster.kube_sim("POST", "/sim/prune", {"status": ["pause"]})
+        assert_drains_without_a_pause(cluster, "Upgrade the CRD")
+
+
+def scenario_autopause_with_a_refused_write():
+    with pausing_cluster(pods=3, tables=18) as cluster:
+        cluster.kube_sim("POST", "/sim/fault", {"subresource": "status", "action": "status", "status": 403})
+        assert_drains_without_a_pause(cluster, "cannot record")
+
+
+def scenario_autopause_beside_a_sidecar_of_the_last_release():
+    """The older sidecar refuses the setting. It drains its pod beside the open pause, and keeps the record."""
+    with pausing_cluster(sidecar_args=(), builds={"ticdc-0": released_build(LAST_COMMIT)}) as cluster:
+        set_and_wait(cluster, "ticdc-1", f"pause-lagging-seconds: {LIMIT_S}\n")
+        wait_for("the older sidecar has read the settings", lambda: settings_ok(cluster, "ticdc-0") == "0")
+        let_lag(cluster, FIRST)
+        with sink_unreachable(cluster, FIRST):
+            current = Stop(cluster, "ticdc-1").delete()
+            current.drained()
+            cluster.wait_replaced(current.pod, current.uid)
+            Stop(cluster, "ticdc-0").delete().drained()
+        assert_are_resumed(current, FIRST)
+        assert accepted(cluster) == [("pause", FIRST), ("resume", FIRST)], accepted(cluster)
+
+
+def scenario_autopause_reads_why_a_resume_cannot_succeed():
+    """Each cause comes from a response of TiCDC, and holds only its own changefeed back."""
+    with pausing_cluster() as cluster:
+        let_lag(cluster, FIRST, SECOND, THIRD)
+        stop = Stop(cluster)
+        other = Stop(cluster, cluster.ticdc_owner_pod())
+        cluster.fault("resume_is_cut_off", changefeeds=[SECOND], count=1)
+        cluster.fault("manager_stays", changefeeds=[THIRD], capture=other.id)
+        with sink_unreachable(cluster, FIRST):
+            stop.delete().drained()
+            failed = wait_for_reason(stop, FIRST, "ResumeFailed")
+            assert "ErrMySQLConnectionError" in failed["message"], failed
+            closing = wait_for_reason(stop, THIRD, "StillClosing")
+            assert other.pod in closing["message"], closing
+            wait_for("the resume is overdue", lambda: gauge(cluster, other.pod, "resume_overdue_seconds"))
+        call(f"http://{other.address}", "DELETE", f"/api/v2/changefeeds/{THIRD}")
+        wait_for_reason(stop, THIRD, "Removed")
+        wait_for_reason(stop, FIRST, "Running")
+        wait_for_reason(stop, SECOND, "Running")
+        requests = [kind for kind, changefeed in accepted(cluster) if changefeed == SECOND]
+        assert requests == ["pause", "pause", "resume"], requests
+
+
+# ---- many changefeeds ----
+
+def peak_mib(pid):
+    """Returns the most memory that the process has had, or 0 if it has ended."""
+    try:
+        status = Path(f"/proc/{pid}/status").read_text(encoding="utf-8")
+    except (FileNotFoundError, ProcessLookupError):
+        return 0
+    found = re.search(r"^VmHWM:\s+(\d+) kB", status, re.MULTILINE)
+    return int(found[1]) / 1024 if found else 0
+
+
+def processes_of(cluster, pod):
+    """Returns the ids of the sidecar's supervisor and daemon."""
+    supervisor = cluster.kube_sim("GET", f"/sim/pods/tidb/{pod}")["containers"]["ticdc-drain"]["pid"]
+    return supervisor, daemon_of(cluster, pod)
+
+
+def assert_fits(what, mib):
+    print(f"     {what}: at most {mib:.1f} MiB", flush=True)
+    assert 0 < mib <= MEMORY_LIMIT_MIB, mib
+
+
+def delete_and_measure(stop):
+    """Returns the peak memory of the pod's sidecar, up to its end."""
+    processes = processes_of(stop.cluster, stop.pod)
+    peaks = []
+
+    def has_ended():
+        peaks.append(sum(map(peak_mib, processes)))
+        return not peaks[-1]
+    stop.delete()
+    wait_for("the sidecar has ended", has_ended, 180)
+    return max(peaks)
+
+
+def scenario_autopause_fills_the_record():
+    with pausing_cluster(changefeeds=RECORD_MAX, tables=RECORD_MAX, mode="release") as cluster:
+        names = cluster.sim("GET", "/sim/state")["changefeeds"]
+        let_lag(cluster, *names)
+        stop = Stop(cluster)
+        assert_fits("a sidecar that pauses 100 changefeeds", delete_and_measure(stop))
+        stop.drained()
+        assert_are_resumed(stop, *names)
+        expected = [(kind, name) for kind in ("pause", "resume") for name in names]
+        assert sorted(accepted(cluster)) == expected, accepted(cluster)
+        peaks = [sum(map(peak_mib, processes_of(cluster, pod))) for pod in cluster.pods]
+        assert_fits("a sidecar that resumes 100 changefeeds", max(peaks))
+
+
+def scenario_autopause_of_more_than_the_record_holds():
+    """The pod stops as it does without the setting: undrained, because its own tables are stalled."""
+    with pausing_cluster(changefeeds=1000, tables=1000, mode="release", early_allowed=True) as cluster:
+        let_lag(cluster, *cluster.sim("GET", "/sim/state")["changefeeds"])
+        stop = Stop(cluster)
+        assert_fits("a sidecar beside 1,000 lagging changefeeds", delete_and_measure(stop))
+        stop.undrained("Undrainable", "has stalled in this pod")
+        message = final_report(stop)["pause"]["message"]
+        assert "1000 lagging changefeeds were not paused" in message and f"at most {RECORD_MAX}" in message, message
+        assert warning_about(stop, "PauseSkipped") == message
+        assert not pauses_of(stop) and not accepted(cluster), accepted(cluster)
