@@ -89,13 +89,13 @@ static bool has_usable_list(const struct td_drain_pauses *pauses)
 static void choose_changefeeds(struct td_drain_pauses *pauses, const struct td_desired *desired)
 {
 	struct td_termination_pauses *state = &pauses->termination;
-	bool is_late = now_ms(pauses) - state->since_ms >= TD_PAUSE_WAIT_MS;
+	bool is_overdue = now_ms(pauses) - state->lags_due_ms >= TD_PAUSE_WAIT_MS;
 	struct td_strv changefeeds = {0};
 
 	if (!has_usable_list(pauses) || td_pauser_is_busy(state->pauser))
 		return;
 	/* A sidecar that has restarted must not pause for the lag of its own drain. */
-	if (is_late && td_core_is_marked(pauses->core))
+	if (is_overdue && td_core_is_marked(pauses->core))
 		state->has_judged_lags = true;
 	for (size_t i = 0; i < td_checkpoints_current_count(pauses->listed); i++) {
 		const char *name = pauses->listed->at[i].name;
@@ -103,8 +103,7 @@ static void choose_changefeeds(struct td_drain_pauses *pauses, const struct td_d
 		if (needs_pause(pauses, &pauses->listed->at[i]))
 			td_strv_add(&changefeeds, &name, 1);
 	}
-	/* A resume that was under way at the deletion can still start a lagging changefeed. */
-	if (listed_ms(pauses) > state->resuming_ms)
+	if (listed_ms(pauses) > state->lags_due_ms)
 		state->has_judged_lags = true;
 	if (changefeeds.count)
 		begin_batch(pauses, desired, &changefeeds);
@@ -146,12 +145,12 @@ static void observe_pauses(struct td_drain_pauses *pauses, const struct td_open_
 	bool has_new_pause = open->paused_wall_ms > state->newest_wall_ms;
 
 	if (open->is_resuming)
-		state->resuming_ms = now_ms(pauses);
+		state->lags_due_ms = now_ms(pauses);
 	if (has_new_pause)
 		state->newest_wall_ms = open->paused_wall_ms;
 	if (has_new_pause && !is_busy)
 		state->wait_ms = now_ms(pauses);
-	if (has_new_pause || open->is_pausing || is_busy) {
+	if (has_new_pause || open->is_pausing || open->is_resuming || is_busy) {
 		state->pausing_ms = now_ms(pauses);
 		state->finished_ms = 0;
 		td_census_done(&state->census);
@@ -185,7 +184,7 @@ static enum td_pause_hold hold_of_termination(const struct td_drain_pauses *paus
 		return TD_PAUSE_HOLD_NONE;
 	if (td_pauser_is_busy(state->pauser))
 		return TD_PAUSE_HOLD_FOR_PAUSES;
-	if (awaits_list && time_ms < wait_end_ms(desired, state->since_ms, LIST_WAIT_MS))
+	if (awaits_list && time_ms < wait_end_ms(desired, state->lags_due_ms, LIST_WAIT_MS))
 		return TD_PAUSE_HOLD_FOR_LIST;
 	return has_pauses && !is_settled ? TD_PAUSE_HOLD_ELECTION : TD_PAUSE_HOLD_NONE;
 }
@@ -206,6 +205,7 @@ static void update_termination(struct td_drain_pauses *pauses, struct td_desired
 		pauses->termination = (struct td_termination_pauses){
 			.since_ms = desired->since_ms,
 			.wait_ms = desired->since_ms,
+			.lags_due_ms = desired->since_ms,
 			.census = {
 				.context = pauses->context, .done = on_census, .userdata = pauses}};
 	observe_pauses(pauses, &open);
@@ -224,6 +224,6 @@ void td_drain_pauses_update(struct td_drain_pauses *pauses, struct td_desired *d
 		return;
 	}
 	td_drain_pauses_done(pauses);
-	if (desired->requested && td_open_pauses_find(pauses->context).has_any)
+	if (desired->requested && td_open_pauses_find(pauses->context).may_end_soon)
 		desired->pause_hold = TD_PAUSE_HOLD_FOR_RESUMES;
 }

@@ -24,8 +24,9 @@ struct td_drain_pauses {
 		int64_t since_ms;
 		/* When the present wait began: with the termination, or with any later pause. */
 		int64_t wait_ms;
-		/* When a resume was last under way. */
-		int64_t resuming_ms;
+		/* The first list after this time decides which changefeeds lag. It is the
+		 * termination, or the end of a resume that was then under way. */
+		int64_t lags_due_ms;
 		/* True if the lags have been judged, so that only a standstill counts from now on.
 		 */
 		bool has_judged_lags;

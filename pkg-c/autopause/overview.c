@@ -23,6 +23,17 @@ static bool has_open_pause(const struct td_context *context, const struct td_kub
 	return drain->pause.open && is_report_of_cluster(context, drain);
 }
 
+bool td_resume_is_stuck(const struct td_pause_summary *pause, int64_t wall_ms)
+{
+	return pause->due_wall_ms && wall_ms - pause->due_wall_ms >= TD_RESUME_STUCK_MS;
+}
+
+static bool is_pausing(const struct td_pause_summary *pause, int64_t wall_ms)
+{
+	return pause->is_pausing &&
+	       td_pause_is_recent(pause->paused_wall_ms, TD_PAUSE_WAIT_MS, wall_ms);
+}
+
 struct td_open_pauses td_open_pauses_find(const struct td_context *context)
 {
 	int64_t wall_ms = td_loop_wall_ms(context->loop);
@@ -36,12 +47,44 @@ struct td_open_pauses td_open_pauses_find(const struct td_context *context)
 			continue;
 		found.has_any = true;
 		found.paused_wall_ms = td_max_ms(found.paused_wall_ms, pause->paused_wall_ms);
-		if (td_pause_is_recent(pause->paused_wall_ms, TD_PAUSE_WAIT_MS, wall_ms))
-			found.is_pausing |= pause->is_pausing;
+		found.may_end_soon |= !td_resume_is_stuck(pause, wall_ms);
+		found.is_pausing |= is_pausing(pause, wall_ms);
 		if (td_pause_is_recent(pause->claimed_wall_ms, TD_PAUSE_CLAIM_MS, wall_ms))
 			found.is_resuming = true;
 	}
 	return found;
+}
+
+static bool has_paused_before(const struct td_kube_object *a, const struct td_kube_object *b)
+{
+	int64_t a_ms = td_drainrequest_of(a)->pause.paused_wall_ms;
+	int64_t b_ms = td_drainrequest_of(b)->pause.paused_wall_ms;
+
+	return a_ms != b_ms ? a_ms < b_ms : strcmp(a->name, b->name) < 0;
+}
+
+bool td_open_pauses_is_turn_of(const struct td_context *context, const char *report)
+{
+	const struct td_kube_object *own = td_informer_get(context->drains, report);
+	int64_t wall_ms = td_loop_wall_ms(context->loop);
+	const struct td_kube_object *object;
+
+	/* A cache that shows the report's own record also shows all earlier records. */
+	if (!own || !td_drainrequest_of(own)->pause.is_pausing)
+		return false;
+	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
+		bool is_of_other_pod = strcmp(drain->pod, context->pod_name) != 0;
+
+		if (!is_of_other_pod ||
+		    !td_drainrequest_is_of_cluster(drain, context->config->pod_selector))
+			continue;
+		if (drain->is_moving_ownership)
+			return false;
+		if (is_pausing(&drain->pause, wall_ms) && has_paused_before(object, own))
+			return false;
+	}
+	return true;
 }
 
 const struct td_kube_object *td_open_pauses_next_report(const struct td_context *context,

@@ -7,10 +7,16 @@
 
 /* A resume is due at the latest this long after the last pod has gone. */
 #define TD_RESUME_LIMIT_MS 120000
+/* A resume that is overdue by this much fires the alert, and may take days. */
+#define TD_RESUME_STUCK_MS 300000
+
+bool td_resume_is_stuck(const struct td_pause_summary *pause, int64_t wall_ms);
 
 /* The open pauses of the context's TiCDC cluster. */
 struct td_open_pauses {
 	bool has_any;
+	/* True if any of them is not overdue by TD_RESUME_STUCK_MS. */
+	bool may_end_soon;
 	/* When the newest was recorded. */
 	int64_t paused_wall_ms;
 	/* True if a sidecar may be about to request a pause. */
@@ -20,6 +26,11 @@ struct td_open_pauses {
 };
 
 struct td_open_pauses td_open_pauses_find(const struct td_context *context);
+
+/* True if the sidecar that writes this report may request its pauses: no other pod is resigning, or
+ * has begun its pauses earlier. A second request for one changefeed would make TiCDC lose track of
+ * its closing maintainer. */
+bool td_open_pauses_is_turn_of(const struct td_context *context, const char *report);
 
 /* Returns the cluster's next report with an open pause after this name, in a circle, or NULL. */
 const struct td_kube_object *td_open_pauses_next_report(const struct td_context *context,

@@ -22,10 +22,11 @@
 #define REPORT_MS 5000
 /* The other sidecars get this long to see the record, and to hold their resignations back. */
 #define NOTICE_MS 1000
-/* Pods that terminate together request their pauses this far apart, so that only the first does. A
- * second request makes TiCDC lose track of the closing maintainer. */
-#define TURN_MS 2000
-#define TURNS_MAX 5
+/* How long a batch waits for another pod's pauses or resignation. Its sidecar may have died. */
+#define TURN_MS 10000
+/* The last request precedes the end of the drain's wait by this time, if the wait is long enough.
+ */
+#define MARGIN_MS 3000
 
 /* The request that pauses one changefeed. It can outlast its batch. */
 struct pause_call {
@@ -105,12 +106,16 @@ static void give_up(struct td_pauser *pauser, const char *error)
 	end_batch(pauser);
 }
 
-/* The record has all pauses of the batch already, so a failure only keeps later batches out. */
+/* The record has all pauses of the batch already, so a failure changes nothing. */
 static void on_result_saved(const struct td_error *err, void *userdata)
 {
 	struct td_pauser *pauser = userdata;
 
-	pauser->has_failed = err->code != TD_OK;
+	if (err->code != TD_OK)
+		td_log(TD_LOG_WARN, "report_not_written", "request", pauser->store.report, "error",
+		       err->text, "message",
+		       "the report may show finished pauses as Pausing. They are still resumed",
+		       NULL);
 	end_batch(pauser);
 }
 
@@ -150,27 +155,18 @@ static bool is_late(const struct td_pauser *pauser)
 	return now_ms(pauser) >= pauser->batch.until_ms;
 }
 
-/* Returns the number of terminating pods whose deadlines come before this pod's. */
-static int64_t count_pods_ahead(const struct td_context *context)
+static bool may_request_now(const struct td_pauser *pauser)
 {
-	const struct td_kube_object *own =
-		td_pod_find(context->pods, context->pod_name, context->pod_uid);
-	const struct td_kube_object *pod;
-	int64_t count = 0;
+	const struct pause_batch *batch = &pauser->batch;
+	int64_t span_ms = batch->until_ms - batch->began_ms;
+	int64_t saved_for_ms = now_ms(pauser) - batch->saved_ms;
 
-	for (size_t i = 0; own && count < TURNS_MAX && (pod = td_informer_at(context->pods, i));
-	     i++)
-		count += td_pod_is_terminating(pod) && td_pod_deadline_before(pod, own);
-	return count;
-}
-
-/* True if no pause may be requested now. */
-static bool must_wait(const struct td_pauser *pauser)
-{
-	int64_t delay_ms = NOTICE_MS + count_pods_ahead(pauser->context) * TURN_MS;
-
-	return now_ms(pauser) < pauser->batch.saved_ms + delay_ms ||
-	       td_core_is_resigning(pauser->core);
+	if (batch->must_save || saved_for_ms < NOTICE_MS || td_core_is_resigning(pauser->core))
+		return false;
+	if (now_ms(pauser) >= batch->until_ms - td_min_ms(MARGIN_MS, span_ms / 4))
+		return false;
+	return saved_for_ms >= td_min_ms(TURN_MS, span_ms / 2) ||
+	       td_open_pauses_is_turn_of(pauser->context, pauser->store.report);
 }
 
 static void note_error(struct td_pauser *pauser, const struct td_error *err)
@@ -200,8 +196,7 @@ static void take_step(struct td_pauser *pauser, const struct td_changefeed_info 
 	const struct td_pause_view view = {.wall_ms = td_loop_wall_ms(context->loop),
 					   .changefeed = info,
 					   .error = info ? NULL : batch->error,
-					   .must_wait = request->call || batch->must_save ||
-							must_wait(pauser),
+					   .must_wait = request->call || !may_request_now(pauser),
 					   .is_late = is_late(pauser)};
 	bool was_chosen = pause->state == TD_PAUSE_CHOSEN;
 	bool is_under_way;

@@ -18,8 +18,7 @@
 
 /* The first daemon's interval between rounds. Each further daemon adds as much. */
 #define INTERVAL_MS 3000
-/* A resume that is overdue by this much may take days, and metrics are costly for TiCDC. */
-#define SLOW_AFTER_MS 300000
+/* The same for a resume that is stuck, because metrics are costly for TiCDC. */
 #define SLOW_INTERVAL_MS 15000
 /* A round repeats its census after this time. */
 #define CENSUS_VALID_MS 10000
@@ -151,6 +150,16 @@ static void on_response(const struct td_error *err, void *userdata)
 	read_changefeed(resumer);
 }
 
+/* A pod that has begun to terminate during the claim may not have seen it. */
+static void release_claim(struct td_resumer *resumer)
+{
+	static const struct td_error unsent = {.code = TD_ERR_CANCELLED};
+
+	td_pause_handle_response(current_pause(resumer), TD_SEND_NOTHING, &unsent,
+				 td_loop_wall_ms(resumer->context->loop));
+	td_pause_store_save(&resumer->store, on_step_saved);
+}
+
 static void on_claim_saved(const struct td_error *err, void *userdata)
 {
 	struct td_resumer *resumer = userdata;
@@ -161,6 +170,8 @@ static void on_claim_saved(const struct td_error *err, void *userdata)
 
 	if (err->code != TD_OK)
 		abandon_round(resumer, err);
+	else if (!is_round_due(resumer))
+		release_claim(resumer);
 	else if (resumer->request == TD_SEND_RESUME)
 		(void)td_ticdc_post_resume(ticdc, relay, changefeed, on_response, resumer);
 	else
@@ -239,6 +250,7 @@ static void on_loaded(const struct td_error *err, void *userdata)
 {
 	struct td_resumer *resumer = userdata;
 
+	td_pause_record_sort(&resumer->store.record);
 	if (err->code != TD_OK)
 		abandon_round(resumer, err);
 	else if (is_claimed(resumer))
@@ -251,8 +263,8 @@ static void on_loaded(const struct td_error *err, void *userdata)
 
 static int64_t interval_ms(const struct td_context *context, const struct td_kube_object *report)
 {
-	int64_t due_wall_ms = td_drainrequest_of(report)->pause.due_wall_ms;
-	bool is_slow = due_wall_ms && td_loop_wall_ms(context->loop) - due_wall_ms >= SLOW_AFTER_MS;
+	bool is_slow = td_resume_is_stuck(&td_drainrequest_of(report)->pause,
+					  td_loop_wall_ms(context->loop));
 	int64_t rank = td_pod_rank(context->pods, context->pod_name);
 
 	return (rank + 1) * (is_slow ? SLOW_INTERVAL_MS : INTERVAL_MS);

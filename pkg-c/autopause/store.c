@@ -1,11 +1,13 @@
-/* The drain's progress is written to the same report, so a conflict alone does not fail a save. */
+/* The drain's progress is written to the same report, so a conflict alone does not fail a save. Nor
+ * does a lost response: a pause that is recorded but never requested could pass for ours when a
+ * user makes it. */
 #include "autopause/store.h"
 
 #include "api/drainrequest.h"
 #include "base/json.h"
 #include "kube/version.h"
 
-#define CONFLICTS_MAX 5
+#define RETRIES_MAX 5
 
 static void send_patch(struct td_pause_store *store);
 
@@ -86,26 +88,51 @@ static bool has_same_record(const json_t *a, const json_t *b)
 	return (!of_a && !of_b) || json_equal(of_a, of_b);
 }
 
-static void on_read_after_conflict(json_t *object, const struct td_error *err, void *userdata)
+static bool matches_patch(const struct td_pause_store *store, const struct td_pause_record *record)
+{
+	json_t *patch = td_pause_field_patch(record);
+	bool matches = json_equal(patch, store->patch);
+
+	json_decref(patch);
+	return matches;
+}
+
+static bool shows_patch(const struct td_pause_store *store, const json_t *object)
+{
+	struct td_pause_record stored = {0};
+	bool matches;
+
+	td_pause_field_read(td_pause_field_get(object), &stored);
+	matches = matches_patch(store, &stored);
+	td_pause_record_done(&stored);
+	return matches;
+}
+
+static void on_read_again(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_pause_store *store = userdata;
 
 	if (!accept_or_fail(store, object, err))
 		return;
-	if (!has_same_record(object, store->object)) {
+	if (has_same_record(object, store->object)) {
+		replace(&store->object, json_incref(object));
+		send_patch(store);
+	} else if (store->may_be_saved && shows_patch(store, object)) {
+		replace(&store->object, json_incref(object));
+		store->done(err, store->userdata);
+	} else {
 		fail(store, "another writer has changed status.pause");
-		return;
 	}
-	replace(&store->object, json_incref(object));
-	send_patch(store);
 }
 
 static void on_patched(json_t *object, const struct td_error *err, void *userdata)
 {
 	struct td_pause_store *store = userdata;
+	bool is_uncertain = err->code != TD_OK && err->http_status / 100 != 4;
 
-	if (err->http_status == 409 && store->conflicts++ < CONFLICTS_MAX) {
-		read_report(store, on_read_after_conflict);
+	store->may_be_saved |= is_uncertain;
+	if ((err->http_status == 409 || is_uncertain) && store->retries++ < RETRIES_MAX) {
+		read_report(store, on_read_again);
 		return;
 	}
 	if (!accept_or_fail(store, object, err))
@@ -135,15 +162,12 @@ void td_pause_store_save(struct td_pause_store *store, td_pause_store_fn done)
 {
 	replace(&store->patch, td_pause_field_patch(&store->record));
 	store->done = done;
-	store->conflicts = 0;
+	store->retries = 0;
+	store->may_be_saved = false;
 	send_patch(store);
 }
 
 bool td_pause_store_has_changes(const struct td_pause_store *store)
 {
-	json_t *patch = td_pause_field_patch(&store->record);
-	bool has_changes = !json_equal(patch, store->patch);
-
-	json_decref(patch);
-	return has_changes;
+	return !matches_patch(store, &store->record);
 }

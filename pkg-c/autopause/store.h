@@ -21,7 +21,9 @@ struct td_pause_store {
 	json_t *patch;
 	struct td_kube_call *call;
 	td_pause_store_fn done;
-	unsigned conflicts;
+	unsigned retries;
+	/* True if a patch of this save has failed in a way that leaves its effect open. */
+	bool may_be_saved;
 };
 
 /* Cancels the request in flight, and frees the record. */

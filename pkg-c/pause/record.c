@@ -26,6 +26,22 @@ void td_pause_record_add(struct td_pause_record *record, const struct td_pause *
 	record->at[record->count++] = *pause;
 }
 
+static int compare_attempts(const void *first, const void *second)
+{
+	const struct td_pause *a = first;
+	const struct td_pause *b = second;
+
+	if (a->attempt_wall_ms != b->attempt_wall_ms)
+		return a->attempt_wall_ms < b->attempt_wall_ms ? -1 : 1;
+	return strcmp(a->changefeed, b->changefeed);
+}
+
+void td_pause_record_sort(struct td_pause_record *record)
+{
+	if (record->count)
+		qsort(record->at, record->count, sizeof(*record->at), compare_attempts);
+}
+
 bool td_pause_is_open(const struct td_pause *pause)
 {
 	return pause->state == TD_PAUSE_PAUSING || pause->state == TD_PAUSE_PAUSED ||

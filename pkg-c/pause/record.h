@@ -81,6 +81,10 @@ struct td_pause *td_pause_record_find(const struct td_pause_record *record, cons
 /* Appends a copy of the pause. Pointers to the other pauses become invalid. */
 void td_pause_record_add(struct td_pause_record *record, const struct td_pause *pause);
 
+/* Puts the pauses first whose last attempt is oldest, so that resumes that hang cannot keep the
+ * others waiting round after round. */
+void td_pause_record_sort(struct td_pause_record *record);
+
 /* True if ticdc-drain still has to end the pause. */
 bool td_pause_is_open(const struct td_pause *pause);
 

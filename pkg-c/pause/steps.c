@@ -307,18 +307,22 @@ enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
 
 static bool had_no_effect(const struct td_error *err)
 {
-	return err->code == TD_ERR_CONNECT || err->http_status / 100 == 4;
+	bool lacks_coordinator = err->cause == TD_ERROR_CAUSE_NO_LEADER ||
+				 err->cause == TD_ERROR_CAUSE_COORDINATOR_STARTING;
+
+	return lacks_coordinator || err->code == TD_ERR_CONNECT || err->http_status / 100 == 4;
 }
 
 /* The reason counts only if the next read finds the changefeed still stopped. */
 static void handle_resume(struct td_pause *pause, const struct td_error *err)
 {
-	static const char unconfirmed[] =
-		"TiCDC accepted it, but has not shown the changefeed running";
-	const struct td_pause_view view = {.error = err->code == TD_OK ? unconfirmed : err->text};
+	const struct td_pause_view view = {.error = err->text};
 	bool is_cut_off = err->cause == TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
 
 	set_reason(pause, is_cut_off ? TD_PAUSE_RESUME_CUT_OFF : TD_PAUSE_RESUME_FAILED, &view);
+	if (err->code == TD_OK)
+		set_message(pause, "TiCDC has accepted the resume, but has not shown the "
+				   "changefeed running. If this lasts, read its coordinator's log");
 }
 
 void td_pause_handle_response(struct td_pause *pause, enum td_pause_request request,
