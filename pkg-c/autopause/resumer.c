@@ -153,7 +153,8 @@ static void on_response(const struct td_error *err, void *userdata)
 /* A pod that has begun to terminate during the claim may not have seen it. */
 static void release_claim(struct td_resumer *resumer)
 {
-	static const struct td_error unsent = {.code = TD_ERR_CANCELLED};
+	static const struct td_error unsent = {.code = TD_ERR_CANCELLED,
+					       .text = "a pod has begun to terminate"};
 
 	td_pause_handle_response(current_pause(resumer), TD_SEND_NOTHING, &unsent,
 				 td_loop_wall_ms(resumer->context->loop));

@@ -135,7 +135,6 @@ static bool has_maintainer(struct step_facts facts)
 	return facts.view->maintainer_pod;
 }
 
-/* A dispatcher manager that outlasts CLOSING_MS never closes, and does a resume no harm. */
 static bool is_closing(struct step_facts facts)
 {
 	bool has_parts = has_maintainer(facts) || facts.view->manager_pod;
@@ -149,9 +148,14 @@ static bool lacks_checkpoint(struct step_facts facts)
 	return facts.view->changefeed->checkpoint_tso <= 1;
 }
 
-static bool was_cut_off(struct step_facts facts)
+/* True if a resume was cut off, or if the pause has left a dispatcher manager behind, which would
+ * keep the changefeed from starting. A manager that outlasts a second pause does a resume no harm.
+ */
+static bool is_half_done(struct step_facts facts)
 {
-	return facts.pause->reason == TD_PAUSE_RESUME_CUT_OFF;
+	if (facts.pause->reason == TD_PAUSE_RESUME_CUT_OFF)
+		return true;
+	return facts.view->manager_pod && facts.pause->reason != TD_PAUSE_PAUSED_AGAIN;
 }
 
 /* ---- the tables ---- */
@@ -191,7 +195,7 @@ static const struct pause_step steps_to_resume[] = {
 	{is_closing,           TD_PAUSE_PAUSED,    TD_PAUSE_STILL_CLOSING,    TD_SEND_NOTHING},
 	{has_maintainer,       TD_PAUSE_RESUMING,  TD_PAUSE_MAINTAINER_STAYS, TD_SEND_PAUSE},
 	{lacks_checkpoint,     TD_PAUSE_PAUSED,    TD_PAUSE_CHECKPOINT_LOST,  TD_SEND_NOTHING},
-	{was_cut_off,          TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
+	{is_half_done,         TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
 	{otherwise,            TD_PAUSE_RESUMING,  SAME_REASON,               TD_SEND_RESUME},
 };
 /* clang-format on */
@@ -246,8 +250,8 @@ static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 		break;
 	case TD_PAUSE_RESUME_CUT_OFF:
 	case TD_PAUSE_PAUSED_AGAIN:
-		set_message(pause, "TiCDC has refused the resume as needless, so the pause and the "
-				   "resume are repeated. If this lasts, see " CURES);
+		set_message(pause, "TiCDC has left a pause or a resume half done, so both are "
+				   "repeated. If this lasts, see " CURES);
 		break;
 	case TD_PAUSE_RESUME_FAILED:
 		set_message(pause,
@@ -337,4 +341,7 @@ void td_pause_handle_response(struct td_pause *pause, enum td_pause_request requ
 	pause->attempt_wall_ms = wall_ms;
 	if (request == TD_SEND_RESUME)
 		handle_resume(pause, err);
+	else if (pause->reason == TD_PAUSE_PAUSED_AGAIN && err->code != TD_OK)
+		set_reason(pause, TD_PAUSE_RESUME_FAILED,
+			   &(struct td_pause_view){.error = err->text});
 }

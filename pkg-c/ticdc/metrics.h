@@ -33,7 +33,8 @@ enum td_ticdc_series {
 	TD_SERIES_DDL_TOTALS,
 	/* The lowest checkpoint of a changefeed's dispatchers in this process, as a TSO. */
 	TD_SERIES_CHECKPOINTS,
-	/* A series that each dispatcher manager exports until it has closed, even without tables.
+	/* The number of dispatcher managers. Unlike their other metrics, it also shows a manager
+	 * that has closed, but that no maintainer has removed.
 	 */
 	TD_SERIES_MANAGERS,
 	/* The number of unfinished operations of the maintainers, such as moves. */

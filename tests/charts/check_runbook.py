@@ -120,10 +120,9 @@ class SafeOrder(TwoCaptures):
         self.assertIn('"state":"stopped"', done.stdout)
 
     def test_the_check_before_a_resume_names_what_still_runs(self):
-        lag = 'ticdc_dispatchermanager_checkpoint_ts_lag{changefeed="orders",namespace="default"} 95\n'
         check = block_with("The safe order", "PODS")
         self.assertEqual(self.follow(check, PODS="healthy sick").stdout, "")
-        self.sick.replies["/metrics"] = gauges("orders", maintainers=1) + lag
+        self.sick.replies["/metrics"] = gauges("orders", maintainers=1, managers=1)
         del self.healthy.replies["/metrics"]
         self.assertEqual(self.follow(check, PODS="healthy sick").stdout,
                          "healthy: NOT CHECKED\nsick: maintainer\nsick: dispatcher manager\n")

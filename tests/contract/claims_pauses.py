@@ -1,13 +1,13 @@
 """Claims about the pause in the new architecture. Each docstring names the decision that rests on the claim."""
 
-from capture import samples
+from capture import total
 from registry import holds_for
 from targets import MANAGED, NATIVE, TABLES, UNDRAINABLE
 from ticdc import CHANGEFEED, SCOPE
 from waiting import expect, settles_at, until
 
 NEW_ARCHITECTURE = (NATIVE, UNDRAINABLE, MANAGED)
-MANAGER_GAUGES = ("ticdc_dispatchermanager_checkpoint_ts_lag",)
+MANAGER_GAUGES = ("ticdc_dispatchermanagermanager_event_dispatcher_manager_count",)
 TABLE_COUNT = 6
 
 
@@ -17,7 +17,7 @@ def path(action=""):
 
 def managers(captures):
     """Returns the number of dispatcher managers in each capture."""
-    return [len(samples(capture.metrics(), MANAGER_GAUGES)) for capture in captures]
+    return [total(capture.metrics(), MANAGER_GAUGES) for capture in captures]
 
 
 def maintainers(captures):

@@ -173,12 +173,38 @@ static void both_counters_of_ddls_are_added_up_for_each_changefeed(void **state)
 	peer_run(peer);
 }
 
+#define MANAGERS(changefeed, count)                                                                                         \
+	"ticdc_dispatchermanagermanager_event_dispatcher_manager_count{changefeed='" changefeed                             \
+	"',namespace='default'} " #count "\n"
+
+static void check_managers(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	assert_int_equal(err->code, TD_OK);
+	assert_int_equal(load->manager_count, 2);
+	assert_string_equal(load->manager_changefeeds[0], "default/b");
+	assert_string_equal(load->manager_changefeeds[1], "default/c");
+	on_load(load, err, userdata);
+}
+
+static void a_dispatcher_manager_counts_until_it_is_removed(void **state)
+{
+	static const char metrics[] = NEW MANAGERS("a", 0) MANAGERS("b", 1) MANAGERS("c", NaN);
+	const struct rule rules[] = {METRICS_OF(metrics), AFTER(ID, ",'liveness':0"), {0}};
+	struct peer *peer = *state;
+
+	peer->rules = rules;
+	assert_non_null(td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID,
+					  check_managers, peer));
+	peer_run(peer);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(a_process_is_read_whole_or_not_at_all),
 		peer_test(dispatchers_are_counted_for_each_changefeed),
 		peer_test(a_process_may_hold_10000_changefeeds),
+		peer_test(a_dispatcher_manager_counts_until_it_is_removed),
 		peer_test(a_table_counts_once_until_both_of_its_dispatchers_have_left),
 		peer_test(both_counters_of_ddls_are_added_up_for_each_changefeed),
 	};

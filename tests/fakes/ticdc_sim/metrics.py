@@ -89,7 +89,7 @@ def _dispatchers(cluster, capture):
     yield ("ticdc_changefeed_maintainer_counter", "gauge", "The counter of changefeed maintainer",
            [("", labels(cf), pauses.maintainer_count(cluster, capture, cf)) for cf in sorted(capture.maintainer_labels)])
     yield ("ticdc_dispatchermanagermanager_event_dispatcher_manager_count", "gauge", "The number of event dispatcher managers",
-           [("", labels(cf.id), 1) for cf in running])
+           [("", labels(cf.id), 1) for cf in pauses.with_manager(cluster, capture)])
     yield ("ticdc_ddl_exec_running", "gauge", "Total count of running ddl.",
            [("", labels(cf.id), int(closing.runs_ddl(cluster, cf, capture))) for cf in running])
     for name in ("ticdc_ddl_exec_duration", "ticdc_ddl_handle_duration"):
