@@ -51,6 +51,12 @@ static void add_pod(struct td_census *census, const struct td_probed_capture *pr
 			(void)td_strlcpy_utf8(census->captures[i].pod, TD_ADDRESS_MAX, name);
 }
 
+static int compare_pods(const void *a, const void *b)
+{
+	return strcmp(((const struct td_census_capture *)a)->pod,
+		      ((const struct td_census_capture *)b)->pod);
+}
+
 static void on_probed(struct td_probed_capture *probed, size_t count,
 		      const struct td_strv *maintained, const struct td_error *err, void *userdata)
 {
@@ -63,6 +69,9 @@ static void on_probed(struct td_probed_capture *probed, size_t count,
 	td_relay_observe(&census->relay, err);
 	for (size_t i = 0; i < count; i++)
 		add_pod(census, &probed[i]);
+	/* The captures respond in any order, and each change of a message costs a write. */
+	if (census->count)
+		qsort(census->captures, census->count, sizeof(*census->captures), compare_pods);
 	census->done(census->userdata);
 }
 
