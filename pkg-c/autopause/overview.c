@@ -34,6 +34,11 @@ static bool is_pausing(const struct td_pause_summary *pause, int64_t wall_ms)
 	       td_pause_is_recent(pause->paused_wall_ms, TD_PAUSE_WAIT_MS, wall_ms);
 }
 
+static bool is_resuming(const struct td_pause_summary *pause, int64_t wall_ms)
+{
+	return td_pause_is_recent(pause->claimed_wall_ms, TD_PAUSE_CLAIM_MS, wall_ms);
+}
+
 struct td_open_pauses td_open_pauses_find(const struct td_context *context)
 {
 	int64_t wall_ms = td_loop_wall_ms(context->loop);
@@ -49,8 +54,7 @@ struct td_open_pauses td_open_pauses_find(const struct td_context *context)
 		found.paused_wall_ms = td_max_ms(found.paused_wall_ms, pause->paused_wall_ms);
 		found.may_end_soon |= !td_resume_is_stuck(pause, wall_ms);
 		found.is_pausing |= is_pausing(pause, wall_ms);
-		if (td_pause_is_recent(pause->claimed_wall_ms, TD_PAUSE_CLAIM_MS, wall_ms))
-			found.is_resuming = true;
+		found.is_resuming |= is_resuming(pause, wall_ms);
 	}
 	return found;
 }
@@ -85,6 +89,21 @@ bool td_open_pauses_is_turn_of(const struct td_context *context, const char *rep
 			return false;
 	}
 	return true;
+}
+
+bool td_open_pauses_has_other_claim(const struct td_context *context, const char *report)
+{
+	int64_t wall_ms = td_loop_wall_ms(context->loop);
+	const struct td_kube_object *object;
+
+	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
+		bool is_other =
+			has_open_pause(context, object) && strcmp(object->name, report) != 0;
+
+		if (is_other && is_resuming(&td_drainrequest_of(object)->pause, wall_ms))
+			return true;
+	}
+	return false;
 }
 
 const struct td_kube_object *td_open_pauses_next_report(const struct td_context *context,

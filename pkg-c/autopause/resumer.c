@@ -78,6 +78,9 @@ static bool is_round_due(const struct td_resumer *resumer)
 	const struct td_kube_object *report =
 		td_informer_get(resumer->context->drains, resumer->store.report);
 
+	/* The API server decides only between two claims in the same report. */
+	if (td_open_pauses_has_other_claim(resumer->context, resumer->store.report))
+		return false;
 	return report && is_due(resumer, report, resumer->census.joined_pods);
 }
 
@@ -150,11 +153,12 @@ static void on_response(const struct td_error *err, void *userdata)
 	read_changefeed(resumer);
 }
 
-/* A pod that has begun to terminate during the claim may not have seen it. */
+/* A pod that has begun to terminate during the claim may not have seen it, and nor may a daemon
+ * that has claimed a resume in another report. */
 static void release_claim(struct td_resumer *resumer)
 {
 	static const struct td_error unsent = {.code = TD_ERR_CANCELLED,
-					       .text = "a pod has begun to terminate"};
+					       .text = "a pod's stop or another resume came first"};
 
 	td_pause_handle_response(current_pause(resumer), TD_SEND_NOTHING, &unsent,
 				 td_loop_wall_ms(resumer->context->loop));
