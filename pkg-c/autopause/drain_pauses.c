@@ -217,6 +217,17 @@ static void update_termination(struct td_drain_pauses *pauses, struct td_desired
 		poll_census(pauses);
 }
 
+/* A stuck resume holds a request only during an attempt. That can be a repeated pause, which an
+ * election must not meet. */
+static bool must_request_wait(struct td_drain_pauses *pauses)
+{
+	const struct td_open_pauses open = td_open_pauses_find(pauses->context);
+
+	if (open.is_resuming)
+		pauses->settled_ms = now_ms(pauses) + SETTLE_MS;
+	return open.may_end_soon || now_ms(pauses) < pauses->settled_ms;
+}
+
 void td_drain_pauses_update(struct td_drain_pauses *pauses, struct td_desired *desired)
 {
 	if (desired->pod_terminating) {
@@ -224,6 +235,6 @@ void td_drain_pauses_update(struct td_drain_pauses *pauses, struct td_desired *d
 		return;
 	}
 	td_drain_pauses_done(pauses);
-	if (desired->requested && td_open_pauses_find(pauses->context).may_end_soon)
+	if (desired->requested && must_request_wait(pauses))
 		desired->pause_hold = TD_PAUSE_HOLD_FOR_RESUMES;
 }

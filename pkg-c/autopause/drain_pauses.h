@@ -19,6 +19,9 @@ struct td_drain_pauses {
 	void (*changed)(void *userdata);
 	void *userdata;
 
+	/* A request's drain does not begin before this time, because of a recent resume. */
+	int64_t settled_ms;
+
 	struct td_termination_pauses {
 		/* When the pod began to terminate, or 0. */
 		int64_t since_ms;
