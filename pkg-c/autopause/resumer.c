@@ -39,6 +39,8 @@ struct td_resumer {
 	/* The position of the round in the record, and the request that it has claimed there. */
 	size_t index;
 	enum td_pause_request request;
+	/* That pause as it was before the claim. */
+	struct td_pause unclaimed;
 };
 
 static void visit_pause(struct td_resumer *resumer);
@@ -157,11 +159,7 @@ static void on_response(const struct td_error *err, void *userdata)
  * that has claimed a resume in another report. */
 static void release_claim(struct td_resumer *resumer)
 {
-	static const struct td_error unsent = {.code = TD_ERR_CANCELLED,
-					       .text = "a pod's stop or another resume came first"};
-
-	td_pause_handle_response(current_pause(resumer), TD_SEND_NOTHING, &unsent,
-				 td_loop_wall_ms(resumer->context->loop));
+	*current_pause(resumer) = resumer->unclaimed;
 	td_pause_store_save(&resumer->store, on_step_saved);
 }
 
@@ -199,6 +197,7 @@ static void on_changefeed(const struct td_changefeed_info *info, const struct td
 	td_census_describe(&resumer->census, pause->changefeed, &view);
 	if (!resumer->store.record.due_wall_ms)
 		resumer->store.record.due_wall_ms = view.wall_ms;
+	resumer->unclaimed = *pause;
 	request = td_pause_step_to_resume(pause, &view);
 	if (request != TD_SEND_NOTHING) {
 		resumer->request = request;

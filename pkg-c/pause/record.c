@@ -70,6 +70,7 @@ const char *td_pause_reason_name(enum td_pause_reason reason)
 		[TD_PAUSE_CAPTURE_SILENT] = "CaptureSilent",
 		[TD_PAUSE_STILL_CLOSING] = "StillClosing",
 		[TD_PAUSE_MAINTAINER_STAYS] = "MaintainerStays",
+		[TD_PAUSE_MANAGER_STAYS] = "ManagerStays",
 		[TD_PAUSE_CHECKPOINT_LOST] = "CheckpointLost",
 		[TD_PAUSE_RESUME_CUT_OFF] = "ResumeCutOff",
 		[TD_PAUSE_PAUSED_AGAIN] = "PausedAgain",

@@ -9,6 +9,8 @@
 
 /* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
 #define CLOSING_MS 150000
+/* A resumed changefeed's maintainer has reached all captures within this time. */
+#define STARTING_MS 15000
 #define BACKOFF_FIRST_MS 2000
 #define BACKOFF_MAX_MS 30000
 
@@ -105,11 +107,28 @@ static bool is_stopped_by_others(struct step_facts facts)
 
 /* ---- tests for a resume ---- */
 
-/* True if the changefeed runs, but the request of a sidecar that has gone may yet stop it. */
+/* True if the changefeed runs, but a request whose result is not known may yet stop it. */
 static bool may_yet_stop(struct step_facts facts)
 {
-	return facts.pause->state == TD_PAUSE_PAUSING && is_running(facts) &&
+	bool is_requested = facts.pause->state == TD_PAUSE_PAUSING ||
+			    facts.pause->reason == TD_PAUSE_PAUSED_AGAIN;
+
+	return is_requested && is_running(facts) &&
 	       is_paused_within(facts, TD_PAUSE_WAIT_MS + TD_PAUSE_CLAIM_MS);
+}
+
+/* True if the changefeed was resumed beside a dispatcher manager that its pause had left behind. If
+ * that manager has closed, no table can start there. But only the maintainer that has now taken it
+ * over can remove it, in a further pause. */
+static bool has_old_manager(struct step_facts facts)
+{
+	return is_running(facts) && facts.pause->reason == TD_PAUSE_MANAGER_STAYS;
+}
+
+static bool is_taking_over(struct step_facts facts)
+{
+	return has_old_manager(facts) &&
+	       (must_wait(facts) || is_attempted_within(facts, STARTING_MS));
 }
 
 static bool has_silent_pod(struct step_facts facts)
@@ -135,9 +154,14 @@ static bool has_maintainer(struct step_facts facts)
 	return facts.view->maintainer_pod;
 }
 
+static bool has_manager(struct step_facts facts)
+{
+	return facts.view->manager_pod;
+}
+
 static bool is_closing(struct step_facts facts)
 {
-	bool has_parts = has_maintainer(facts) || facts.view->manager_pod;
+	bool has_parts = has_maintainer(facts) || has_manager(facts);
 
 	return has_parts && is_paused_within(facts, CLOSING_MS);
 }
@@ -148,14 +172,9 @@ static bool lacks_checkpoint(struct step_facts facts)
 	return facts.view->changefeed->checkpoint_tso <= 1;
 }
 
-/* True if a resume was cut off, or if the pause has left a dispatcher manager behind, which would
- * keep the changefeed from starting. A manager that outlasts a second pause does a resume no harm.
- */
-static bool is_half_done(struct step_facts facts)
+static bool was_cut_off(struct step_facts facts)
 {
-	if (facts.pause->reason == TD_PAUSE_RESUME_CUT_OFF)
-		return true;
-	return facts.view->manager_pod && facts.pause->reason != TD_PAUSE_PAUSED_AGAIN;
+	return facts.pause->reason == TD_PAUSE_RESUME_CUT_OFF;
 }
 
 /* ---- the tables ---- */
@@ -186,6 +205,8 @@ static const struct pause_step steps_to_pause[] = {
 static const struct pause_step steps_to_resume[] = {
 	{is_removed,           TD_PAUSE_ENDED,     TD_PAUSE_REMOVED,          TD_SEND_NOTHING},
 	{may_yet_stop,         SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
+	{is_taking_over,       TD_PAUSE_PAUSED,    SAME_REASON,               TD_SEND_NOTHING},
+	{has_old_manager,      TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
 	{is_running,           TD_PAUSE_ENDED,     TD_PAUSE_RUNNING,          TD_SEND_NOTHING},
 	{has_failed,           TD_PAUSE_ENDED,     TD_PAUSE_FAILED,           TD_SEND_NOTHING},
 	{has_better_cause,     SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
@@ -195,7 +216,8 @@ static const struct pause_step steps_to_resume[] = {
 	{is_closing,           TD_PAUSE_PAUSED,    TD_PAUSE_STILL_CLOSING,    TD_SEND_NOTHING},
 	{has_maintainer,       TD_PAUSE_RESUMING,  TD_PAUSE_MAINTAINER_STAYS, TD_SEND_PAUSE},
 	{lacks_checkpoint,     TD_PAUSE_PAUSED,    TD_PAUSE_CHECKPOINT_LOST,  TD_SEND_NOTHING},
-	{is_half_done,         TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
+	{was_cut_off,          TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
+	{has_manager,          TD_PAUSE_RESUMING,  TD_PAUSE_MANAGER_STAYS,    TD_SEND_RESUME},
 	{otherwise,            TD_PAUSE_RESUMING,  SAME_REASON,               TD_SEND_RESUME},
 };
 /* clang-format on */
@@ -244,6 +266,12 @@ static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 			    "If this lasts, delete that pod",
 			    view->maintainer_pod);
 		break;
+	case TD_PAUSE_MANAGER_STAYS:
+		set_message(pause,
+			    "%s has kept a dispatcher manager, so a further pause and resume "
+			    "follow this resume. No action is needed",
+			    view->manager_pod);
+		break;
 	case TD_PAUSE_CHECKPOINT_LOST:
 		set_message(pause, "TiCDC's coordinator shows no valid checkpoint. Make it resign, "
 				   "so that the next reads the stored checkpoint: " CURES);
@@ -290,6 +318,10 @@ static enum td_pause_request take_step(const struct pause_step *step, struct td_
 		enter(pause, step->state, view);
 	if (step->reason != SAME_REASON)
 		set_reason(pause, step->reason, view);
+	/* A changefeed that has run since its pause needs the time to close again. */
+	if (step->reason == TD_PAUSE_PAUSED_AGAIN &&
+	    view->changefeed->state == TD_CHANGEFEED_RUNNING)
+		pause->paused_wall_ms = view->wall_ms;
 	if (step->request != TD_SEND_NOTHING) {
 		pause->attempts++;
 		pause->attempt_wall_ms = view->wall_ms;
@@ -323,6 +355,8 @@ static void handle_resume(struct td_pause *pause, const struct td_error *err)
 	const struct td_pause_view view = {.error = err->text};
 	bool is_cut_off = err->cause == TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
 
+	if (err->code == TD_OK && pause->reason == TD_PAUSE_MANAGER_STAYS)
+		return;
 	set_reason(pause, is_cut_off ? TD_PAUSE_RESUME_CUT_OFF : TD_PAUSE_RESUME_FAILED, &view);
 	if (err->code == TD_OK)
 		set_message(pause, "TiCDC has accepted the resume, but has not shown the "
@@ -341,7 +375,4 @@ void td_pause_handle_response(struct td_pause *pause, enum td_pause_request requ
 	pause->attempt_wall_ms = wall_ms;
 	if (request == TD_SEND_RESUME)
 		handle_resume(pause, err);
-	else if (pause->reason == TD_PAUSE_PAUSED_AGAIN && err->code != TD_OK)
-		set_reason(pause, TD_PAUSE_RESUME_FAILED,
-			   &(struct td_pause_view){.error = err->text});
 }

@@ -52,8 +52,7 @@ enum td_pause_request td_pause_step_to_pause(struct td_pause *pause,
 enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
 					      const struct td_pause_view *view);
 
-/* Records the result of the request that a step has returned. Pass TD_SEND_NOTHING if the caller
- * has not sent it. */
+/* Records the result of the request that a step has returned. */
 void td_pause_handle_response(struct td_pause *pause, enum td_pause_request request,
 			      const struct td_error *err, int64_t wall_ms);
 

@@ -100,8 +100,8 @@ static void a_resume_makes_its_checks(void **state)
 		 TD_PAUSE_CAPTURE_SILENT},
 		{VIEW(149, .changefeed = &stopped, .manager_pod = "a"), TD_SEND_NOTHING, TD_PAUSE_PAUSED,
 		 TD_PAUSE_STILL_CLOSING},
-		{VIEW(150, .changefeed = &stopped, .manager_pod = "a"), TD_SEND_PAUSE, TD_PAUSE_RESUMING,
-		 TD_PAUSE_PAUSED_AGAIN},
+		{VIEW(150, .changefeed = &stopped, .manager_pod = "a"), TD_SEND_RESUME, TD_PAUSE_RESUMING,
+		 TD_PAUSE_MANAGER_STAYS},
 		{VIEW(149, .changefeed = &stopped, .maintainer_pod = "a"), TD_SEND_NOTHING, TD_PAUSE_PAUSED,
 		 TD_PAUSE_STILL_CLOSING},
 		{VIEW(150, .changefeed = &stopped, .maintainer_pod = "a"), TD_SEND_PAUSE, TD_PAUSE_RESUMING,
@@ -169,19 +169,30 @@ static void a_resume_that_was_cut_off_is_cured_by_a_pause(void **state)
 	assert_false(td_pause_is_open(&pause));
 }
 
-static void a_manager_that_stays_is_passed_only_after_a_second_pause(void **state)
+static void a_resume_beside_a_manager_is_followed_by_a_pause_and_a_resume(void **state)
 {
-	static const struct td_error *const responses[] = {&timeout, &success, &success};
-	static const enum td_pause_request requests[] = {TD_SEND_PAUSE, TD_SEND_PAUSE, TD_SEND_RESUME};
+	const struct {
+		const struct td_pause_view *view;
+		enum td_pause_request request;
+	} story[] = {
+		{VIEW(150, .changefeed = &stopped, .manager_pod = "a"), TD_SEND_RESUME},
+		{VIEW(164, .changefeed = &running), TD_SEND_NOTHING},
+		{VIEW(165, .changefeed = &running), TD_SEND_PAUSE},
+		{VIEW(166, .changefeed = &running), TD_SEND_NOTHING},
+		{VIEW(280, .changefeed = &stopped, .maintainer_pod = "a"), TD_SEND_NOTHING},
+		{VIEW(290, .changefeed = &stopped), TD_SEND_RESUME},
+		{VIEW(290, .changefeed = &running), TD_SEND_NOTHING},
+	};
 	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
 
 	(void)state;
-	for (int i = 0; i < 3; i++) {
-		const struct td_pause_view *view = VIEW(150 + 10 * i, .changefeed = &stopped, .manager_pod = "a");
-
-		assert_int_equal(td_pause_step_to_resume(&pause, view), requests[i]);
-		td_pause_handle_response(&pause, requests[i], responses[i], view->wall_ms);
+	for (size_t i = 0; i < COUNT(story); i++) {
+		assert_true(td_pause_is_open(&pause));
+		assert_int_equal(td_pause_step_to_resume(&pause, story[i].view), story[i].request);
+		if (story[i].request != TD_SEND_NOTHING)
+			td_pause_handle_response(&pause, story[i].request, &success, story[i].view->wall_ms);
 	}
+	assert_false(td_pause_is_open(&pause));
 }
 
 int main(void)
@@ -194,7 +205,7 @@ int main(void)
 		cmocka_unit_test(a_request_of_a_dead_sidecar_gets_its_time),
 		cmocka_unit_test(a_failed_resume_is_retried_with_backoff),
 		cmocka_unit_test(a_resume_that_was_cut_off_is_cured_by_a_pause),
-		cmocka_unit_test(a_manager_that_stays_is_passed_only_after_a_second_pause),
+		cmocka_unit_test(a_resume_beside_a_manager_is_followed_by_a_pause_and_a_resume),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
