@@ -322,6 +322,8 @@ json_t *admission_intercept(const struct api_request *request)
 		return api_status(404, "NotFound", "the server could not find the requested resource");
 	if (is_equal(request->plural, "sidecartemplates") && request->body && world.traits.has_old_crd)
 		prune_as_old_crd(json_object_get(request->body, "status"));
+	if (is_equal(request->plural, "drainrequests") && world.traits.has_old_crd)
+		(void)json_object_del(json_object_get(request->body, "status"), "pause");
 	if (is_pod && is_equal(request->subresource, "eviction"))
 		return evict(request);
 	if (is_pod && request->verb == TD_KUBE_DELETE)

@@ -1,25 +1,180 @@
-/* ticdc/changefeed.h. No life sets pause-lagging-seconds, so none may send these requests. */
-#include "ticdc/changefeed.h"
+/* ticdc/changefeed.h on the model of changefeeds.h. The checks are those of TiCDC's api/v2/changefeed.go, in its order. */
+#include "changefeeds.h"
+#include "judges/pauses.h"
+#include "ticdc_call.h"
 
+#include "base/memory.h"
+
+#include <stdio.h>
 #include <stdlib.h>
+
+static struct td_ticdc_call *send_about(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,
+					const struct endpoint *route, const char *changefeed, void *userdata)
+{
+	int64_t timeout_ms = route->reach == REACH_COORDINATOR ? TIMEOUT_MS : TD_CHANGEFEED_REQUEST_MS;
+	struct td_ticdc_call *call = send_request(client, peer, route, timeout_ms, userdata);
+
+	call->feed = parse_changefeed(changefeed);
+	judge_changefeed_request(call->daemon);
+	return call;
+}
+
+bool refuse_while_starting(struct td_ticdc_call *call)
+{
+	if (!is_coordinator_starting())
+		return false;
+	refuse(call, 500, "coordinator is not fully initialized, wait a moment");
+	call->err.cause = TD_ERROR_CAUSE_COORDINATOR_STARTING;
+	return true;
+}
+
+/* ---- reading ---- */
+
+static void serve_info(struct td_ticdc_call *call, int capture)
+{
+	const struct changefeed *changefeed = &changefeeds[call->feed];
+	struct td_changefeed_info *info = &call->items.info;
+	uint64_t tso = (uint64_t)to_wall_ms(world.checkpoint_ms[call->feed]) << TD_TSO_LOGICAL_BITS;
+
+	(void)capture;
+	if (refuse_while_starting(call))
+		return;
+	if (changefeed->is_removed) {
+		info->state = TD_CHANGEFEED_GONE;
+		return;
+	}
+	info->state = changefeed->is_shown_stopped ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
+	info->checkpoint_tso = changefeed->has_lost_checkpoint ? 1 : tso;
+	(void)snprintf(info->create_time, sizeof(info->create_time), "%d", changefeed->generation);
+}
+
+static void deliver_info(struct td_ticdc_call *call)
+{
+	call->done.info(call->err.code == TD_OK ? &call->items.info : NULL, &call->err, call->userdata);
+}
 
 struct td_ticdc_call *td_ticdc_get_changefeed(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					      const char *changefeed, td_ticdc_changefeed_fn done, void *userdata)
 {
-	(void)client, (void)endpoint, (void)changefeed, (void)done, (void)userdata;
-	abort();
+	static const struct endpoint route = {REACH_COORDINATOR, serve_info, deliver_info};
+	struct td_ticdc_call *call = send_about(client, endpoint, &route, changefeed, userdata);
+
+	record_request(client, endpoint, "get changefeed=%s", changefeed);
+	call->done.info = done;
+	return call;
+}
+
+/* ---- pausing ---- */
+
+/* Returns true if it has refused the request. */
+static bool refuse_unless_found(struct td_ticdc_call *call)
+{
+	if (!refuse_while_starting(call) && changefeeds[call->feed].is_removed)
+		refuse(call, 400, "CDC:ErrChangeFeedNotExists");
+	return call->err.code != TD_OK;
+}
+
+static void serve_pause(struct td_ticdc_call *call, int capture)
+{
+	(void)capture;
+	if (refuse_unless_found(call))
+		return;
+	sim_trace("TiCDC", "* %s pauses %s", call->daemon->pod->name, changefeed_names[call->feed]);
+	judge_pause_served(call->daemon, call->feed);
+	call->wait_ms = changefeed_pause(call->feed);
+}
+
+static void deliver_result(struct td_ticdc_call *call)
+{
+	call->done.result(&call->err, call->userdata);
 }
 
 struct td_ticdc_call *td_ticdc_post_pause(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					  const char *changefeed, td_ticdc_done_fn done, void *userdata)
 {
-	(void)client, (void)endpoint, (void)changefeed, (void)done, (void)userdata;
-	abort();
+	static const struct endpoint route = {REACH_COORDINATOR_WITH_PASSWORD, serve_pause, deliver_result};
+	struct td_ticdc_call *call = send_about(client, endpoint, &route, changefeed, userdata);
+
+	record_request(client, endpoint, "pause changefeed=%s", changefeed);
+	judge_pause_sent(call->daemon, call->feed);
+	call->done.result = done;
+	return call;
+}
+
+/* ---- resuming ---- */
+
+/* A resume between its checks and its write to etcd. */
+struct resume {
+	const struct daemon *caller;
+	int feed, generation;
+	int64_t elected_ms;
+	bool is_cut_off;
+};
+
+/* A resume that loses its coordinator or its changefeed is still answered with 200, which is harsher than TiCDC. */
+static void write_resume(void *userdata)
+{
+	struct resume *resume = userdata;
+	const struct changefeed *changefeed = &changefeeds[resume->feed];
+	bool has_coordinator = cluster_has_coordinator() && world.elected_ms == resume->elected_ms;
+	bool is_written = has_coordinator && changefeed->generation == resume->generation && changefeed->is_shown_stopped;
+
+	if (is_written && (resume->is_cut_off || resume->caller->is_dead))
+		changefeed_cut_resume_off(resume->feed);
+	else if (is_written)
+		changefeed_resume(resume->feed);
+	free(resume);
+}
+
+static void accept_resume(struct td_ticdc_call *call)
+{
+	struct resume *resume = td_alloc(sizeof(*resume));
+
+	*resume = (struct resume){.caller = call->daemon,
+				  .feed = call->feed,
+				  .generation = changefeeds[call->feed].generation,
+				  .elected_ms = world.elected_ms,
+				  .is_cut_off = pause_faults.cuts_next_resume};
+	pause_faults.cuts_next_resume = false;
+	if (resume->is_cut_off)
+		refuse(call, 500, "context canceled");
+	sim_after(call->wait_ms, write_resume, resume);
+}
+
+/* A resume connects to the sink (IsSameUpstreamDownstream) before it checks the checkpoint. */
+static void serve_resume(struct td_ticdc_call *call, int capture)
+{
+	const struct changefeed *changefeed = &changefeeds[call->feed];
+	bool hangs = is_sink_unreachable(call->feed) && pause_faults.sink_drops_packets;
+
+	(void)capture;
+	if (refuse_unless_found(call))
+		return;
+	call->wait_ms = sim_range(50, 1500);
+	if (hangs && changefeed->is_stored_stopped)
+		call->wait_ms += pause_faults.sink_unreachable_until_ms - sim_now_ms();
+	if (!changefeed->is_stored_stopped) {
+		refuse(call, 500, "CDC:ErrChangefeedUpdateRefused");
+		call->err.cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
+	} else if (is_sink_unreachable(call->feed) && !hangs) {
+		refuse(call, 500, "CDC:ErrMySQLConnectionError");
+	} else if (changefeed->has_lost_checkpoint) {
+		refuse(call, 400, "CDC:ErrStartTsBeforeGC");
+	} else if (sim_now_ms() + call->wait_ms < call->deadline_ms) {
+		accept_resume(call);
+	}
+	sim_trace("TiCDC", "* %s asks to resume %s %s", call->daemon->pod->name, changefeed_names[call->feed],
+		  call->err.text);
+	judge_resume_served(call->daemon, call->feed, td_min_ms(sim_now_ms() + call->wait_ms, call->deadline_ms));
 }
 
 struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					   const char *changefeed, td_ticdc_done_fn done, void *userdata)
 {
-	(void)client, (void)endpoint, (void)changefeed, (void)done, (void)userdata;
-	abort();
+	static const struct endpoint route = {REACH_COORDINATOR_WITH_PASSWORD, serve_resume, deliver_result};
+	struct td_ticdc_call *call = send_about(client, endpoint, &route, changefeed, userdata);
+
+	record_request(client, endpoint, "resume changefeed=%s", changefeed);
+	call->done.result = done;
+	return call;
 }

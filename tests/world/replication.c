@@ -7,7 +7,7 @@
  *  - A process with a backlog flushes old rows slowly. Its tables cannot move either.
  *  - A process that cannot open a sink blocks a control queue. A new maintainer of QUEUED_FEED cannot start then.
  *  - A classic process can outlive SIGTERM beside a silent Kafka broker. */
-#include "world.h"
+#include "changefeeds.h"
 
 #define LAG_MS SECONDS(2)
 #define LONG_LAG_MS SECONDS(600)
@@ -25,7 +25,7 @@ static bool has_trouble_at(int capture, enum trouble trouble)
 
 /* ---- sinks ---- */
 
-static bool has_sick_downstream(int feed)
+bool has_sick_downstream(int feed)
 {
 	return feed == SICK_FEED || world.traits.has_one_downstream;
 }
@@ -239,6 +239,8 @@ bool changefeed_advances(int feed)
 	if (has_trouble_at(world.ticdc.coordinator, TROUBLE_RESIGNING) || owner_awaits_slow_exit())
 		return false;
 	if (is_paused(feed) || (world.traits.hangs_stop_moves && is_coordinator_hung()))
+		return false;
+	if (changefeeds[feed].has_second_maintainer)
 		return false;
 	/* The classic family has no maintainers. */
 	for (int number = world.ticdc.arch == CLASSIC ? 1 : 0; number <= TABLES; number++)

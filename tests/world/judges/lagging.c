@@ -3,6 +3,7 @@
  *
  * The checkpoint in the report is no later than the true one at the moment at which the sidecar must have read it. A
  * replay from a later checkpoint could skip lost rows. */
+#include "../changefeeds.h"
 #include "truth.h"
 
 #include <stdlib.h>
@@ -25,7 +26,9 @@ static bool can_see_checkpoints(const struct pod *pod)
 
 static bool lags_aboard(const struct pod *pod, int feed)
 {
-	return holds_work_of(pod, feed) && !is_paused(feed) && !is_recent(world.checkpoint_ms[feed], CLEAR_LAG_MS);
+	bool runs = !is_paused(feed) && is_listed_as_running(feed);
+
+	return holds_work_of(pod, feed) && runs && !is_recent(world.checkpoint_ms[feed], CLEAR_LAG_MS);
 }
 
 /* A sidecar reads before it begins a drain or releases its pod, and then again and again. */

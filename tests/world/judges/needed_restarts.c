@@ -181,7 +181,7 @@ static void judge_placement(void)
 		if (world.ticdc.arch == NATIVE && is_draining(pod) && !may_stop_scheduling(pod))
 			draining = pod;
 	for (int feed = 0; feed < FEEDS; feed++) {
-		if (capture_runs(piece_of(feed, 0)->at) || piece_of(feed, 0)->to != NOBODY)
+		if (is_paused(feed) || capture_runs(piece_of(feed, 0)->at) || piece_of(feed, 0)->to != NOBODY)
 			unplaced_ms[feed] = 0;
 		else if (draining)
 			unplaced_ms[feed] += SLOW_TICK_MS;

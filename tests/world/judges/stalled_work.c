@@ -9,6 +9,8 @@
  *  - A drain that stands still for these causes shows a way out.
  *
  * rollout_actions.c says when a request or a rollout may stop a pod with such work. */
+#include "../changefeeds.h"
+#include "pauses.h"
 #include "rollout.h"
 
 #include <string.h>
@@ -213,7 +215,8 @@ static int64_t lagged_ms[FEEDS]; /* the last moment at which each changefeed lag
 
 bool can_list_checkpoints(void)
 {
-	if (!cluster_has_coordinator() || is_coordinator_hung() || world.traits.hides_checkpoints)
+	if (!cluster_has_coordinator() || is_coordinator_hung() || is_coordinator_starting() ||
+	    world.traits.hides_checkpoints)
 		return false;
 	return !has_trouble(world.capture_pods[world.ticdc.coordinator], TROUBLE_RESIGNING);
 }
@@ -413,8 +416,10 @@ static void judge_guarded_drain(const struct pod *pod, struct stalled_pod *state
 {
 	const char *message = is_clearly_guarded(pod) ? open_message_of(pod) : NULL;
 	bool has_advice = message && advises_pause(message);
+	/* A request waits for an automatic pause first, and then names that instead. */
+	bool names_open_pause = message && are_pauses_pending() && strstr(message, "has resumed the changefeeds");
 
-	note_if(!message || has_advice, &state->explained_ms);
+	note_if(!message || has_advice || names_open_pause, &state->explained_ms);
 	if (has_advice)
 		sim_count("stall: a withheld drain named the changefeed to pause");
 	else if (message && !is_recent(state->explained_ms, ADVICE_MS))
@@ -506,8 +511,9 @@ const char *admit_stop_for_stall(const struct pod *pod)
 	for (int feed = 0; feed < FEEDS; feed++) {
 		bool has_lagged = can_list_checkpoints() && is_recent(lagged_ms[feed], READ_MS);
 		bool may_run_ddls = may_wait_for_ddls(pod) && piece_of(feed, 0)->at == pod->capture;
+		bool is_closing = has_open_pause(feed) && is_paused(feed) && holds_work_of(pod, feed);
 
-		state->stopped_beside[feed] = has_lagged || may_run_ddls;
+		state->stopped_beside[feed] = has_lagged || may_run_ddls || is_closing;
 	}
 	return state->cause;
 }

@@ -1,0 +1,64 @@
+/* Pauses and resumes in TiCDC's new architecture, with the faults of docs/internals/upstream.md#pauses-and-resumes. The
+ * faults that depend on chance are far more frequent here than in TiCDC.
+ *
+ * Not simulated: failed changefeeds, garbage collection, a table that does not start after a resume (also beside a closed dispatcher manager), and the limit of six
+ * unfinished pauses. */
+#ifndef TD_WORLD_CHANGEFEEDS_H
+#define TD_WORLD_CHANGEFEEDS_H
+
+#include "world.h"
+
+#define SLOW_PAUSE "ticdc: a pause took over 30 s"
+#define MISSED_PAUSE "ticdc: a pause during a resignation stopped nothing"
+#define LOST_CHECKPOINT "ticdc: an election after a pause set the checkpoint to 1"
+#define CUT_OFF_RESUME "ticdc: a resume was cut off"
+#define STRAY_MANAGER "ticdc: a dispatcher manager never closed"
+
+struct changefeed {
+	bool is_removed;
+	int generation; /* counts the changefeeds that have had this name */
+	/* The state in etcd, and that in the coordinator's memory, which the API shows. */
+	bool is_stored_stopped, is_shown_stopped;
+	bool is_paused_by_user;
+
+	/* Of the last pause. */
+	int64_t paused_ms;
+	int64_t healthy_close_ms, hung_close_ms; /* its parts close then */
+	int64_t finished_ms;			 /* NEVER while it is unfinished, and 0 before the first pause */
+
+	bool has_remover; /* its maintainer only closes it, and has the checkpoint 1 (NewMaintainerForRemove) */
+	bool has_lost_checkpoint;
+	bool has_second_maintainer;
+	bool has_stray_manager[CAPTURES_MAX];
+};
+
+struct pause_faults {
+	int64_t sink_unreachable_until_ms; /* of each changefeed with the sick downstream */
+	bool sink_drops_packets;	   /* so a resume hangs instead of failing */
+	bool hangs_outlast_pauses;	   /* a hung table closes only with its process */
+	bool cuts_next_resume;
+	bool resigns_at_next_pause;
+};
+
+extern struct changefeed changefeeds[FEEDS];
+extern struct pause_faults pause_faults;
+
+void changefeeds_tick(void); /* before each tick of the model, and after replication_hold_tables */
+void changefeeds_note_resignation(void);
+void changefeeds_note_election(void);
+
+bool is_coordinator_resigning(void);
+bool is_coordinator_starting(void); /* true if it refuses all requests about changefeeds */
+bool is_listed_as_running(int feed);
+bool has_running_maintainer(int feed);
+bool has_manager_on(int feed, int capture);
+bool is_sink_unreachable(int feed);
+
+/* Returns for how long TiCDC holds its response back. */
+int64_t changefeed_pause(int feed);
+void changefeed_resume(int feed);
+void changefeed_cut_resume_off(int feed);
+void changefeed_remove(int feed);
+void changefeed_create(int feed);
+
+#endif

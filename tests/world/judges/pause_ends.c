@@ -1,0 +1,151 @@
+/* Each of our pauses ends.
+ *
+ *  - A changefeed that we have paused has an open pause in a report, until it runs again.
+ *  - That pause ends within END_MS once nothing is in its way, and after one request for each pause that cannot end.
+ *  - If TiCDC is in its way, the report names the true cause before the alert fires. */
+#include "pauses.h"
+
+#include "../changefeeds.h"
+#include "truth.h"
+
+#define END_MS SECONDS(120)
+#define NAMING_MS SECONDS(280)
+/* The documented waits: for the replacements, for a part that may still close, and for a daemon that has died. */
+#define REPLACEMENT_MS SECONDS(120)
+#define CLOSING_MS SECONDS(150)
+#define CLAIM_MS SECONDS(65)
+
+struct progress {
+	int64_t hindered_ms; /* the last moment at which the pause could not end, or was not open */
+	int64_t hung_ms;     /* the last moment at which a request for it could hang */
+	const char *cause;
+	int64_t cause_since_ms;
+};
+
+bool are_pauses_pending(void)
+{
+	for (int feed = 0; feed < FEEDS && world.traits.models_pauses; feed++)
+		if (has_open_pause(feed))
+			return true;
+	return false;
+}
+
+static bool is_resume_due(void)
+{
+	static int64_t stopping_ms;
+	static int most_pods;
+	int joined = 0;
+
+	most_pods = (int)later(most_pods, wanted_pod_count());
+	FOR_EACH_REPLICA (pod) {
+		note_if(pod_is_terminating(pod) || pod->ticdc.state == CONTAINER_IN_HOOK, &stopping_ms);
+		joined += capture_runs(pod->capture) && world.ticdc.captures[pod->capture].listed && !is_draining(pod);
+	}
+	return stopping_ms < sim_now_ms() && (joined >= most_pods || !is_recent(stopping_ms, REPLACEMENT_MS));
+}
+
+static bool has_resumer(void)
+{
+	FOR_EACH_POD (pod)
+		if (pod->daemon && knows_pauses(pod) && has_been_sound(pod, SECOND))
+			return true;
+	return false;
+}
+
+static bool has_silent_capture(void)
+{
+	for (int capture = 0; capture < world.ticdc.capture_count; capture++) {
+		bool responds = capture_runs(capture) && !is_ticdc_silent(world.capture_pods[capture]);
+
+		if (world.ticdc.captures[capture].listed && !responds)
+			return true;
+	}
+	return false;
+}
+
+static bool has_manager(int feed)
+{
+	for (int capture = 0; capture < world.ticdc.capture_count; capture++)
+		if (capture_runs(capture) && has_manager_on(feed, capture))
+			return true;
+	return false;
+}
+
+/* Returns the reason for which TiCDC does not allow the end of the pause, or NULL. */
+static const char *find_cause(int feed)
+{
+	if (!cluster_has_coordinator() || is_coordinator_hung() || is_coordinator_starting())
+		return "NoAnswer";
+	if (changefeeds[feed].is_removed || !changefeeds[feed].is_shown_stopped)
+		return NULL;
+	if (has_silent_capture())
+		return "CaptureSilent";
+	if (has_manager(feed) && is_recent(pause_history.recorded_ms[feed], CLOSING_MS))
+		return "StillClosing";
+	if (has_running_maintainer(feed) && is_paused(feed))
+		return "MaintainerStays";
+	if (changefeeds[feed].has_lost_checkpoint)
+		return "CheckpointLost";
+	return is_sink_unreachable(feed) ? "ResumeFailed" : NULL;
+}
+
+/* While a resume beside a dispatcher manager is under way, the report names that manager. */
+static bool is_named(int feed, const char *cause)
+{
+	bool resumes_beside_manager = has_manager(feed) && has_open_pause_with(feed, "state", "Resuming");
+
+	if (resumes_beside_manager && has_open_pause_with(feed, "reason", "ManagerStays"))
+		return is_sink_unreachable(feed);
+	return has_open_pause_with(feed, "reason", cause);
+}
+
+static void judge_cause(int feed, struct progress *progress, const char *cause)
+{
+	if (cause != progress->cause)
+		progress->cause_since_ms = sim_now_ms();
+	progress->cause = cause;
+	if (!cause || is_recent(progress->cause_since_ms, NAMING_MS))
+		return;
+	if (!is_named(feed, cause))
+		sim_fail("pause: no report says that %s stays paused for %s", changefeed_names[feed], cause);
+	else if (sim_now_ms() <= progress->cause_since_ms + NAMING_MS + SLOW_TICK_MS)
+		sim_count(TRUE_CAUSE);
+}
+
+static bool has_claim_of_dead_daemon(void)
+{
+	return pause_history.claimant && pause_history.claimant->is_dead && is_recent(pause_history.claimed_ms, CLAIM_MS);
+}
+
+/* Requests come one at a time, and that for a hung changefeed can take all of its claim. */
+static int64_t queue_ms(const struct progress progresses[FEEDS], int feed)
+{
+	int64_t span_ms = 0;
+
+	for (int other = 0; other < FEEDS; other++)
+		if (other != feed && progresses[other].hung_ms > progresses[feed].hindered_ms)
+			span_ms += CLAIM_MS;
+	return span_ms;
+}
+
+void judge_pause_ends(void)
+{
+	static struct progress progresses[FEEDS];
+	bool can_resume = is_resume_due() && has_resumer();
+
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const struct changefeed *changefeed = &changefeeds[feed];
+		struct progress *progress = &progresses[feed];
+		bool is_ours = changefeed->is_shown_stopped && !changefeed->is_paused_by_user && !changefeed->is_removed;
+		bool is_open = has_open_pause(feed);
+		const char *cause = is_open && can_resume ? find_cause(feed) : NULL;
+
+		if (is_ours && !is_open)
+			sim_fail("pause: %s is left paused, and no report says so", changefeed_names[feed]);
+		judge_cause(feed, progress, cause);
+		note_if(!is_open || !can_resume || cause || has_claim_of_dead_daemon(), &progress->hindered_ms);
+		note_if(cause && (has_running_maintainer(feed) || is_sink_unreachable(feed)), &progress->hung_ms);
+		if (!is_recent(progress->hindered_ms, END_MS + queue_ms(progresses, feed)))
+			sim_fail("pause: that of %s does not end, although nothing is in its way", changefeed_names[feed]);
+	}
+}

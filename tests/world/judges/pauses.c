@@ -1,0 +1,247 @@
+/* What must hold for each request of the automatic pause, under any faults.
+ *
+ *  - Only the sidecar of a stopping pod begins a pause, with the value, in the new architecture, and for a lag.
+ *  - A sidecar that nothing hinders pauses each lagging changefeed before it releases its pod.
+ *  - Each pause is in a stored report first, and no daemon deletes a report with an open pause.
+ *  - A user's earlier pause is never recorded or resumed.
+ *  - Resumes come one at a time, and never beside a maintainer.
+ *  - No pause meets our own resignation. No election follows until 3 s after the pauses, or until the wait is over. */
+#include "pauses.h"
+
+#include "../changefeeds.h"
+#include "truth.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define WAIT_MS SECONDS(30)
+#define SETTLE_MS SECONDS(3)
+/* A sidecar's wait begins when it chooses a changefeed, which is up to this long before the report has that. */
+#define RECORDING_MS SECONDS(2)
+
+struct pause_history pause_history;
+
+/* The last moments at which each changefeed ran with a lag above the value, and at which it did not. */
+static int64_t lagging_ms[FEEDS], not_lagging_ms[FEEDS];
+static const struct pod *pausers[FEEDS];
+static int64_t own_resignation_ms = LONG_AGO;
+
+static void note_step(enum pause_step step, struct pod *actor)
+{
+	if (pause_history.on_step)
+		pause_history.on_step(step, actor);
+}
+
+void judge_pauses_step(void)
+{
+	if (!world.traits.models_pauses)
+		return;
+	for (int feed = 0; feed < FEEDS; feed++) {
+		int64_t next_lag_ms = sim_now_ms() + SLOW_TICK_MS - world.checkpoint_ms[feed];
+		bool lags = is_listed_as_running(feed) && next_lag_ms > SECONDS(world.traits.pause_lagging_s);
+
+		note_if(lags, &lagging_ms[feed]);
+		note_if(!lags, &not_lagging_ms[feed]);
+	}
+	judge_pause_ends();
+}
+
+/* ---- the record ---- */
+
+const json_t *open_pause_in(const json_t *report, int feed)
+{
+	const json_t *entry = item_with(node_at(report, "status.pause.changefeeds"), "changefeed", changefeed_names[feed]);
+
+	return is_equal(text_at(entry, "state"), "Ended") ? NULL : entry;
+}
+
+bool has_open_pause_with(int feed, const char *key, const char *value)
+{
+	const json_t *report;
+
+	for (size_t i = 0; (report = api_at("drainrequests", i)); i++)
+		if (is_equal(text_at(open_pause_in(report, feed), key), value))
+			return true;
+	return false;
+}
+
+bool has_open_pause(int feed)
+{
+	return has_open_pause_with(feed, "changefeed", changefeed_names[feed]);
+}
+
+static void judge_new_entry(struct pod *writer, int feed, const json_t *entry)
+{
+	int64_t wall_ms = (int64_t)(strtoull(text_at(entry, "checkpointTs"), NULL, 10) >> TD_TSO_LOGICAL_BITS);
+
+	if (changefeeds[feed].is_paused_by_user && !is_recent(changefeeds[feed].paused_ms, RECORDING_MS))
+		sim_fail("pause: %s records %s, which its user had paused", writer->name, changefeed_names[feed]);
+	if (!wall_ms || wall_ms > sim_wall_ms() - sim_now_ms() + world.checkpoint_ms[feed])
+		sim_fail("pause: %s records a wrong checkpoint of %s", writer->name, changefeed_names[feed]);
+	pause_history.recorded_ms[feed] = sim_now_ms();
+	note_step(STEP_RECORDED, writer);
+}
+
+static void judge_entry(const struct daemon *writer, int feed, const json_t *before, const json_t *after)
+{
+	const char *state = after ? text_at(after, "state") : "Ended";
+
+	sim_trace(writer->pod->name, "records %s: %s %s", changefeed_names[feed], state, text_at(after, "reason"));
+	if (after && strcmp(text_at(after, "pauseTime"), text_at(before, "pauseTime")) > 0)
+		judge_new_entry(writer->pod, feed, after);
+	if (!after) {
+		note_step(STEP_ENDED, writer->pod);
+	} else if (is_equal(state, "Resuming")) {
+		pause_history.claimed_ms = sim_now_ms();
+		pause_history.claimant = writer;
+		note_step(STEP_CLAIMED, writer->pod);
+	} else if (is_equal(state, "Paused")) {
+		note_step(STEP_STOPPED, writer->pod);
+	}
+}
+
+void judge_pause_write(const json_t *before, const json_t *after, const struct api_request *cause)
+{
+	if (!cause)
+		return;
+	if (!before && is_report(after))
+		note_step(STEP_REPORTED, sender_of(cause));
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const json_t *old_entry = open_pause_in(before, feed);
+		const json_t *new_entry = open_pause_in(after, feed);
+
+		if (old_entry && !after)
+			sim_fail("pause: %s deletes a report with an open pause", sender_of(cause)->name);
+		else if ((old_entry || new_entry) && !json_equal(old_entry, new_entry))
+			judge_entry(cause->owner, feed, old_entry, new_entry);
+	}
+}
+
+/* ---- pauses ---- */
+
+void judge_changefeed_request(const struct daemon *caller)
+{
+	if (!world.traits.pause_lagging_s || world.ticdc.arch == CLASSIC)
+		sim_fail("pause: %s sends a request without the value, or to classic TiCDC", caller->pod->name);
+}
+
+static bool is_off(void)
+{
+	return world.traits.has_drain_limit && world.traits.drain_limit_s == 0;
+}
+
+static bool may_pause(const struct pod *pod)
+{
+	return has_pause_value(pod) && !is_off() && world.ticdc.arch != CLASSIC;
+}
+
+/* A sidecar cannot tell a new sandbox from a node's shutdown, in which its pod stops without a deletion. */
+static bool is_stopping(const struct pod *pod)
+{
+	return pod_is_terminating(pod) || (pod->ticdc.is_restarting && pod->sidecar.is_restarting);
+}
+
+void judge_pause_sent(const struct daemon *caller, int feed)
+{
+	const struct pod *pod = caller->pod;
+	const struct record *report = report_of(pod);
+	bool is_repetition = pause_history.claimant == caller && has_open_pause_with(feed, "state", "Resuming");
+
+	if (is_repetition)
+		return;
+	if (!is_stopping(pod) || !may_pause(pod))
+		sim_fail("pause: %s pauses, although it does not stop or its settings forbid that", pod->name);
+	if (!report || !open_pause_in(report->object, feed))
+		sim_fail("pause: %s pauses %s, which its report does not have", pod->name, changefeed_names[feed]);
+	if (!is_recent(lagging_ms[feed], WAIT_MS + READ_MS))
+		sim_fail("pause: %s pauses %s, which has not lagged", pod->name, changefeed_names[feed]);
+}
+
+void judge_pause_served(const struct daemon *caller, int feed)
+{
+	if (is_coordinator_resigning() && is_recent(own_resignation_ms, SETTLE_MS))
+		sim_fail("pause: %s pauses %s during our own resignation", caller->pod->name, changefeed_names[feed]);
+	pausers[feed] = caller->pod;
+	pause_history.pauses++;
+	sim_count(PAUSE_SERVED);
+	note_step(STEP_REQUESTED, caller->pod);
+}
+
+/* ---- resumes ---- */
+
+void judge_resume_served(const struct daemon *caller, int feed, int64_t end_ms)
+{
+	static int64_t last_end_ms;
+	const char *name = caller->pod->name;
+
+	if (changefeeds[feed].is_paused_by_user)
+		sim_fail("pause: %s resumes %s, which its user has paused", name, changefeed_names[feed]);
+	if (!has_open_pause_with(feed, "state", "Resuming"))
+		sim_fail("pause: %s resumes %s without a claim", name, changefeed_names[feed]);
+	if (changefeeds[feed].is_stored_stopped && has_running_maintainer(feed))
+		sim_fail("pause: %s resumes %s beside a maintainer", name, changefeed_names[feed]);
+	if (sim_now_ms() < last_end_ms)
+		sim_fail("pause: %s resumes %s during another resume", name, changefeed_names[feed]);
+	last_end_ms = end_ms;
+	sim_count(RESUME_SERVED);
+	note_step(STEP_RESUMING, caller->pod);
+}
+
+/* ---- elections and releases ---- */
+
+/* True if a wait that began then cannot be over. It may take half of the time until the deadline, which leaves up to a
+ * quarter of the grace period to TiCDC. */
+static bool must_still_wait(const struct pod *pod, int64_t began_ms)
+{
+	int64_t deadline_ms = pod->deleted_ms + pod->grace_ms * 3 / 4 - SECOND;
+
+	return is_recent(began_ms, td_min_ms(WAIT_MS, (deadline_ms - began_ms) / 2) - RECORDING_MS);
+}
+
+static bool is_unsettled(int feed)
+{
+	return pausers[feed] && has_open_pause(feed) && changefeeds[feed].finished_ms > sim_now_ms() - SETTLE_MS + TICK_MS;
+}
+
+static void judge_election(const struct pod *pod, const char *action)
+{
+	if (!knows_pauses(pod) || !pod_is_terminating(pod) || is_off())
+		return;
+	for (int feed = 0; feed < FEEDS; feed++) {
+		/* Only the API server tells a sidecar of another pod's pause. */
+		bool can_know = pausers[feed] == pod || has_been_sound(pod, SECOND);
+		int64_t began_ms = later(pod->deleted_ms, pause_history.recorded_ms[feed]);
+
+		if (is_unsettled(feed) && can_know && must_still_wait(pod, began_ms))
+			sim_fail("pause: %s %s too soon after the pause of %s", pod->name, action, changefeed_names[feed]);
+	}
+}
+
+void judge_resignation_beside_pauses(const struct pod *caller)
+{
+	note_if(knows_pauses(caller), &own_resignation_ms);
+	judge_election(caller, "asks for a resignation");
+}
+
+static bool was_unhindered(const struct pod *pod)
+{
+	int64_t span_ms = sim_now_ms() - pod->deleted_ms + SECOND;
+	bool had_coordinator = !is_recent(truth_of(pod)->headless_ms, span_ms) && !is_coordinator_starting();
+
+	return has_watched(pod, span_ms) && had_coordinator && pod->grace_ms >= 2 * WAIT_MS && !world.traits.has_old_crd;
+}
+
+void judge_release_beside_pauses(struct pod *pod)
+{
+	note_step(STEP_RELEASED, pod);
+	if (capture_runs(pod->capture) && pod->capture == world.ticdc.coordinator)
+		judge_election(pod, "stops as the coordinator");
+	if (!pod_is_terminating(pod) || !may_pause(pod) || !was_unhindered(pod))
+		return;
+	for (int feed = 0; feed < FEEDS; feed++) {
+		bool has_always_lagged = is_listed_as_running(feed) && not_lagging_ms[feed] < pod->deleted_ms - SECOND;
+
+		if (has_always_lagged && changefeeds[feed].generation == 0)
+			sim_fail("pause: %s stops, and has not paused %s", pod->name, changefeed_names[feed]);
+	}
+}

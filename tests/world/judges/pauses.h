@@ -1,0 +1,55 @@
+/* The judge of the automatic pause. pauses.c has the rules for each request, and pause_ends.c those for the end. */
+#ifndef TD_WORLD_JUDGES_PAUSES_H
+#define TD_WORLD_JUDGES_PAUSES_H
+
+#include "../world.h"
+
+#define PAUSE_SERVED "pause: TiCDC got a pause"
+#define RESUME_SERVED "pause: TiCDC got a resume"
+#define TRUE_CAUSE "pause: a report named the true cause of an overdue resume"
+
+/* The moments of a pause at which a fault can strike. */
+enum pause_step {
+	STEP_REPORTED, /* the pod's report was created */
+	STEP_RECORDED,
+	STEP_REQUESTED,
+	STEP_STOPPED,
+	STEP_RELEASED,
+	STEP_CLAIMED,
+	STEP_RESUMING,
+	STEP_ENDED,
+	STEP_COUNT
+};
+
+struct pause_history {
+	/* A mix may set this. It runs inside the actor's request, so it must put off any fault. */
+	void (*on_step)(enum pause_step step, struct pod *actor);
+	int pauses;		    /* that TiCDC has served */
+	int64_t recorded_ms[FEEDS]; /* when a report last got a new pause of the changefeed */
+	int64_t claimed_ms;	    /* when a report last got a claim */
+	const struct daemon *claimant;
+};
+
+extern struct pause_history pause_history;
+
+/* Returns the report's entry for the changefeed if its pause is open, and else NULL. */
+const json_t *open_pause_in(const json_t *report, int feed);
+/* True if any stored report has an open pause of the changefeed with this value. */
+bool has_open_pause_with(int feed, const char *key, const char *value);
+bool has_open_pause(int feed);
+
+void judge_changefeed_request(const struct daemon *caller);
+void judge_pause_sent(const struct daemon *caller, int feed);
+void judge_pause_served(const struct daemon *caller, int feed);
+void judge_resume_served(const struct daemon *caller, int feed, int64_t end_ms);
+void judge_resignation_beside_pauses(const struct pod *caller);
+void judge_release_beside_pauses(struct pod *pod);
+void judge_pause_write(const json_t *before, const json_t *after, const struct api_request *cause);
+void judge_pauses_step(void); /* every SLOW_TICK_MS */
+
+/* ---- pause_ends.c ---- */
+
+void judge_pause_ends(void);
+bool are_pauses_pending(void);
+
+#endif

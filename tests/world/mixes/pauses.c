@@ -1,0 +1,552 @@
+/* simulate-pauses [--first S] [--seeds N] [--all-failures] | --seed S
+ *
+ * Pods stop beside a lagging changefeed, with pause-lagging-seconds. Every third seed takes the next scenario as it is.
+ * The other seeds take turns through each fault at each step of the pause, in a drawn scenario. */
+#include "../judges/pauses.h"
+#include "../changefeeds.h"
+#include "../judges/truth.h"
+
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+#define STOP_MS SECONDS(120)
+#define VALUE_S 30
+#define LONG_MS SECONDS(600)
+#define ALERT_MS SECONDS(300)
+
+static void add(enum incident_kind kind, int ordinal, int64_t at_ms, int64_t span_ms)
+{
+	incidents_add((struct incident){.kind = kind, .ordinal = ordinal, .at_ms = at_ms, .span_ms = span_ms});
+}
+
+static int draw_ordinal(void)
+{
+	return (int)sim_range(0, world.owners[0].replicas - 1);
+}
+
+/* ---- scenarios ---- */
+
+static void delete_one(void)
+{
+	add(INCIDENT_DELETION, draw_ordinal(), STOP_MS, 0);
+}
+
+static void delete_coordinator(void)
+{
+	add(INCIDENT_DELETION, THE_COORDINATOR, STOP_MS, 0);
+}
+
+static void delete_two(void)
+{
+	add(INCIDENT_DELETION, THE_NEXT_POD, STOP_MS + sim_range(0, SECONDS(2)), 0);
+	add(INCIDENT_DELETION, sim_chance(700) ? THE_COORDINATOR : THE_THIRD_POD, STOP_MS + sim_range(0, SECONDS(2)), 0);
+}
+
+static void delete_all(void)
+{
+	add(sim_chance(700) ? INCIDENT_DELETION_OF_ALL : INCIDENT_SUSPENSION, 0, STOP_MS, 0);
+}
+
+static void roll_with_gap(int64_t gap_ms)
+{
+	world.traits.rolling_pause_ms = gap_ms;
+	world.busy_until_ms = later(world.busy_until_ms, STOP_MS + world.owners[0].replicas * (gap_ms + SECONDS(60)));
+	add(INCIDENT_ROLLING_RESTART, 0, STOP_MS, 0);
+}
+
+static void roll_at_once(void)
+{
+	roll_with_gap(sim_range(0, SECONDS(8)));
+}
+
+static void roll(void)
+{
+	roll_with_gap(SECONDS(20));
+}
+
+static void roll_slowly(void)
+{
+	roll_with_gap(SECONDS(150));
+}
+
+static void roll_two_pods(void)
+{
+	world.owners[0].replicas = 2;
+	roll();
+}
+
+static void remove_replica(void *userdata)
+{
+	(void)userdata;
+	world.owners[0].replicas--;
+	publish_owner(&world.owners[0]);
+	note_mishap(MISHAP_POD, 0);
+}
+
+static void scale_in(void)
+{
+	sim_after(STOP_MS, remove_replica, NULL);
+}
+
+static void replace_late(void)
+{
+	world.traits.pod_start_delay_ms = SECONDS(300);
+	delete_one();
+}
+
+static void replace_sandbox(void)
+{
+	add(INCIDENT_NEW_SANDBOX, 0, STOP_MS, 0);
+	if (sim_chance(500))
+		add(INCIDENT_DELETION, 0, STOP_MS + sim_range(SECONDS(20), SECONDS(120)), 0);
+}
+
+static void delete_with_short_grace(void)
+{
+	world.traits.grace_s = sim_range(10, 60);
+	delete_two();
+}
+
+static void request_drain(void)
+{
+	add(INCIDENT_PLAIN_REQUEST, draw_ordinal(), STOP_MS + sim_range(-SECONDS(5), SECONDS(5)), LONG_MS);
+}
+
+static void delete_beside_request(void)
+{
+	request_drain();
+	delete_one();
+}
+
+static void delete_beside_rollout(void)
+{
+	world.traits.has_merged_sidecars = world.traits.has_idle_controller = false;
+	world.traits.has_budget = true;
+	world.traits.first_version.text++;
+	release_install(MODE_ALL_PODS, STOP_MS + sim_range(-SECONDS(30), SECONDS(10)));
+	delete_one();
+}
+
+static void roll_with_redo_log(void)
+{
+	world.traits.feeds[SICK_FEED].has_redo = true;
+	roll();
+}
+
+static void roll_without_drains(void)
+{
+	world.traits.arch = UNDRAINABLE;
+	world.traits.has_all_at_once = sim_chance(500);
+	roll();
+}
+
+static void roll_older_sidecars(void)
+{
+	world.traits.first_pods[draw_ordinal()].knows_no_pauses = true;
+	world.traits.first_pods[draw_ordinal()].knows_no_pauses = true;
+	roll();
+}
+
+static void leave_resume_to_controller(void)
+{
+	world.traits.has_idle_controller = true;
+	world.traits.new_pods_know_no_pauses = true;
+	for (int ordinal = 1; ordinal < ORDINALS_MAX; ordinal++)
+		world.traits.first_pods[ordinal].knows_no_pauses = true;
+	add(INCIDENT_DELETION, 0, STOP_MS, 0);
+}
+
+static void pause_as_user(void *userdata)
+{
+	(void)userdata;
+	(void)changefeed_pause(SICK_FEED);
+	changefeeds[SICK_FEED].is_paused_by_user = true;
+}
+
+static void roll_after_users_pause(void)
+{
+	sim_after(STOP_MS - sim_range(1, SECONDS(10)), pause_as_user, NULL);
+	roll();
+}
+
+static void crash(void)
+{
+	add(INCIDENT_TICDC_KILLED, draw_ordinal(), STOP_MS, 0);
+}
+
+static void delete_without_value(void)
+{
+	world.traits.pause_lagging_s = 0;
+	delete_one();
+}
+
+static void delete_classic(void)
+{
+	world.traits.arch = CLASSIC;
+	delete_one();
+}
+
+static void delete_with_old_crd(void)
+{
+	world.traits.has_old_crd = true;
+	delete_one();
+}
+
+static void roll_with_slow_scans(void)
+{
+	world.traits.scan_ms = SECONDS(12);
+	roll();
+}
+
+static const struct scenario {
+	const char *name;
+	void (*plan)(void);
+	bool pauses_nothing;
+	bool is_healthy; /* it pauses nothing either, and is compared with a twin without the value */
+} scenarios[] = {
+	{"one pod", .plan = delete_one},
+	{"the coordinator's pod", .plan = delete_coordinator},
+	{"two pods together", .plan = delete_two},
+	{"all pods", .plan = delete_all},
+	{"seconds between pods", .plan = roll_at_once},
+	{"20 s between pods", .plan = roll},
+	{"150 s between pods", .plan = roll_slowly},
+	{"a cluster of two pods", .plan = roll_two_pods},
+	{"a scale-in", .plan = scale_in},
+	{"a late replacement", .plan = replace_late},
+	{"a new sandbox", .plan = replace_sandbox},
+	{"a short grace period", .plan = delete_with_short_grace},
+	{"beside a request", .plan = delete_beside_request},
+	{"beside a rollout and a budget", .plan = delete_beside_rollout},
+	{"a redo log", .plan = roll_with_redo_log},
+	{"a TiCDC without drains", .plan = roll_without_drains},
+	{"older sidecars", .plan = roll_older_sidecars},
+	{"only the controller resumes", .plan = leave_resume_to_controller},
+	{"a user's pause", .plan = roll_after_users_pause},
+	{"a request alone", request_drain, .pauses_nothing = true},
+	{"a crash", crash, .pauses_nothing = true},
+	{"no value", delete_without_value, .pauses_nothing = true},
+	{"classic TiCDC", delete_classic, .pauses_nothing = true},
+	{"an older CRD", delete_with_old_crd, .pauses_nothing = true},
+	{"a healthy restart", roll, .is_healthy = true},
+	{"a healthy restart with scans of 12 s", roll_with_slow_scans, .is_healthy = true},
+};
+
+/* ---- faults: each gets the pod whose daemon has just taken the step ---- */
+
+static int64_t draw_span_ms(void)
+{
+	return sim_chance(700) ? sim_range(SECONDS(2), SECONDS(60)) : LONG_MS;
+}
+
+static void kill_sidecar(struct pod *actor)
+{
+	container_kill(actor, &actor->sidecar);
+}
+
+static void keep_sidecar_down(struct pod *actor)
+{
+	add_trouble(actor, TROUBLE_CRASH_LOOP, SECONDS(200));
+	kill_sidecar(actor);
+}
+
+static void kill_controller(struct pod *actor)
+{
+	(void)actor;
+	FOR_EACH_CONTROLLER (pod)
+		kill_sidecar(pod);
+}
+
+static void kill_coordinator(struct pod *actor)
+{
+	struct pod *pod = cluster_has_coordinator() ? world.capture_pods[world.ticdc.coordinator] : actor;
+
+	container_kill(pod, &pod->ticdc);
+}
+
+static void change_coordinator(struct pod *actor)
+{
+	(void)actor;
+	cluster_change_coordinator();
+}
+
+static void resign_at_next_pause(struct pod *actor)
+{
+	(void)actor;
+	pause_faults.resigns_at_next_pause = true;
+}
+
+static void hang_ticdc(struct pod *actor)
+{
+	(void)actor;
+	add(INCIDENT_TICDC_HUNG, draw_ordinal(), sim_now_ms(), draw_span_ms());
+}
+
+static void kill_api_server(struct pod *actor)
+{
+	(void)actor;
+	network_restart_api_server(sim_range(SECOND, SECONDS(60)));
+}
+
+static void lose_api_requests(struct pod *actor)
+{
+	add_trouble(actor, TROUBLE_API_LOSSY, SECONDS(60));
+}
+
+static void delete_further_pod(struct pod *actor)
+{
+	(void)actor;
+	add(INCIDENT_DELETION, draw_ordinal(), sim_now_ms(), 0);
+}
+
+/* A daemon restarts for new settings. */
+static void apply_settings(void)
+{
+	FOR_EACH_POD (pod)
+		sidecar_kill_daemon(pod);
+}
+
+static void switch_off(struct pod *actor)
+{
+	(void)actor;
+	world.traits.has_drain_limit = true;
+	apply_settings();
+}
+
+static void unset_value(struct pod *actor)
+{
+	(void)actor;
+	world.is_pause_value_unset = true;
+	apply_settings();
+}
+
+static void remove_changefeed(struct pod *actor)
+{
+	(void)actor;
+	changefeed_remove(SICK_FEED);
+}
+
+static void create_changefeed(void *userdata)
+{
+	changefeed_create(SICK_FEED);
+	if (sim_chance(500))
+		pause_as_user(userdata);
+}
+
+static void recreate_changefeed(struct pod *actor)
+{
+	remove_changefeed(actor);
+	sim_after(SECOND, create_changefeed, NULL);
+}
+
+static void cut_sink_off(struct pod *actor)
+{
+	(void)actor;
+	pause_faults.sink_unreachable_until_ms = sim_now_ms() + draw_span_ms();
+	pause_faults.sink_drops_packets = sim_chance(500);
+}
+
+static void cut_next_resume(struct pod *actor)
+{
+	(void)actor;
+	pause_faults.cuts_next_resume = true;
+}
+
+static void prolong_hangs(struct pod *actor)
+{
+	(void)actor;
+	pause_faults.hangs_outlast_pauses = true;
+	add(INCIDENT_SINK_HUNG, draw_ordinal(), sim_now_ms(), LONG_MS);
+}
+
+static void set_lifetime_of_open_reports(int ttl_s)
+{
+	const json_t *report;
+
+	for (size_t i = 0; (report = api_at("drainrequests", i)); i++)
+		if (is_equal(text_at(open_pause_in(report, SICK_FEED), "state"), "Paused") || (ttl_s && is_report(report)))
+			(void)api_patch("drainrequests", text_at(report, "metadata.name"),
+					json_pack("{s:{s:i}}", "spec", "ttlSecondsAfterFinished", ttl_s));
+}
+
+/* The other judges read each report at the end of the life. */
+static void keep_reports(void *userdata)
+{
+	(void)userdata;
+	set_lifetime_of_open_reports(86400);
+}
+
+static void expire_reports(struct pod *actor)
+{
+	(void)actor;
+	pause_faults.sink_unreachable_until_ms = sim_now_ms() + SECONDS(200);
+	set_lifetime_of_open_reports(0);
+	sim_after(SECONDS(199), keep_reports, NULL);
+}
+
+static const struct step_fault {
+	const char *name;
+	void (*strike)(struct pod *actor);
+} faults[] = {
+	{"fault: the acting daemon is killed", sidecar_kill_daemon},
+	{"fault: the acting container is killed", kill_sidecar},
+	{"fault: the acting container stays down", keep_sidecar_down},
+	{"fault: the controller is killed", kill_controller},
+	{"fault: the coordinator is killed", kill_coordinator},
+	{"fault: another program makes the coordinator resign", change_coordinator},
+	{"fault: it does so during the next pause", resign_at_next_pause},
+	{"fault: a TiCDC hangs", hang_ticdc},
+	{"fault: the API server is killed", kill_api_server},
+	{"fault: API requests are lost or late", lose_api_requests},
+	{"fault: a further pod is deleted", delete_further_pod},
+	{"fault: the drains are switched off", switch_off},
+	{"fault: the value is unset", unset_value},
+	{"fault: the changefeed is removed", remove_changefeed},
+	{"fault: the changefeed is recreated", recreate_changefeed},
+	{"fault: the sink is unreachable", cut_sink_off},
+	{"fault: the next resume is cut off", cut_next_resume},
+	{"fault: a hang outlasts the pause", prolong_hangs},
+	{"fault: the report expires", expire_reports},
+};
+
+static const struct scenario *scenario;
+static const struct step_fault *fault;
+static enum pause_step fault_step;
+
+static void strike(void *userdata)
+{
+	struct pod *actor = userdata;
+
+	sim_count(fault->name);
+	sim_trace(actor->name, "* %s, at step %d", fault->name, (int)fault_step);
+	note_mishap(MISHAP_POD, LONG_MS);
+	note_mishap(MISHAP_CONTROLLER, LONG_MS);
+	world.busy_until_ms = later(world.busy_until_ms, sim_now_ms() + SECONDS(200));
+	fault->strike(actor);
+}
+
+static void on_step(enum pause_step step, struct pod *actor)
+{
+	if (step != fault_step)
+		return;
+	pause_history.on_step = NULL;
+	sim_after(sim_chance(500) ? 0 : sim_range(1, SECONDS(2)), strike, actor);
+}
+
+/* ---- a life ---- */
+
+/* The person on call knows only the reports. Each other cause ends by itself in these lives. */
+static void cure_lost_checkpoints(void *userdata)
+{
+	static bool was_lost;
+	bool is_lost = false;
+
+	for (int feed = 0; feed < FEEDS; feed++)
+		is_lost |= has_open_pause_with(feed, "reason", "CheckpointLost");
+	if (is_lost && was_lost) {
+		sim_count(fault ? "person: cured a lost checkpoint" : "person: cured a lost checkpoint without a fault");
+		cluster_change_coordinator();
+	}
+	was_lost = is_lost;
+	sim_after(ALERT_MS, cure_lost_checkpoints, userdata);
+}
+
+static void add_sickness(void)
+{
+	int64_t at_ms = STOP_MS - (sim_chance(700) ? SECONDS(40) : sim_range(SECONDS(2), SECONDS(VALUE_S)));
+	int64_t span_ms = sim_range(SECONDS(100), SECONDS(500));
+	bool is_backlog = world.traits.arch != CLASSIC && sim_chance(250);
+
+	if (sim_chance(200))
+		add(INCIDENT_SINK_BLOCKED, 0, at_ms, span_ms);
+	else if (sim_chance(600))
+		add(is_backlog ? INCIDENT_BACKLOG : INCIDENT_SINK_HUNG, draw_ordinal(), at_ms, span_ms);
+	else
+		for (int ordinal = 0; ordinal < world.owners[0].replicas; ordinal++)
+			add(INCIDENT_SINK_HUNG, ordinal, at_ms, span_ms);
+}
+
+static void play(int value_s)
+{
+	world.traits = (struct traits){.arch = NATIVE,
+				       .models_pauses = true,
+				       .pause_lagging_s = value_s,
+				       .first_version = {FIRST_VERSION, FIRST_VERSION},
+				       .has_merged_sidecars = true,
+				       .has_no_slow_joins = true,
+				       .slowest_move_ms = SECONDS(2),
+				       .latency_ms = 20,
+				       .grace_s = 600};
+	world.traits.has_one_downstream = sim_chance(500);
+	world.traits.has_idle_controller = sim_chance(500) || (fault && fault->strike == kill_controller);
+	world.owners[world.owner_count++] = (struct owner){.name = "ticdc", .replicas = (int)sim_range(3, 4)};
+	scenario->plan();
+	if (!scenario->is_healthy)
+		add_sickness();
+	sim_after(ALERT_MS, cure_lost_checkpoints, NULL);
+	world_live();
+	if (pause_history.pauses && (scenario->pauses_nothing || scenario->is_healthy))
+		sim_fail("pause: a changefeed was paused in a scenario that must pause nothing");
+}
+
+/* ---- healthy twins ---- */
+
+static struct rng twins_rng;
+static int64_t *stops_without_value_ms; /* of each first pod */
+
+static void play_without_value(void)
+{
+	*sim_rng() = twins_rng;
+	play(0);
+	for (int i = 0; i < world.owners[0].replicas; i++)
+		stops_without_value_ms[i] = world.pods[i].ended_ms - world.pods[i].deleted_ms;
+}
+
+static void compare_healthy_twins(void)
+{
+	stops_without_value_ms = sim_shared_memory(ORDINALS_MAX * sizeof(int64_t));
+	twins_rng = *sim_rng();
+	sim_branch(play_without_value);
+	*sim_rng() = twins_rng;
+	play(VALUE_S);
+	for (int i = 0; i < world.owners[0].replicas; i++) {
+		const struct pod *pod = &world.pods[i];
+
+		if (pod->ended_ms - pod->deleted_ms > stops_without_value_ms[i] + SECOND)
+			sim_fail("pause: the value makes the healthy stop of %s over 1 s longer", pod->name);
+	}
+}
+
+static void choose_fault(uint64_t turn)
+{
+	fault = &faults[turn % LENGTH(faults)];
+	fault_step = (turn / LENGTH(faults) + turn % LENGTH(faults)) % STEP_COUNT;
+	pause_history.on_step = on_step;
+	do
+		scenario = &scenarios[sim_range(0, LENGTH(scenarios) - 1)];
+	while (scenario->pauses_nothing || scenario->is_healthy);
+}
+
+static void live(void)
+{
+	uint64_t plain_lives = sim_seed() / 3;
+
+	if (sim_seed() % 3 == 0)
+		scenario = &scenarios[plain_lives % LENGTH(scenarios)];
+	else
+		choose_fault(sim_seed() - plain_lives);
+	sim_name_life(scenario->name);
+	if (scenario->is_healthy)
+		compare_healthy_twins();
+	else
+		play(VALUE_S);
+}
+
+int main(int argc, char **argv)
+{
+	static const char *const required_counts[] = {PAUSE_SERVED,   RESUME_SERVED, TRUE_CAUSE,
+						      SLOW_PAUSE,     MISSED_PAUSE,  LOST_CHECKPOINT,
+						      CUT_OFF_RESUME, STRAY_MANAGER, NULL};
+	const struct simulation simulation = {
+		.make_target = "simulate-pauses", .live = live, .usual_lives = 456, .required_counts = required_counts};
+
+	return sim_main(argc, argv, &simulation);
+}
