@@ -269,7 +269,7 @@ static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 	case TD_PAUSE_MANAGER_STAYS:
 		set_message(pause,
 			    "%s has kept a dispatcher manager, so a further pause and resume "
-			    "follow this resume. No action is needed",
+			    "follow this resume. If this lasts, check the sink",
 			    view->manager_pod);
 		break;
 	case TD_PAUSE_CHECKPOINT_LOST:
