@@ -170,6 +170,16 @@ class Faults(unittest.TestCase):
         sim.post("resume")
         self.assertTrue(sim.catches_up())
 
+    def test_a_closed_manager_exports_no_lag_and_needs_a_pause_after_the_resume(self):
+        sim = Sim()
+        sim.afflict("manager_stays", capture=sim.third, count=1, closed=True)
+        sim.post("pause")
+        self.assertEqual(sim.managers(), [])
+        sim.pause_and_resume()
+        self.assertFalse(sim.catches_up())
+        sim.pause_and_resume()
+        self.assertTrue(sim.catches_up())
+
     def test_a_table_that_does_not_start_needs_another_pause(self):
         sim = Sim()
         sim.afflict("table_does_not_start", count=1)

@@ -55,7 +55,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "election_loses_checkpoint": {"changefeeds"},
     "resume_is_cut_off": {"changefeeds"},
     "sink_is_unreachable": {"changefeeds"},
-    "manager_stays": {"changefeeds"},
+    "manager_stays": {"changefeeds", "closed"},
     "table_does_not_start": {"changefeeds"},
     "waits_at_barrier": {"changefeeds", "unix_ms"},  # see own_checkpoints.py
     "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py

@@ -101,7 +101,8 @@ def _dispatchers(cluster, capture):
     yield ("ticdc_dispatchermanager_checkpoint_ts", "gauge", "The checkpoint of a changefeed's dispatchers here",
            [("", labels(name), tso) for name, tso in checkpoints.items()])
     yield ("ticdc_dispatchermanager_checkpoint_ts_lag", "gauge", "Checkpoint ts lag of event dispatcher manager(changefeed) in seconds",
-           [("", labels(cf.id), _lag_seconds(cluster, checkpoints.get(cf.id, _NO_CHECKPOINT))) for cf in pauses.with_manager(cluster, capture)])
+           [("", labels(cf.id), _lag_seconds(cluster, checkpoints.get(cf.id, _NO_CHECKPOINT))) for cf in pauses.with_manager(cluster, capture)
+            if not cf.pause.has_closed_manager])
     kinds = [(cf.id, mode) for cf in running for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
     yield ("ticdc_dispatchermanager_table_dispatcher_count", "gauge", "The number of table event dispatchers",
            _by_type(kinds + [k for k in tables if k not in kinds] + crowd, tables))

@@ -13,7 +13,8 @@ coordinator/controller.go. Each fault applies to the changefeeds that it names:
 - resume_is_cut_off: the resume reaches etcd, but not the coordinator's memory, and its connection breaks. Further
   resumes are refused until the next pause.
 - sink_is_unreachable: each resume fails, because TiCDC first connects to a MySQL sink.
-- manager_stays: the pause leaves an empty dispatcher manager in the fault's capture. It does a resume no harm.
+- manager_stays: the pause leaves an empty dispatcher manager in the fault's capture. It does a resume no harm,
+  unless the fault says `closed`. The checkpoint then stands still after the resume, until the next pause.
 - table_does_not_start: after the resume the state is normal, but the checkpoint stands still until the next pause.
 
 The faults were seen on release-8.5. They are no claims of tests/contract, which has only healthy clusters.
@@ -45,6 +46,7 @@ class Pause:
         self.lacks_table = False
         self.stray_maintainer = None  # the capture with a maintainer that the coordinator does not know
         self.stray_managers = []  # the captures with a dispatcher manager that no pause closes
+        self.has_closed_manager = False
 
 
 def _take_fault(cluster, name, changefeed, capture=None):
@@ -108,8 +110,11 @@ def pause(cluster, changefeed):
     slow = changefeed.running() and _take_fault(cluster, "slow_pause", changefeed)
     if slow:
         state.slow_until_ms = cluster.now() + slow.get("ms", _HUNG_COMMIT_MS)
-    state.stray_managers += [capture for capture in cluster.members()
-                             if _take_fault(cluster, "manager_stays", changefeed, capture)]
+    for capture in cluster.members():
+        stray = _take_fault(cluster, "manager_stays", changefeed, capture)
+        if stray:
+            state.stray_managers.append(capture)
+            state.has_closed_manager |= stray.get("closed", False)
     cluster.pause(changefeed)
 
 
@@ -137,6 +142,8 @@ def resume(cluster, changefeed):
         cluster.pause(changefeed)
     state.has_two_maintainers = bool(state.stray_maintainer and state.stray_maintainer.up)
     state.lacks_table = bool(_take_fault(cluster, "table_does_not_start", changefeed))
+    state.lacks_table |= state.has_closed_manager
+    state.has_closed_manager = False
     state.stray_managers = []
     state.awaits_start = True
 
