@@ -136,8 +136,10 @@ def scenario_dry_run_names_a_changefeed_that_would_hold_a_request():
 def scenario_drain_waits_for_ddls_that_only_the_counters_show():
     with cluster_of("N1", **SMALL) as cluster:
         stop = Stop(cluster)
-        cluster.fault("counted_ddls", changefeeds=cluster.sim("GET", "/sim/state")["changefeeds"], every_ms=400, count=20)
+        changefeeds = cluster.sim("GET", "/sim/state")["changefeeds"]
+        cluster.fault("counted_ddls", changefeeds=changefeeds, every_ms=400, count=20)
         stop.delete()
-        wait_for("the report names the DDLs", lambda: "is replicating a DDL" in (stop.status() or {}).get("message", ""), 7)
+        wait_for("the report names the DDLs",
+                 lambda: "is replicating a DDL" in (stop.status() or {}).get("message", ""), 7)
         assert not stop.answers(), stop.answers()
         stop.drained()
