@@ -124,7 +124,7 @@ class SafeOrder(TwoCaptures):
         self.assertEqual(self.follow(check, PODS="healthy sick").stdout, "")
         self.sick.replies["/metrics"] = gauges("orders", maintainers=1, managers=1)
         del self.healthy.replies["/metrics"]
-        self.assertEqual(self.follow(check, PODS="healthy sick").stdout,
+        self.assertEqual(self.follow(check, PODS="healthy sick", CHANGEFEED="default/orders").stdout,
                          "healthy: NOT CHECKED\nsick: maintainer\nsick: dispatcher manager\n")
 
     def test_the_search_for_the_sick_pod_changes_no_variable(self):
