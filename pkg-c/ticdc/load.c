@@ -112,32 +112,6 @@ static void add_checkpoints(struct load_call *op)
 	}
 }
 
-static int compare_ddl_totals(const void *a, const void *b)
-{
-	return strcmp(((const struct td_ddl_total *)a)->changefeed,
-		      ((const struct td_ddl_total *)b)->changefeed);
-}
-
-/* Sorts the samples in place, and adds up those of each changefeed. */
-static void sum_ddl_totals(struct load_call *op)
-{
-	struct td_ddl_total *totals = (void *)op->metrics.ddl_totals.data;
-	size_t sample_count = op->metrics.ddl_totals.len / sizeof(*totals);
-	size_t count = 1;
-
-	if (!sample_count)
-		return;
-	qsort(totals, sample_count, sizeof(*totals), compare_ddl_totals);
-	for (size_t i = 1; i < sample_count; i++) {
-		if (compare_ddl_totals(&totals[count - 1], &totals[i]) == 0)
-			totals[count - 1].value += totals[i].value;
-		else
-			totals[count++] = totals[i];
-	}
-	op->load.ddl_totals = totals;
-	op->load.ddl_total_count = count;
-}
-
 static uint32_t count_pairs(const struct td_capture_load *load)
 {
 	uint32_t pairs = 0;
@@ -185,7 +159,6 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 	op->load.has_processors = op->metrics.seen[TD_SERIES_TABLES];
 	op->load.moves = (const void *)op->metrics.moves.data;
 	op->load.move_count = op->metrics.moves.len / sizeof(*op->load.moves);
-	sum_ddl_totals(op);
 	sum_dispatchers(op);
 	add_checkpoints(op);
 	op->load.counts.paired = count_pairs(&op->load);

@@ -28,9 +28,6 @@ enum td_ticdc_series {
 	TD_SERIES_TABLES,
 	/* The number of DDLs that are being executed in the sink. */
 	TD_SERIES_DDLS,
-	/* The number of DDLs that the sink has written, and that the dispatchers have finished. The
-	 * first grows earlier, but omits a DDL for which a queue's protocol has no message. */
-	TD_SERIES_DDL_TOTALS,
 	/* The lowest checkpoint of a changefeed's dispatchers in this process, as a TSO. */
 	TD_SERIES_CHECKPOINTS,
 	/* The number of dispatcher managers. Unlike their other metrics, it also shows a manager
@@ -74,8 +71,6 @@ struct td_ticdc_metrics {
 	size_t manager_count;
 	/* An array of struct td_move_count. */
 	struct td_buf moves;
-	/* An array of struct td_ddl_total, with an entry for each sample above 0. */
-	struct td_buf ddl_totals;
 };
 
 void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics);

@@ -131,15 +131,3 @@ def scenario_dry_run_names_a_changefeed_that_would_hold_a_request():
         assert condition(beside, "AwaitsChangefeed") == ("True", changefeed), beside
         assert changefeed in beside["message"], beside
         assert beside["reason"] == before["reason"] and not healthy.answers(), beside
-
-
-def scenario_drain_waits_for_ddls_that_only_the_counters_show():
-    with cluster_of("N1", **SMALL) as cluster:
-        stop = Stop(cluster)
-        changefeeds = cluster.sim("GET", "/sim/state")["changefeeds"]
-        cluster.fault("counted_ddls", changefeeds=changefeeds, every_ms=400, count=20)
-        stop.delete()
-        wait_for("the report names the DDLs",
-                 lambda: "is replicating a DDL" in (stop.status() or {}).get("message", ""), 7)
-        assert not stop.answers(), stop.answers()
-        stop.drained()

@@ -422,21 +422,6 @@ static void a_dry_run_gives_its_verdict_before_its_own_timeout(void **state)
 	assert_true(td_core_is_guarded(&s.core));
 }
 
-static void a_drain_awaits_the_read_that_shows_a_gap_between_ddls(void **state)
-{
-	struct script s;
-
-	(void)state;
-	begin(&s, &(struct td_capture_health){.may_be_in_ddl = true});
-	script_delete(&s);
-	script_pass(&s, 1900);
-	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-	assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_NONE);
-	s.health = healthy;
-	script_pass(&s, 600);
-	assert_true(s.asked[TD_REQUEST_DRAIN]);
-}
-
 static void only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit(void **state)
 {
 	enum { WAITS, IS_EMPTY, AT_LIMIT, NO_LIMIT, CLASSIC, HAS_BEGUN, TERMINATES, CASES };
@@ -492,7 +477,6 @@ int main(void)
 		cmocka_unit_test(a_withheld_pod_stays_for_20_s_after_another_pods_drain),
 		cmocka_unit_test(a_terminating_pod_whose_capture_has_left_ticdc_withholds_no_drain),
 		cmocka_unit_test(a_dry_run_gives_its_verdict_before_its_own_timeout),
-		cmocka_unit_test(a_drain_awaits_the_read_that_shows_a_gap_between_ddls),
 		cmocka_unit_test(only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit),
 	};
 

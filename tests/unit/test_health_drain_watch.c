@@ -14,7 +14,6 @@ static struct {
 	/* By how much the capture's own tables are ahead of the listed checkpoint. */
 	int64_t own_lead_ms;
 	bool runs_ddl;
-	struct td_ddl_total ddls;
 	int64_t now_ms, since_ms;
 } test;
 
@@ -24,7 +23,6 @@ static void begin(int64_t age_ms)
 	test.now_ms = 1000000;
 	test.own_lead_ms = 0;
 	test.runs_ddl = false;
-	test.ddls = (struct td_ddl_total){ORDERS, 0};
 	test.orders = (struct td_changefeed){.name = ORDERS, .checkpoint_wall_ms = test.now_ms - age_ms};
 }
 
@@ -50,8 +48,6 @@ static void read_metrics(const char *name)
 					     .dispatchers = &dispatchers,
 					     .ddl_changefeeds = &in_ddl,
 					     .ddl_count = test.runs_ddl,
-					     .ddl_totals = &test.ddls,
-					     .ddl_total_count = test.ddls.value > 0,
 					     .moves = moves,
 					     .move_count = 2};
 
@@ -346,35 +342,6 @@ static void a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier(void **st
 	}
 }
 
-static void a_ddl_between_two_reads_counts_for_two_seconds(void **state)
-{
-	(void)state;
-	begin(0);
-	observe(1, 1000);
-	assert_false(test.health.may_be_in_ddl);
-	for (int i = 0; i < 2; i++) {
-		test.ddls.value++;
-		observe(2, 1000);
-		assert_string_equal(test.health.in_ddl, ORDERS);
-		observe(1, 1000);
-		assert_string_equal(test.health.in_ddl, "");
-	}
-}
-
-static void earlier_ddls_of_a_maintainer_aboard_are_watched_for_two_seconds(void **state)
-{
-	(void)state;
-	begin(0);
-	test.ddls.value = 7;
-	read_metrics("default/search");
-	assert_false(test.health.may_be_in_ddl);
-	observe(2, 1000);
-	assert_true(test.health.may_be_in_ddl);
-	assert_string_equal(test.health.in_ddl, "");
-	observe(1, 1000);
-	assert_false(test.health.may_be_in_ddl);
-}
-
 static void the_lag_of_any_running_changefeed_counts(void **state)
 {
 	(void)state;
@@ -410,8 +377,6 @@ int main(void)
 		cmocka_unit_test(the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock),
 		cmocka_unit_test(the_clock_begins_again_when_a_changefeed_resumes),
 		cmocka_unit_test(a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier),
-		cmocka_unit_test(a_ddl_between_two_reads_counts_for_two_seconds),
-		cmocka_unit_test(earlier_ddls_of_a_maintainer_aboard_are_watched_for_two_seconds),
 		cmocka_unit_test(the_lag_of_any_running_changefeed_counts),
 	};
 

@@ -147,32 +147,6 @@ static void a_table_counts_once_until_both_of_its_dispatchers_have_left(void **s
 	peer_run(peer);
 }
 
-static void check_ddl_totals(const struct td_capture_load *load, const struct td_error *err, void *userdata)
-{
-	assert_int_equal(err->code, TD_OK);
-	assert_int_equal(load->ddl_total_count, 2);
-	assert_string_equal(load->ddl_totals[0].changefeed, "default/avro");
-	assert_int_equal(load->ddl_totals[0].value, 5);
-	assert_int_equal(load->ddl_totals[1].value, 7);
-	on_load(load, err, userdata);
-}
-
-static void both_counters_of_ddls_are_added_up_for_each_changefeed(void **state)
-{
-	static const char metrics[] = NEW "ticdc_ddl_exec_duration_count{changefeed='avro',namespace='default'} 0\n"
-					  "ticdc_ddl_exec_duration_count{changefeed='orders',namespace='default'} 4\n"
-					  "ticdc_ddl_handle_duration_count{changefeed='avro',namespace='default'} 5\n"
-					  "ticdc_ddl_handle_duration_count{changefeed='orders',namespace='default'} 3\n"
-					  "ticdc_ddl_handle_duration_count{changefeed='search',namespace='default'} 0\n";
-	const struct rule rules[] = {METRICS_OF(metrics), AFTER(ID, ",'liveness':0"), {0}};
-	struct peer *peer = *state;
-
-	peer->rules = rules;
-	assert_non_null(td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID,
-					  check_ddl_totals, peer));
-	peer_run(peer);
-}
-
 #define MANAGERS(changefeed, count)                                                                                         \
 	"ticdc_dispatchermanagermanager_event_dispatcher_manager_count{changefeed='" changefeed                             \
 	"',namespace='default'} " #count "\n"
@@ -206,7 +180,6 @@ int main(void)
 		peer_test(a_process_may_hold_10000_changefeeds),
 		peer_test(a_dispatcher_manager_counts_until_it_is_removed),
 		peer_test(a_table_counts_once_until_both_of_its_dispatchers_have_left),
-		peer_test(both_counters_of_ddls_are_added_up_for_each_changefeed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

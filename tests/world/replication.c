@@ -67,18 +67,6 @@ static bool is_in_quick_ddl(void)
 	return sim_now_ms() < world.quick_ddls_until_ms && sim_now_ms() % period_ms < QUICK_DDL_MS;
 }
 
-static void count_quick_ddls(void)
-{
-	int64_t period_ms = QUICK_DDL_MS + world.traits.ddl_gap_ms;
-	bool has_just_ended = (sim_now_ms() - QUICK_DDL_MS) % period_ms < SLOW_TICK_MS;
-
-	if (sim_now_ms() >= world.quick_ddls_until_ms || !has_just_ended)
-		return;
-	for (int feed = 0; feed < FEEDS; feed++)
-		if (piece_of(feed, 0)->at != NOBODY)
-			world.finished_ddls[piece_of(feed, 0)->at][feed]++;
-}
-
 /* TiCDC's metric counts the DDLs of table 0 and of all other tables alike. */
 bool executes_ddl(int capture, int feed)
 {
@@ -324,7 +312,6 @@ void replication_advance(void)
 			if (does_its_work(feed, number) && !is_in_transit(feed, number))
 				piece_checkpoint_ms[feed][number] = td_min_ms(reached_ms, next_barrier_ms(feed));
 	}
-	count_quick_ddls();
 }
 
 /* TiCDC takes the minimum of a process's ordinary dispatchers (aggregateDispatcherHeartbeats). */

@@ -56,7 +56,6 @@ struct td_ticdc_call {
 	struct td_dispatcher_counts dispatchers[FEEDS];
 	const char *ddl_changefeeds[FEEDS];
 	const char *manager_changefeeds[FEEDS];
-	struct td_ddl_total ddl_totals[FEEDS];
 	struct td_move_count moves[FEEDS];
 };
 

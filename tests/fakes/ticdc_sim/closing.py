@@ -60,14 +60,6 @@ def runs_ddl(cluster, changefeed, capture):
     return (changefeed.id, 0) in capture.triggers and changefeed.id in cluster.faults.changefeeds("long_ddl")
 
 
-def finished_ddls(cluster, changefeed, capture):
-    """Returns how many DDLs of the fault counted_ddls the capture has finished. They are too short for the gauge."""
-    fault = cluster.faults.find("counted_ddls")
-    if not fault or changefeed.id not in fault["changefeeds"] or (changefeed.id, 0) not in capture.triggers:
-        return 0
-    return min(int(cluster.now() - fault["since_ms"]) // fault["every_ms"] + 1, fault["count"])
-
-
 def creeping(cluster):
     """Returns the stalled changefeeds whose checkpoints still advance a little."""
     return stalled(cluster) & cluster.faults.changefeeds("creeping_checkpoint")

@@ -59,7 +59,6 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "table_does_not_start": {"changefeeds"},
     "waits_at_barrier": {"changefeeds", "unix_ms"},  # see own_checkpoints.py
     "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py
-    "counted_ddls": {"changefeeds", "every_ms", "count"},  # see closing.finished_ddls
     "long_ddl": {"changefeeds"},  # this and the next two: see closing.py
     "long_sync_point": {"changefeeds"},
     "stuck_maintainer": {"changefeeds", "trigger_stops"},

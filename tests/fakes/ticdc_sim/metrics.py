@@ -92,9 +92,6 @@ def _dispatchers(cluster, capture):
            [("", labels(cf.id), 1) for cf in pauses.with_manager(cluster, capture)])
     yield ("ticdc_ddl_exec_running", "gauge", "Total count of running ddl.",
            [("", labels(cf.id), int(closing.runs_ddl(cluster, cf, capture))) for cf in running])
-    for name in ("ticdc_ddl_exec_duration", "ticdc_ddl_handle_duration"):
-        yield (name, "histogram", "Bucketed histogram of the time (s) of a ddl.",
-               [("_count", labels(cf.id), closing.finished_ddls(cluster, cf, capture)) for cf in running])
     tables, triggers = _counts(capture.dispatchers, 2), _counts(capture.triggers, 1)
     checkpoints = {cf.id: _NO_CHECKPOINT for cf in running}
     checkpoints.update((name, float(int(ms) << 18)) for name, ms in own_checkpoints.of(cluster, capture).items())
