@@ -63,8 +63,10 @@ static bool is_due(const struct td_resumer *resumer, const struct td_kube_object
 {
 	const struct td_pause_summary *pause = &td_drainrequest_of(report)->pause;
 	const struct td_pod_overview pods = td_pod_overview_take(resumer->context);
-	/* A daemon that has started since knows the last termination only from the reports. */
-	int64_t reported_wall_ms = td_max_ms(pods.stopped_wall_ms, pause->paused_wall_ms);
+	/* A daemon that has started since knows the last termination only from the reports. Once
+	 * the resume is due, a newer pause is a resumer's own, and no sign of a termination. */
+	int64_t paused_wall_ms = pause->due_wall_ms ? 0 : pause->paused_wall_ms;
+	int64_t reported_wall_ms = td_max_ms(pods.stopped_wall_ms, paused_wall_ms);
 	int64_t gone_wall_ms = td_max_ms(resumer->terminating_wall_ms, reported_wall_ms);
 
 	if (pods.has_terminating)

@@ -86,6 +86,18 @@ static void scale_in(void)
 	sim_after(STOP_MS, remove_replica, NULL);
 }
 
+static void leave_manager(void *userdata)
+{
+	(void)userdata;
+	changefeeds[SICK_FEED].has_stray_manager[world.pods[0].capture] = true;
+}
+
+static void scale_in_and_leave_manager(void)
+{
+	scale_in();
+	sim_after(STOP_MS + SECONDS(60), leave_manager, NULL);
+}
+
 static void replace_late(void)
 {
 	world.traits.pod_start_delay_ms = SECONDS(300);
@@ -211,6 +223,7 @@ static const struct scenario {
 	{"150 s between pods", .plan = roll_slowly},
 	{"a cluster of two pods", .plan = roll_two_pods},
 	{"a scale-in", .plan = scale_in},
+	{"a scale-in that leaves a dispatcher manager", .plan = scale_in_and_leave_manager},
 	{"a late replacement", .plan = replace_late},
 	{"a new sandbox", .plan = replace_sandbox},
 	{"a short grace period", .plan = delete_with_short_grace},
