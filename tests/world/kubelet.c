@@ -158,6 +158,7 @@ static void begin_to_stop(struct pod *pod, struct container *container, int64_t 
 	if (container->state != CONTAINER_RUNNING)
 		return;
 	container->state = CONTAINER_IN_HOOK;
+	container->hooked_ms = sim_now_ms();
 	container->deadline_ms = has_hook(pod) ? deadline_ms : sim_now_ms();
 	container->hook = (struct hook){.retry_ms = sim_now_ms() + sim_range(0, 300)};
 }

@@ -233,13 +233,16 @@ static bool was_unhindered(const struct pod *pod)
 
 void judge_release_beside_pauses(struct pod *pod)
 {
+	/* A drain for a new sandbox goes on if the pod is deleted, and only the lag at its beginning counts. */
+	int64_t began_ms = pod->ticdc.hooked_ms < pod->deleted_ms ? pod->ticdc.hooked_ms : pod->deleted_ms;
+
 	note_step(STEP_RELEASED, pod);
 	if (capture_runs(pod->capture) && pod->capture == world.ticdc.coordinator)
 		judge_election(pod, "stops as the coordinator");
 	if (!pod_is_terminating(pod) || !may_pause(pod) || !was_unhindered(pod))
 		return;
 	for (int feed = 0; feed < FEEDS; feed++) {
-		bool has_always_lagged = is_listed_as_running(feed) && not_lagging_ms[feed] < pod->deleted_ms - SECOND;
+		bool has_always_lagged = is_listed_as_running(feed) && not_lagging_ms[feed] < began_ms - SECOND;
 
 		if (has_always_lagged && changefeeds[feed].generation == 0)
 			sim_fail("pause: %s stops, and has not paused %s", pod->name, changefeed_names[feed]);
