@@ -129,15 +129,16 @@ spec:
                   type: array
                   maxItems: 100
                   description: >-
-                    In a report of TiCDC's new architecture, the changefeeds of the pod that lagged by over 10 s while it stopped, oldest first.
-                    TiCDC may have lost rows of them after these checkpoints.
+                    In a report of TiCDC's new architecture, the changefeeds of the pod that lagged by over 10 s while it stopped.
+                    Those at risk come first, and within each verdict the oldest.
                   items:
                     type: object
                     required: [changefeed, checkpointTs]
                     properties:
                       changefeed: {type: string, description: The changefeed as KEYSPACE/NAME.}
                       checkpointTs: {type: string, description: "Its checkpoint as first read: a TSO, in decimal digits."}
-                laggingChangefeedsOmitted: {type: integer, format: int64, minimum: 1, description: "If that list was cut, how many changefeeds it lacks at least. Their checkpoints are no older than its last."}
+                      atRisk: {type: boolean, description: "True if TiCDC may have lost rows of it after that checkpoint. It can change until the pod stops. Absent means unknown."}
+                laggingChangefeedsOmitted: {type: integer, format: int64, minimum: 1, description: "If that list was cut, how many changefeeds it lacks at least. Those at risk among them are no older than its last."}
                 pause:
                   type: object
                   description: >-

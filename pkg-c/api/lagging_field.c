@@ -7,10 +7,27 @@
 
 #define LIST "laggingChangefeeds"
 #define OMITTED "laggingChangefeedsOmitted"
+#define AT_RISK "atRisk"
 
-bool td_lagging_field_is_set(const json_t *object)
+struct td_lagging_summary td_lagging_field_summarize(const json_t *object)
 {
-	return json_array_size(td_json_get_path(object, "status." LIST)) > 0;
+	struct td_lagging_summary summary = {0};
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach (td_json_get_path(object, "status." LIST), i, entry) {
+		const json_t *verdict = json_object_get(entry, AT_RISK);
+
+		summary.has_entries = true;
+		summary.has_risk |= json_is_true(verdict);
+		summary.has_undecided |= !json_is_boolean(verdict);
+	}
+	return summary;
+}
+
+bool td_lagging_summary_warns(const struct td_lagging_summary *summary, bool is_drained)
+{
+	return summary->has_risk || (summary->has_undecided && !is_drained);
 }
 
 void td_lagging_field_read(const json_t *object, struct td_lagging_list *ret)
@@ -23,21 +40,26 @@ void td_lagging_field_read(const json_t *object, struct td_lagging_list *ret)
 	json_array_foreach (td_json_get_path(object, "status." LIST), i, entry) {
 		const char *name = td_json_get_string(entry, "changefeed");
 		const char *text = td_json_get_string(entry, "checkpointTs");
+		const json_t *verdict = json_object_get(entry, AT_RISK);
+		struct td_lagging_changefeed *added;
 		int64_t tso;
 
-		if (name && td_parse_int64(text, 1, INT64_MAX, &tso))
-			td_lagging_list_add(ret, name, (uint64_t)tso, false);
+		if (!name || !td_parse_int64(text, 1, INT64_MAX, &tso))
+			continue;
+		added = td_lagging_list_add(ret, name, (uint64_t)tso, json_is_true(verdict));
+		added->is_undecided = !json_is_boolean(verdict);
 	}
 	ret->omitted = omitted > 0 ? (size_t)omitted : 0;
 }
 
 static json_t *new_entry(const struct td_lagging_changefeed *changefeed)
 {
+	json_t *verdict = changefeed->is_undecided ? NULL : json_boolean(changefeed->is_at_risk);
 	char name[TD_NAME_MAX];
 
 	(void)td_strlcpy_utf8(name, sizeof(name), changefeed->name);
-	return json_pack("{s:o, s:o}", "changefeed", td_json_string(name), "checkpointTs",
-			 json_sprintf("%" PRIu64, changefeed->checkpoint_tso));
+	return json_pack("{s:o, s:o, s:o*}", "changefeed", td_json_string(name), "checkpointTs",
+			 json_sprintf("%" PRIu64, changefeed->checkpoint_tso), AT_RISK, verdict);
 }
 
 void td_lagging_field_write(json_t *status, const struct td_lagging_list *list)

@@ -6,8 +6,20 @@
 
 #include <jansson.h>
 
-/* True if the DrainRequest's status has a list that is not empty. */
-bool td_lagging_field_is_set(const json_t *object);
+/* What the cache keeps of the list, which is too large for it. */
+struct td_lagging_summary {
+	bool has_entries;
+	bool has_risk;
+	/* True if an entry lacks its verdict. Its writer has not seen the pod stop, or that writer
+	 * or the CRD is older than the field. */
+	bool has_undecided;
+};
+
+struct td_lagging_summary td_lagging_field_summarize(const json_t *object);
+
+/* True if a finished report with this list calls for a person. An entry without a verdict counts if
+ * the pod has stopped undrained. */
+bool td_lagging_summary_warns(const struct td_lagging_summary *summary, bool is_drained);
 
 /* Replaces *ret with the DrainRequest's list. Invalid entries count as missing. */
 void td_lagging_field_read(const json_t *object, struct td_lagging_list *ret);

@@ -146,6 +146,8 @@ struct stops {
 	} rows[32]; /* Enough for all reasons that ticdc-drain writes. Any excess is dropped. */
 	size_t count;
 	struct td_pause_tally pauses;
+	/* When the last pod stopped with rows at risk, or 0. */
+	int64_t risk_wall_ms;
 };
 
 static bool has_same_result(const struct td_drainrequest *a, const struct td_drainrequest *b)
@@ -160,6 +162,8 @@ static void count_report(struct stops *stops, const struct td_drainrequest *repo
 	int64_t *figures;
 	size_t row = 0;
 
+	if (td_lagging_summary_warns(&report->lagging, report->is_drained))
+		stops->risk_wall_ms = td_max_ms(stops->risk_wall_ms, report->finished_wall_ms);
 	while (row < stops->count && !has_same_result(report, stops->rows[row].first))
 		row++;
 	if (row == sizeof(stops->rows) / sizeof(stops->rows[0]))
@@ -240,6 +244,18 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 	return fits;
 }
 
+/* The gauge has no sample unless a report has rows at risk. */
+static bool append_last_risk(struct td_buf *out, int64_t risk_wall_ms)
+{
+	static const char name[] = "ticdc_drain_last_rows_at_risk_timestamp_seconds";
+	static const char help[] =
+		"When a pod last stopped in a way that may have lost rows." SAME_EVERYWHERE;
+
+	if (!risk_wall_ms)
+		return append_header(out, name, "gauge", help);
+	return append_metric(out, name, "gauge", help, (uint64_t)(risk_wall_ms / 1000));
+}
+
 static bool append_pauses(struct td_buf *out, const struct td_pause_tally *pauses, int64_t wall_ms)
 {
 	int64_t overdue_s = td_pause_tally_overdue_ms(pauses, wall_ms) / 1000;
@@ -315,6 +331,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append_stops(&out, &stops, LONGEST_S, "ticdc_drain_longest_seconds",
 			 "Duration of the longest drain of these pods." SAME_EVERYWHERE) &&
 	    append_stopping(&out, state.drains, state.wall_ms) &&
+	    append_last_risk(&out, stops.risk_wall_ms) &&
 	    append_pauses(&out, &stops.pauses, state.wall_ms) &&
 	    append_metric(&out, "ticdc_drain_kube_failures_total", "counter",
 			  "Failed lists and watches of the Kubernetes API.", state.kube_failures))

@@ -83,9 +83,10 @@ static enum td_write sync_report(struct td_publisher *publisher,
 	if (publisher->shown.core.desired.pod_terminating)
 		update.core = &publisher->shown.core;
 	/* No later write takes a changefeed back, and only TiCDC's list shows that it is paused. */
-	if (publisher->finality != TD_IN_PROGRESS ||
-	    !td_core_awaits_checkpoints(publisher->facts->core))
+	if (!td_core_awaits_checkpoints(publisher->facts->core))
 		update.lagging = news->lagging;
+	if (update.lagging && publisher->finality != TD_IN_PROGRESS)
+		td_status_writer_keep_risks(publisher->requests->report, update.lagging);
 	return sync_object(publisher, publisher->requests->report, input, update);
 }
 
@@ -200,14 +201,13 @@ static bool awaits_checkpoints(const struct td_publisher *publisher)
 
 /* Warns of the changefeeds at risk once the pod may stop. A helper does so only while it writes
  * the report. */
-static void warn_of_lost_rows(struct td_publisher *publisher, const struct td_lagging_list *lagging,
-			      enum td_write decision)
+static void warn_of_lost_rows(struct td_publisher *publisher, enum td_write decision)
 {
 	if (publisher->finality == TD_IN_PROGRESS || awaits_checkpoints(publisher))
 		return;
 	if (writes(decision) || !publisher->facts->context->is_remote)
-		td_risk_warning_send(&publisher->risk_warning, lagging,
-				     td_status_writer_lagging(publisher->requests->report));
+		td_risk_warning_send(&publisher->risk_warning,
+				     td_status_writer_risks(publisher->requests->report));
 }
 
 /* True if the user's DrainRequest may be updated now.
@@ -265,7 +265,7 @@ void td_publisher_sync(struct td_publisher *publisher, const struct td_publisher
 		decision = sync_request(publisher, false);
 	} else {
 		decision = sync_report(publisher, news);
-		warn_of_lost_rows(publisher, news->lagging, decision);
+		warn_of_lost_rows(publisher, decision);
 		if (writes(decision))
 			record_end(publisher);
 		if (writes(decision) && may_follow_report(publisher))

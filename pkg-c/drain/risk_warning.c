@@ -12,7 +12,7 @@ void td_risk_warning_done(struct td_risk_warning *warning)
 
 static void log_risks(const struct td_lagging_list *risks, const char *pod)
 {
-	for (size_t i = 0; i < risks->count && i < TD_LAGGING_MAX; i++) {
+	for (size_t i = 0; i < risks->count; i++) {
 		char tso[24];
 
 		td_snprintf_utf8(tso, sizeof(tso), "%" PRIu64, risks->at[i].checkpoint_tso);
@@ -46,18 +46,11 @@ static void create_event(struct td_risk_warning *warning, const struct td_laggin
 	warning->call = td_kube_start(context->kube, &request, on_created, warning);
 }
 
-void td_risk_warning_send(struct td_risk_warning *warning, const struct td_lagging_list *lagging,
-			  const struct td_lagging_list *stored)
+void td_risk_warning_send(struct td_risk_warning *warning, const struct td_lagging_list *risks)
 {
-	struct td_lagging_list risks = {0};
-
-	if (warning->is_sent)
+	if (warning->is_sent || !risks->count)
 		return;
-	td_lagging_list_select_risks(lagging, stored, &risks);
-	if (risks.count) {
-		warning->is_sent = true;
-		log_risks(&risks, warning->context->pod_name);
-		create_event(warning, &risks);
-	}
-	td_lagging_list_done(&risks);
+	warning->is_sent = true;
+	log_risks(risks, warning->context->pod_name);
+	create_event(warning, risks);
 }

@@ -19,9 +19,7 @@ struct td_risk_warning {
 
 void td_risk_warning_done(struct td_risk_warning *warning);
 
-/* Warns once, as soon as a changefeed in `lagging` is at risk. `stored` is the report's list, which
- * may have older checkpoints. */
-void td_risk_warning_send(struct td_risk_warning *warning, const struct td_lagging_list *lagging,
-			  const struct td_lagging_list *stored);
+/* Warns once, as soon as the list of the changefeeds at risk is not empty. */
+void td_risk_warning_send(struct td_risk_warning *warning, const struct td_lagging_list *risks);
 
 #endif

@@ -53,6 +53,11 @@ struct selection {
 	 */
 	struct td_lagging_list lagging;
 	bool is_lagging_unknown;
+	/* The changefeeds that stay at risk, whatever a later update says: those that an earlier
+	 * writer has marked, and those that were at risk when the pod could stop. */
+	struct td_lagging_list risks;
+	/* True if the verdicts in `lagging` may be this writer's own. */
+	bool has_sent_lagging;
 
 	struct content sent;
 	/* True if the API server has accepted `sent`, the status that was last sent. */
@@ -96,7 +101,7 @@ static void take_copy(struct selection *selected, const struct td_kube_object *o
 	selected->exists = true;
 	selected->must_read = false;
 	td_lagging_list_done(&selected->lagging);
-	selected->is_lagging_unknown = selected->copy.has_lagging;
+	selected->is_lagging_unknown = selected->copy.lagging.has_entries;
 	/* The final status was lost or replaced. The mark would end the drain of another writer. */
 	if (!selected->copy.is_finished)
 		selected->owes_mark = false;
@@ -133,6 +138,9 @@ static void observe_response(struct selection *selected, const json_t *object)
 	td_drainrequest_from_json(object, &selected->copy);
 	td_lagging_field_read(object, &selected->lagging);
 	selected->is_lagging_unknown = false;
+	if (!selected->has_sent_lagging || selected->copy.is_finished)
+		td_lagging_list_select_risks(&selected->lagging, &selected->lagging,
+					     &selected->risks);
 	td_known_version_set(&selected->version,
 			     td_json_get_string(object, "metadata.resourceVersion"));
 	selected->exists =
@@ -269,6 +277,13 @@ static bool is_written(const struct selection *selected, const struct content *c
 	return sent->deadline_ms == content->deadline_ms && sent->lagging == content->lagging;
 }
 
+/* True if a write of this content depends on a list that the cache does not have. */
+static bool lacks_stored_list(const struct selection *selected, const struct content *content)
+{
+	return selected->is_lagging_unknown &&
+	       (content->lagging || selected->copy.lagging.has_risk);
+}
+
 /* Returns the next API request to send. content is NULL if no status is to be written. */
 static enum write_step next_step(const struct selection *selected, const struct content *content)
 {
@@ -284,7 +299,7 @@ static enum write_step next_step(const struct selection *selected, const struct 
 	    selected->copy.has_finished_annotation)
 		return STEP_UNMARK;
 	if (content && !is_written(selected, content))
-		return content->lagging && selected->is_lagging_unknown ? STEP_READ : STEP_STATUS;
+		return lacks_stored_list(selected, content) ? STEP_READ : STEP_STATUS;
 	if (selected->owes_mark)
 		return STEP_MARK;
 	return selected->copy.has_finished_annotation && selected->finality != TD_FINAL
@@ -313,6 +328,17 @@ static int64_t pause_ms(const struct selection *selected, const struct content *
 	return 0;
 }
 
+/* Fills *ret, a zeroed list, with what the report is to have. */
+static void merge_lagging(const struct selection *selected, const struct td_lagging_list *news,
+			  struct td_lagging_list *ret)
+{
+	struct td_lagging_list updated = {0};
+
+	td_lagging_list_merge(&selected->lagging, news, &updated);
+	td_lagging_list_merge(&updated, &selected->risks, ret);
+	td_lagging_list_done(&updated);
+}
+
 static json_t *new_status_patch(const struct td_status_writer *writer,
 				const struct td_status_update *update)
 {
@@ -326,6 +352,7 @@ static json_t *new_status_patch(const struct td_status_writer *writer,
 		.core = update->core,
 		.status = update->status,
 		.lagging = &lagging,
+		.warns_of_rows = update->finality != TD_IN_PROGRESS && writer->selected.risks.count,
 		.is_finished = update->finality != TD_IN_PROGRESS,
 		.is_new_process = update->is_new_process,
 		.helper = context->is_remote ? context->config->pod_name : NULL,
@@ -334,7 +361,7 @@ static json_t *new_status_patch(const struct td_status_writer *writer,
 	json_t *patch;
 
 	if (update->lagging && update->lagging->count)
-		td_lagging_list_merge(&writer->selected.lagging, update->lagging, &lagging);
+		merge_lagging(&writer->selected, update->lagging, &lagging);
 	patch = td_drainrequest_status_patch(&input);
 	td_lagging_list_done(&lagging);
 	return patch;
@@ -358,6 +385,7 @@ static void send_step(struct td_status_writer *writer, const struct td_status_up
 		request.subresource = "status";
 		request.body = new_status_patch(writer, update);
 		selected->sent = content_of(update);
+		selected->has_sent_lagging |= selected->sent.lagging != 0;
 		selected->is_accepted = false;
 		selected->owes_mark = update->finality == TD_FINAL;
 	} else {
@@ -410,6 +438,7 @@ bool td_status_writer_select(struct td_status_writer *writer, const char *name, 
 			return false;
 		writer->call = td_kube_cancel(writer->call);
 		td_lagging_list_done(&selected->lagging);
+		td_lagging_list_done(&selected->risks);
 		*selected = (struct selection){.is_report = !uid};
 		(void)td_strlcpy_utf8(selected->name, sizeof(selected->name), name);
 		(void)td_strlcpy_utf8(selected->uid, sizeof(selected->uid), uid);
@@ -429,9 +458,15 @@ const char *td_status_writer_version(const struct td_status_writer *writer)
 	return writer->selected.version.newest;
 }
 
-const struct td_lagging_list *td_status_writer_lagging(const struct td_status_writer *writer)
+void td_status_writer_keep_risks(struct td_status_writer *writer,
+				 const struct td_lagging_list *lagging)
 {
-	return &writer->selected.lagging;
+	td_lagging_list_select_risks(lagging, &writer->selected.lagging, &writer->selected.risks);
+}
+
+const struct td_lagging_list *td_status_writer_risks(const struct td_status_writer *writer)
+{
+	return &writer->selected.risks;
 }
 
 enum td_flush td_status_writer_flush_state(const struct td_status_writer *writer)
@@ -468,6 +503,7 @@ struct td_status_writer *td_status_writer_free(struct td_status_writer *writer)
 	td_kube_cancel(writer->call);
 	td_timer_free(writer->timer);
 	td_lagging_list_done(&writer->selected.lagging);
+	td_lagging_list_done(&writer->selected.risks);
 	free(writer);
 	return NULL;
 }

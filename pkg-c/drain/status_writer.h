@@ -60,8 +60,12 @@ void td_status_writer_observe(struct td_status_writer *writer, const struct td_k
 const struct td_drainrequest *td_status_writer_object(const struct td_status_writer *writer);
 const char *td_status_writer_version(const struct td_status_writer *writer);
 
-/* Returns the lagging changefeeds that the DrainRequest is known to have. */
-const struct td_lagging_list *td_status_writer_lagging(const struct td_status_writer *writer);
+/* Makes the list's risks final. Call it once the pod may stop, before td_status_writer_sync(). */
+void td_status_writer_keep_risks(struct td_status_writer *writer,
+				 const struct td_lagging_list *lagging);
+
+/* Returns those changefeeds, and the changefeeds that an earlier writer has marked as at risk. */
+const struct td_lagging_list *td_status_writer_risks(const struct td_status_writer *writer);
 
 /* Sends the next API request that is needed to store `update` in the DrainRequest's status. A new
  * phase is written immediately. Other changes are written at most once a second.

@@ -7,6 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A lag that has changed by at most this much counts as steady. */
+#define STEADY_MS 5000
+
+/* A lag that the drain has not caused. */
+struct prior_lag {
+	bool exists;
+	int64_t lag_ms;
+	/* True if the listed checkpoint has advanced since, which may have been a jump. */
+	bool has_advanced;
+	/* True if the checkpoint has since advanced in a way that rules out a hang. */
+	bool has_replicated;
+};
+
 struct td_recorded_changefeed {
 	char *name;
 	/* True if a read has shown the changefeed's maintainer or tables on the capture. */
@@ -17,6 +30,11 @@ struct td_recorded_changefeed {
 	bool is_leaving;
 	bool has_lagged;
 	bool has_stalled;
+	/* True if the changefeed was stopped before the drain began, and has not run since. */
+	bool was_paused_first;
+	struct prior_lag prior;
+	/* The checkpoint in the last list that showed the changefeed running, or 0. */
+	int64_t last_wall_ms;
 	/* The checkpoint in the first list that showed the changefeed running, or 0. */
 	uint64_t listed_tso;
 	/* The lowest checkpoint of the capture's own tables, or 0. */
@@ -33,7 +51,8 @@ void td_lag_record_done(struct td_lag_record *record)
 
 /* ---- observations ---- */
 
-void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, bool is_draining)
+void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, int64_t since_wall_ms,
+			  bool is_draining)
 {
 	if (record->since_ms == since_ms)
 		return;
@@ -48,6 +67,14 @@ void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, bool i
 		changefeed->own_wall_ms = 0;
 	}
 	record->since_ms = since_ms;
+	/* A drain that this record has watched keeps its beginning when the pod is deleted. */
+	if (!record->count)
+		record->since_wall_ms = since_wall_ms;
+}
+
+void td_lag_record_begin_drain(struct td_lag_record *record)
+{
+	record->has_begun = true;
 }
 
 static int compare_with_name(const void *name, const void *changefeed)
@@ -87,6 +114,43 @@ static bool lags(int64_t checkpoint_wall_ms, int64_t wall_ms)
 	return wall_ms - checkpoint_wall_ms > TD_REPLICATING_MS;
 }
 
+/* True if the checkpoint shows a lag that the drain cannot have caused. A process that joins a
+ * drain only knows when that was requested. A checkpoint in the future shows a wrong clock, which
+ * can hide any lag. */
+static bool shows_prior_lag(const struct td_lag_record *record, int64_t checkpoint_wall_ms,
+			    int64_t wall_ms)
+{
+	bool is_in_future = checkpoint_wall_ms - wall_ms > TD_REPLICATING_MS;
+	int64_t undrained_wall_ms = record->has_begun ? record->since_wall_ms : wall_ms;
+
+	return is_in_future || lags(checkpoint_wall_ms, undrained_wall_ms);
+}
+
+/* A single advance that shortens the lag can be a jump past a hung table, so it proves nothing. */
+static void observe_advance(struct prior_lag *prior, int64_t lag_ms)
+{
+	bool keeps_pace = lag_ms <= prior->lag_ms + STEADY_MS;
+	bool may_be_jump = lag_ms < prior->lag_ms - STEADY_MS && !prior->has_advanced;
+
+	prior->has_replicated |= keeps_pace && !may_be_jump;
+	prior->has_advanced = true;
+}
+
+static void follow_prior_lag(const struct td_lag_record *record,
+			     struct td_recorded_changefeed *changefeed, int64_t checkpoint_wall_ms,
+			     int64_t wall_ms)
+{
+	int64_t lag_ms = wall_ms - checkpoint_wall_ms;
+	bool is_first = !changefeed->last_wall_ms;
+	bool is_early = is_first || !record->has_begun;
+
+	if (!is_first && checkpoint_wall_ms > changefeed->last_wall_ms)
+		observe_advance(&changefeed->prior, lag_ms);
+	else if (is_early && shows_prior_lag(record, checkpoint_wall_ms, wall_ms))
+		changefeed->prior = (struct prior_lag){.exists = true, .lag_ms = lag_ms};
+	changefeed->last_wall_ms = checkpoint_wall_ms;
+}
+
 static void add_maintainers(struct td_lag_record *record, const struct td_capture_load *load)
 {
 	const char *const *names = load->changefeeds[TD_WORK_MAINTAINERS];
@@ -113,6 +177,7 @@ static void add_tables(struct td_lag_record *record, const struct td_capture_loa
 		if (!own_wall_ms)
 			continue;
 		changefeed->has_lagged |= lags(own_wall_ms, wall_ms);
+		changefeed->prior.exists |= shows_prior_lag(record, own_wall_ms, wall_ms);
 		if (!changefeed->own_wall_ms || own_wall_ms < changefeed->own_wall_ms)
 			changefeed->own_wall_ms = own_wall_ms;
 	}
@@ -138,6 +203,9 @@ void td_lag_record_add_list(struct td_lag_record *record, const struct td_change
 {
 	size_t sorted_count = record->count;
 
+	/* The list leaves out a changefeed that is paused. */
+	for (size_t i = 0; i < record->count && !record->has_begun; i++)
+		record->at[i].was_paused_first = record->at[i].last_wall_ms != 0;
 	for (size_t i = 0; i < count; i++) {
 		const struct td_changefeed *listed = &changefeeds[i];
 		struct td_recorded_changefeed *changefeed;
@@ -146,6 +214,8 @@ void td_lag_record_add_list(struct td_lag_record *record, const struct td_change
 			continue;
 		changefeed = find_or_append(record, sorted_count, listed->name);
 		changefeed->has_lagged |= lags(listed->checkpoint_wall_ms, wall_ms);
+		changefeed->was_paused_first = false;
+		follow_prior_lag(record, changefeed, listed->checkpoint_wall_ms, wall_ms);
 		if (!changefeed->listed_tso)
 			changefeed->listed_tso = listed->checkpoint_tso;
 	}
@@ -193,11 +263,28 @@ static uint64_t oldest_tso(const struct td_recorded_changefeed *changefeed)
 	return !changefeed->listed_tso || is_own_older ? own_tso - 1 : changefeed->listed_tso;
 }
 
-static void judge(struct td_recorded_changefeed *changefeed, const struct td_drain_watch *watch,
-		  struct td_lagging_list *list)
+/* True if the changefeed lagged before the drain began, and seems to hang. A pause during the drain
+ * hides the standstill, but comes too late to rule out a loss. */
+static bool hangs_since_before_drain(const struct td_recorded_changefeed *changefeed,
+				     const struct td_drain_watch *watch)
+{
+	if (!changefeed->prior.exists)
+		return false;
+	if (changefeed->has_stalled)
+		return true;
+	if (changefeed->prior.has_replicated)
+		return false;
+	return stands_still(changefeed, &watch->listed) ||
+	       td_checkpoints_show_stopped(&watch->listed, changefeed->name);
+}
+
+static void judge(const struct td_lag_record *record, struct td_recorded_changefeed *changefeed,
+		  const struct td_drain_watch *watch, struct td_lagging_list *list)
 {
 	const char *name = changefeed->name;
 	bool has_stopped = td_checkpoints_show_stopped(&watch->listed, name);
+	bool may_be_aboard = changefeed->is_aboard || !record->has_load;
+	struct td_lagging_changefeed *entry;
 	bool is_still;
 
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */
@@ -208,9 +295,19 @@ static void judge(struct td_recorded_changefeed *changefeed, const struct td_dra
 	is_still = changefeed->has_stalled || stands_still(changefeed, &watch->listed) ||
 		   stands_still(changefeed, &watch->own);
 	/* If this node's clock is behind PD's, only the standstill shows the lag. */
-	if (changefeed->has_lagged || is_still)
-		td_lagging_list_add(list, name, oldest_tso(changefeed),
-				    is_still || has_unfinished_moves(changefeed, watch));
+	if (!changefeed->has_lagged && !is_still)
+		return;
+	entry = td_lagging_list_add(list, name, oldest_tso(changefeed), false);
+	if (changefeed->was_paused_first)
+		return;
+	if (hangs_since_before_drain(changefeed, watch)) {
+		entry->is_at_risk = true;
+		/* An entry that can leave this list could not take its verdict back. */
+		entry->is_undecided = !changefeed->has_lagged && !changefeed->has_stalled;
+	} else if ((may_be_aboard && is_still) || has_unfinished_moves(changefeed, watch)) {
+		entry->is_at_risk = true;
+		entry->is_undecided = true;
+	}
 }
 
 void td_lag_record_judge(struct td_lag_record *record, const struct td_drain_watch *watch,
@@ -221,6 +318,6 @@ void td_lag_record_judge(struct td_lag_record *record, const struct td_drain_wat
 	td_lagging_list_done(ret);
 	for (size_t i = 0; i < record->count; i++)
 		if (record->at[i].was_aboard || is_unreadable)
-			judge(&record->at[i], watch, ret);
+			judge(record, &record->at[i], watch, ret);
 	td_lagging_list_sort(ret);
 }

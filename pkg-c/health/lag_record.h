@@ -1,7 +1,11 @@
 /* Remembers, for one drain, the first checkpoint of each changefeed, and which changefeeds have
  * been aboard and have lagged. A later checkpoint would not serve for a repair, because TiCDC's
  * checkpoint can jump past rows that it has not written. For the same reason, a changefeed that
- * seems to catch up stays in the record. This module does no I/O. */
+ * seems to catch up stays in the record. This module does no I/O.
+ *
+ * A drain's own moves hold checkpoints back, so a lag alone is no risk. A changefeed is at risk if
+ * it has stood still since before the drain began, or if it lags and the pod stops amid its work.
+ */
 #ifndef TD_HEALTH_LAG_RECORD_H
 #define TD_HEALTH_LAG_RECORD_H
 
@@ -12,6 +16,10 @@
 struct td_lag_record {
 	/* When the drain was requested. */
 	int64_t since_ms;
+	/* The same moment on the wall clock. */
+	int64_t since_wall_ms;
+	/* True once the drain may have moved work. */
+	bool has_begun;
 	/* True if the metrics have shown which changefeeds are aboard. */
 	bool has_load;
 	/* The changefeeds that the lists or the metrics have shown, sorted by name. */
@@ -24,7 +32,11 @@ void td_lag_record_done(struct td_lag_record *record);
 /* Forgets the observations of an earlier drain. But if TiCDC already drains the capture, as for a
  * rollout, the changefeeds that have left still count as aboard, and those that have lagged keep
  * their checkpoints. Call it whenever since_ms may have changed. */
-void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, bool is_draining);
+void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, int64_t since_wall_ms,
+			  bool is_draining);
+
+/* Records that the drain may have caused any lag that begins from now on. */
+void td_lag_record_begin_drain(struct td_lag_record *record);
 
 void td_lag_record_add_load(struct td_lag_record *record, const struct td_capture_load *load,
 			    int64_t wall_ms);
@@ -34,8 +46,8 @@ void td_lag_record_add_list(struct td_lag_record *record, const struct td_change
 			    size_t count, int64_t wall_ms);
 
 /* Replaces *ret with the sorted list of the changefeeds aboard that have lagged. `watch` has had
- * the same observations. If all reads of the metrics have failed, any changefeed may be aboard. A
- * changefeed that is found stalled stays at risk. */
+ * the same observations. If all reads of the metrics have failed, any changefeed may be aboard.
+ * Each verdict is the one that holds if the pod stops now. */
 void td_lag_record_judge(struct td_lag_record *record, const struct td_drain_watch *watch,
 			 bool metrics_fail, struct td_lagging_list *ret);
 

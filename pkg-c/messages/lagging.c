@@ -1,4 +1,4 @@
-/* Wherever a list is merged or cut, the oldest checkpoint stays, because TiCDC's checkpoint can
+/* Wherever a list is merged, the oldest checkpoint stays, because TiCDC's checkpoint can
  * jump past rows that it has not written. */
 #include "messages/lagging.h"
 
@@ -21,13 +21,14 @@ void td_lagging_list_done(struct td_lagging_list *list)
 	*list = (struct td_lagging_list){0};
 }
 
-void td_lagging_list_add(struct td_lagging_list *list, const char *name, uint64_t checkpoint_tso,
-			 bool is_at_risk)
+struct td_lagging_changefeed *td_lagging_list_add(struct td_lagging_list *list, const char *name,
+						  uint64_t checkpoint_tso, bool is_at_risk)
 {
 	list->at = td_realloc(list->at, (list->count + 1) * sizeof(*list->at));
 	list->at[list->count++] = (struct td_lagging_changefeed){.name = td_strdup(name),
 								 .checkpoint_tso = checkpoint_tso,
 								 .is_at_risk = is_at_risk};
+	return &list->at[list->count - 1];
 }
 
 static int compare_age(const void *left, const void *right)
@@ -40,31 +41,45 @@ static int compare_age(const void *left, const void *right)
 	return strcmp(a->name, b->name);
 }
 
-static int compare_name(const void *left, const void *right)
-{
-	const struct td_lagging_changefeed *a = left;
-	const struct td_lagging_changefeed *b = right;
-	int order = strcmp(a->name, b->name);
+enum rank { RANK_AT_RISK, RANK_UNDECIDED, RANK_NOT_AT_RISK };
 
-	return order ? order : compare_age(a, b);
+static enum rank rank_of(const struct td_lagging_changefeed *changefeed)
+{
+	if (changefeed->is_undecided)
+		return RANK_UNDECIDED;
+	return changefeed->is_at_risk ? RANK_AT_RISK : RANK_NOT_AT_RISK;
+}
+
+static int compare_urgency(const void *left, const void *right)
+{
+	int order = (int)rank_of(left) - (int)rank_of(right);
+
+	return order ? order : compare_age(left, right);
 }
 
 void td_lagging_list_sort(struct td_lagging_list *list)
 {
 	if (list->count)
-		qsort(list->at, list->count, sizeof(*list->at), compare_age);
+		qsort(list->at, list->count, sizeof(*list->at), compare_urgency);
 }
 
-/* Keeps only the oldest entry of each name, and returns how many entries are left. */
-static size_t drop_repeats(struct td_lagging_changefeed *at, size_t count)
+/* Appends a copy of the changefeed, unless it is among the list's first known_count entries. Such
+ * an entry takes the changefeed's verdict, and the older of both checkpoints. */
+static void put(struct td_lagging_list *list, size_t known_count,
+		const struct td_lagging_changefeed *changefeed)
 {
-	size_t kept = 0;
+	struct td_lagging_changefeed *entry = NULL;
 
-	qsort(at, count, sizeof(*at), compare_name);
-	for (size_t i = 0; i < count; i++)
-		if (!kept || strcmp(at[kept - 1].name, at[i].name) != 0)
-			at[kept++] = at[i];
-	return kept;
+	for (size_t i = 0; i < known_count && !entry; i++)
+		if (strcmp(list->at[i].name, changefeed->name) == 0)
+			entry = &list->at[i];
+	if (!entry)
+		entry = td_lagging_list_add(list, changefeed->name, changefeed->checkpoint_tso,
+					    false);
+	if (changefeed->checkpoint_tso < entry->checkpoint_tso)
+		entry->checkpoint_tso = changefeed->checkpoint_tso;
+	entry->is_at_risk = changefeed->is_at_risk;
+	entry->is_undecided = changefeed->is_undecided;
 }
 
 static size_t larger(size_t a, size_t b)
@@ -72,24 +87,26 @@ static size_t larger(size_t a, size_t b)
 	return a > b ? a : b;
 }
 
+static void sort_and_cut(struct td_lagging_list *list)
+{
+	size_t count = list->count;
+
+	td_lagging_list_sort(list);
+	while (list->count > TD_LAGGING_MAX)
+		free(list->at[--list->count].name);
+	/* The omitted changefeeds have no names, and may be the same, so they are not added up. */
+	list->omitted = larger(list->omitted, count - list->count);
+}
+
 void td_lagging_list_merge(const struct td_lagging_list *a, const struct td_lagging_list *b,
 			   struct td_lagging_list *ret)
 {
-	/* These entries borrow their names. */
-	struct td_lagging_changefeed *both = td_alloc((a->count + b->count) * sizeof(*both));
-	size_t count = 0;
-
 	for (size_t i = 0; i < a->count; i++)
-		both[count++] = a->at[i];
+		put(ret, 0, &a->at[i]);
 	for (size_t i = 0; i < b->count; i++)
-		both[count++] = b->at[i];
-	count = drop_repeats(both, count);
-	qsort(both, count, sizeof(*both), compare_age);
-	for (size_t i = 0; i < count && i < TD_LAGGING_MAX; i++)
-		td_lagging_list_add(ret, both[i].name, both[i].checkpoint_tso, both[i].is_at_risk);
-	/* The omitted changefeeds have no names, and may be the same, so they are not added up. */
-	ret->omitted = larger(count - ret->count, larger(a->omitted, b->omitted));
-	free(both);
+		put(ret, a->count, &b->at[i]);
+	ret->omitted = larger(a->omitted, b->omitted);
+	sort_and_cut(ret);
 }
 
 uint64_t td_lagging_list_hash(const struct td_lagging_list *list)
@@ -99,6 +116,7 @@ uint64_t td_lagging_list_hash(const struct td_lagging_list *list)
 	for (size_t i = 0; i < list->count && i < TD_LAGGING_MAX; i++) {
 		hash = td_hash_add_text(hash, list->at[i].name);
 		hash = td_hash_add(hash, list->at[i].checkpoint_tso);
+		hash = td_hash_add(hash, rank_of(&list->at[i]));
 	}
 	return hash;
 }
@@ -119,11 +137,18 @@ static uint64_t oldest_tso(const struct td_lagging_changefeed *changefeed,
 void td_lagging_list_select_risks(const struct td_lagging_list *list,
 				  const struct td_lagging_list *stored, struct td_lagging_list *ret)
 {
-	for (size_t i = 0; i < list->count; i++)
-		if (list->at[i].is_at_risk)
-			td_lagging_list_add(ret, list->at[i].name, oldest_tso(&list->at[i], stored),
-					    true);
-	td_lagging_list_sort(ret);
+	size_t known_count = ret->count;
+
+	for (size_t i = 0; i < list->count; i++) {
+		struct td_lagging_changefeed risk = list->at[i];
+
+		if (!risk.is_at_risk)
+			continue;
+		risk.checkpoint_tso = oldest_tso(&risk, stored);
+		risk.is_undecided = false;
+		put(ret, known_count, &risk);
+	}
+	sort_and_cut(ret);
 }
 
 /* Returns false if the checkpoint does not fit. */
@@ -149,9 +174,9 @@ void td_lagging_list_describe_risks(const struct td_lagging_list *risks, const c
 	while (named < risks->count &&
 	       append_checkpoint(&text, named ? ", " : " ", &risks->at[named]))
 		named++;
-	if (named < risks->count)
+	if (named < risks->count + risks->omitted)
 		td_snprintf_utf8(more, sizeof(more), ", and %zu more that are no older",
-				 risks->count - named);
+				 risks->count + risks->omitted - named);
 	td_snprintf_utf8(into, TD_MESSAGE_MAX,
 			 "%s%s. Pause a changefeed that keeps lagging, before another pod stops. "
 			 "Before TiDB's garbage collection passes a checkpoint, see "

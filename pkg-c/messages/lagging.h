@@ -10,41 +10,50 @@
 /* A report, and the log, name at most this many changefeeds. */
 #define TD_LAGGING_MAX 100
 
+/* The message of a finished report begins with this text if a changefeed is at risk. */
+#define TD_ROWS_AT_RISK_NOTICE                                                                     \
+	"rows may be lost, so hold TiDB's garbage collection now "                                 \
+	"(docs/operations.md#ticdcrowsatrisk); "
+
 struct td_lagging_changefeed {
 	/* The changefeed, as "keyspace/name". */
 	char *name;
 	uint64_t checkpoint_tso;
-	/* True if the changefeed also stands still, or has unfinished moves. */
+	/* True if TiCDC may lose rows of the changefeed, by the rule of health/lag_record.h. */
 	bool is_at_risk;
+	/* True if the report has no verdict. A drain's own list sets it for a risk that counts only
+	 * if it lasts until the pod stops. */
+	bool is_undecided;
 };
 
 /* The struct starts zeroed. */
 struct td_lagging_list {
 	struct td_lagging_changefeed *at;
 	size_t count;
-	/* The number of further changefeeds. Their checkpoints are no older than those in `at`. */
+	/* The number of further changefeeds, which would be sorted after those in `at`. */
 	size_t omitted;
 };
 
 void td_lagging_list_done(struct td_lagging_list *list);
 
-/* Appends a changefeed, and copies its name. */
-void td_lagging_list_add(struct td_lagging_list *list, const char *name, uint64_t checkpoint_tso,
-			 bool is_at_risk);
+/* Appends a changefeed, and copies its name. Returns the new entry. */
+struct td_lagging_changefeed *td_lagging_list_add(struct td_lagging_list *list, const char *name,
+						  uint64_t checkpoint_tso, bool is_at_risk);
 
-/* Puts the oldest checkpoint first. */
+/* Puts the changefeeds at risk first, and then the undecided. Each group begins with its oldest
+ * checkpoint. */
 void td_lagging_list_sort(struct td_lagging_list *list);
 
-/* Fills *ret, a zeroed list, with the TD_LAGGING_MAX oldest checkpoints of both lists, sorted. A
- * changefeed that is in both keeps its older checkpoint. */
+/* Fills *ret, a zeroed list, with the first TD_LAGGING_MAX entries of both lists, sorted. A
+ * changefeed that is in both keeps its older checkpoint, and gets the verdict of `b`. */
 void td_lagging_list_merge(const struct td_lagging_list *a, const struct td_lagging_list *b,
 			   struct td_lagging_list *ret);
 
 /* Returns a hash of all that a report shows of a sorted list, or 0 if the list is empty. */
 uint64_t td_lagging_list_hash(const struct td_lagging_list *list);
 
-/* Fills *ret, a zeroed list, with the changefeeds of `list` that are at risk, sorted. Each gets its
- * checkpoint from `stored` if that is older. */
+/* Adds the changefeeds of `list` that are at risk to the sorted list *ret, as decided. Each gets
+ * its checkpoint from `stored` if that is older. */
 void td_lagging_list_select_risks(const struct td_lagging_list *list,
 				  const struct td_lagging_list *stored,
 				  struct td_lagging_list *ret);

@@ -420,6 +420,8 @@ static void perform(struct td_request_gc *gc, const struct td_kube_object *objec
 		.selector = gc->context->config->pod_selector,
 		.status = &action->status,
 		.is_finished = true,
+		.warns_of_rows = td_lagging_summary_warns(&drain->lagging,
+							  action->status.phase == TD_PHASE_DRAINED),
 		.finished_wall_ms = action->finished_wall_ms,
 		.now_ms = td_loop_now_ms(gc->context->loop),
 		.wall_ms = td_loop_wall_ms(gc->context->loop)};

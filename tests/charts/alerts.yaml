@@ -246,6 +246,31 @@ tests:
       - {alertname: TicdcDrainControllerMissing, eval_time: 24h, exp_alerts: *missing}
       - {alertname: TicdcDrainControllerMissing, eval_time: 24h10m}
 
+  - name: rows are at risk at minutes 10 and 80, and no daemon runs from minute 13 to 30; elsewhere the report is a day old
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_drain_last_rows_at_risk_timestamp_seconds{namespace="db", job="sidecars", pod="ticdc-0"}', values: _x11 600 600 stale}
+      - {series: 'ticdc_drain_last_rows_at_risk_timestamp_seconds{namespace="db", job="controller", pod="preflight"}', values: _x30 600+0x50 4800+0x70}
+      - {series: 'ticdc_drain_last_rows_at_risk_timestamp_seconds{namespace="old", pod="ticdc-0"}', values: -86400+0x150}
+    alert_rule_test:
+      - {alertname: TicdcRowsAtRisk, eval_time: 10m}
+      - alertname: TicdcRowsAtRisk
+        eval_time: 11m
+        exp_alerts: &rows_at_risk
+          - exp_labels: {namespace: db, severity: critical}
+            exp_annotations:
+              runbook: docs/operations.md#ticdcrowsatrisk
+              summary: "A TiCDC pod has stopped in a way that may have lost rows. Hold TiDB's garbage collection now. Labels: namespace=db"
+              description: >-
+                First hold TiDB's garbage collection, which by default leaves 10 minutes for a repair: SET GLOBAL tidb_gc_life_time = '24h', unless it is longer.
+                This alert ends after an hour, with or without a repair.
+                To see the changefeeds and their checkpoints: kubectl ticdc-drain explain -n db
+      - {alertname: TicdcRowsAtRisk, eval_time: 25m, exp_alerts: *rows_at_risk}
+      - {alertname: TicdcRowsAtRisk, eval_time: 69m, exp_alerts: *rows_at_risk}
+      - {alertname: TicdcRowsAtRisk, eval_time: 70m}
+      - {alertname: TicdcRowsAtRisk, eval_time: 81m, exp_alerts: *rows_at_risk}
+      - {alertname: TicdcRowsAtRisk, eval_time: 140m}
+
   - name: a resume is due at minute 10 and succeeds at minute 21, while a sidecar disappears; elsewhere it takes 299 s
     interval: 1m
     input_series:

@@ -17,6 +17,7 @@ DRAINS_OFF = ("--max-drain-seconds", "0")
 # With the drains off, a hook that has taken longer than this has waited for something.
 AT_ONCE_S = 3
 SLOW_EVENT_MS = 1500
+RISK_SAMPLE = "\nticdc_drain_last_rows_at_risk_timestamp_seconds "
 
 
 def hang_in(sick):
@@ -46,7 +47,10 @@ def assert_is_reported(stop, entry):
     assert_is_warned_of(stop, entry)
     wait_for("the report has the list", lambda: stop.status().get("laggingChangefeeds"), 10)
     report = final_report(stop)
-    assert report["laggingChangefeeds"] == [entry] and "laggingChangefeedsOmitted" not in report, report
+    assert report["laggingChangefeeds"] == [{**entry, "atRisk": True}], report
+    assert "laggingChangefeedsOmitted" not in report and "garbage collection" in report["message"], report
+    for pod in set(stop.cluster.pods) - {stop.pod}:
+        wait_for("the metric shows the risk", lambda pod=pod: RISK_SAMPLE in stop.cluster.ask_sidecar(pod, "/metrics"), 10)
 
 
 def status_writes(cluster):

@@ -88,6 +88,8 @@ static void assert_fits(const json_t *kind, json_t *value, const char *name)
 	} else if (strcmp(type, "array") == 0) {
 		json_array_foreach (value, i, below)
 			assert_fits(td_json_get_path(kind, "items"), below, name);
+	} else if (strcmp(type, "boolean") == 0) {
+		assert_true(json_is_boolean(value));
 	} else {
 		assert_true(strcmp(type, "integer") == 0 ? json_is_integer(value) : json_is_string(value));
 	}

@@ -359,7 +359,9 @@ static void a_report_names_the_pod_that_must_stop_first_until_its_drain_ends(voi
 	stop(&test);
 }
 
-#define LAGGING(name, tso) "{'changefeed':'default/" name "','checkpointTs':'" tso "'}"
+#define ENTRY(name, tso, more) "{'changefeed':'default/" name "','checkpointTs':'" tso "'" more "}"
+#define LAGGING(name, tso) ENTRY(name, tso, ",'atRisk':false")
+#define AT_RISK(name, tso) ENTRY(name, tso, ",'atRisk':true")
 
 static void assert_lagging(const struct test *test, const char *expected)
 {
@@ -408,8 +410,62 @@ static void checkpoints_that_come_after_the_final_status_are_written_at_once(voi
 	test.update.lagging = &lagging;
 	reconcile(&test);
 	assert_written(&test, 100, "Undrained off, over; mark Undrained; ");
-	assert_lagging(&test, "[" LAGGING("orders", "10") "]");
+	assert_lagging(&test, "[" AT_RISK("orders", "10") "]");
 	assert_written(&test, 5000, "");
+	td_lagging_list_done(&lagging);
+	stop(&test);
+}
+
+static void assert_warns_of_rows(const struct test *test)
+{
+	assert_string_equal(td_json_get_string(json_object_get(test->cluster.drains, NAME), "status.message"),
+			    TD_ROWS_AT_RISK_NOTICE "done");
+}
+
+static void a_new_writer_keeps_the_risks_of_its_predecessor(void **state)
+{
+	(void)state;
+	for (int has_seen_it = 0; has_seen_it <= 1; has_seen_it++) {
+		struct td_lagging_list lagging = {0};
+		struct test test;
+
+		start(&test, OBJECT("d", "'phase':'Draining','laggingChangefeeds':[" AT_RISK("orders", "10") "]"), NULL);
+		if (has_seen_it)
+			td_lagging_list_add(&lagging, "default/orders", 40, false);
+		test.summary = (struct td_drain_status){.phase = TD_PHASE_DRAINED, .reason = "R", .message = "done"};
+		test.update = (struct td_status_update){.status = &test.summary, .lagging = &lagging, .finality = TD_FINAL};
+		reconcile(&test);
+		(void)requests_in(&test, 5000);
+		assert_lagging(&test, "[" AT_RISK("orders", "10") "]");
+		assert_warns_of_rows(&test);
+		td_lagging_list_done(&lagging);
+		stop(&test);
+	}
+}
+
+static void a_writer_can_change_its_verdict_until_the_pod_may_stop(void **state)
+{
+	struct td_lagging_list lagging = {0};
+	struct test test;
+
+	(void)state;
+	start(&test, "", NULL);
+	td_lagging_list_add(&lagging, "default/orders", 10, true);
+	td_lagging_list_add(&lagging, "default/users", 20, true)->is_undecided = true;
+	test.summary = (struct td_drain_status){.phase = TD_PHASE_DRAINING, .reason = "R", .message = "done"};
+	test.update = (struct td_status_update){.status = &test.summary, .lagging = &lagging};
+	reconcile(&test);
+	(void)requests_in(&test, 5000);
+	assert_lagging(&test, "[" AT_RISK("orders", "10") "," ENTRY("users", "20", "") "]");
+
+	lagging.at[0].is_at_risk = false;
+	td_status_writer_keep_risks(test.writer, &lagging);
+	lagging.at[1].is_at_risk = false;
+	test.update.finality = TD_FINAL;
+	reconcile(&test);
+	(void)requests_in(&test, 5000);
+	assert_lagging(&test, "[" AT_RISK("users", "20") "," LAGGING("orders", "10") "]");
+	assert_warns_of_rows(&test);
 	td_lagging_list_done(&lagging);
 	stop(&test);
 }
@@ -436,6 +492,8 @@ int main(void)
 		cmocka_unit_test(a_report_names_the_pod_that_must_stop_first_until_its_drain_ends),
 		cmocka_unit_test(a_new_writer_keeps_the_older_checkpoints_of_its_predecessor),
 		cmocka_unit_test(checkpoints_that_come_after_the_final_status_are_written_at_once),
+		cmocka_unit_test(a_new_writer_keeps_the_risks_of_its_predecessor),
+		cmocka_unit_test(a_writer_can_change_its_verdict_until_the_pod_may_stop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

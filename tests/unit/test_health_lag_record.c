@@ -33,6 +33,7 @@ static void begin(int64_t lag_ms)
 	test.listed_ms = START_MS - lag_ms;
 	test.own_ms = test.listed_ms;
 	test.has_tables = true;
+	td_lag_record_expire(&test.record, START_MS, START_MS, false);
 }
 
 static void read_metrics(void)
@@ -73,6 +74,24 @@ static void observe(int64_t step_ms)
 	test.now_ms += 1000;
 	test.listed_ms += step_ms;
 	test.own_ms += step_ms;
+}
+
+static void stand_still(int seconds)
+{
+	for (int i = 0; i < seconds; i++)
+		observe(0);
+}
+
+static void begin_drain(void)
+{
+	test.liveness = TD_DRAINING;
+	td_lag_record_begin_drain(&test.record);
+}
+
+static void finish_drain(void)
+{
+	test.has_tables = false;
+	observe(0);
 }
 
 static void expect(uint64_t tso, bool is_at_risk)
@@ -175,7 +194,22 @@ static void only_a_pause_before_the_drain_clears_a_changefeed(void **state)
 
 	begin(90000);
 	observe(0);
+	begin_drain();
 	test.is_paused = true;
+	observe(0);
+	expect(TSO(START_MS - 90000) + LOGICAL, true);
+	finish_drain();
+	expect(TSO(START_MS - 90000) + LOGICAL, true);
+
+	/* The automatic pause follows the first list, and the hung tables stay in the metrics. */
+	begin(90000);
+	observe(0);
+	test.is_paused = true;
+	observe(0);
+	begin_drain();
+	stand_still(20);
+	expect(TSO(START_MS - 90000) + LOGICAL, false);
+	test.is_paused = false;
 	observe(0);
 	expect(TSO(START_MS - 90000) + LOGICAL, true);
 }
@@ -198,7 +232,7 @@ static void a_deletion_keeps_only_what_has_lagged_in_a_drain_that_has_begun(void
 		begin(90000);
 		observe(89000);
 		test.has_tables = false;
-		td_lag_record_expire(&test.record, test.now_ms, is_draining);
+		td_lag_record_expire(&test.record, test.now_ms, test.now_ms, is_draining);
 		observe(0);
 		if (is_draining)
 			expect(TSO(START_MS - 90000) + LOGICAL, false);
@@ -212,9 +246,10 @@ static void a_deletion_reads_a_changefeed_again_that_has_left_without_a_lag(void
 	(void)state;
 	begin(1000);
 	observe(5000);
+	begin_drain();
 	test.has_tables = false;
 	test.now_ms += 60000;
-	td_lag_record_expire(&test.record, test.now_ms, true);
+	td_lag_record_expire(&test.record, test.now_ms, test.now_ms, true);
 	observe(0);
 	expect(TSO(START_MS + 4000) + LOGICAL, false);
 }
@@ -242,6 +277,74 @@ static void a_stalled_changefeed_stays_at_risk_when_its_checkpoint_jumps(void **
 	expect(TSO(START_MS - 90000) + LOGICAL, true);
 }
 
+static void a_standstill_that_begins_in_the_drain_counts_only_until_the_tables_have_left(void **state)
+{
+	static const int64_t steady_lags_ms[] = {2000, 9000, 20000, 3600000};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(steady_lags_ms) / sizeof(steady_lags_ms[0]); i++) {
+		begin(steady_lags_ms[i]);
+		observe(1000);
+		begin_drain();
+		stand_still(15);
+		expect(TSO(START_MS - steady_lags_ms[i]) + LOGICAL, true);
+		assert_true(test.lagging.at[0].is_undecided);
+		finish_drain();
+		expect(TSO(START_MS - steady_lags_ms[i]) + LOGICAL, false);
+	}
+}
+
+static void a_young_hang_that_lags_while_the_pod_waits_outlasts_the_drain(void **state)
+{
+	(void)state;
+	begin(2000);
+	stand_still(10);
+	begin_drain();
+	finish_drain();
+	expect(TSO(START_MS - 2000) + LOGICAL, true);
+	assert_false(test.lagging.at[0].is_undecided);
+}
+
+static void one_jump_does_not_clear_a_hang_but_further_progress_does(void **state)
+{
+	(void)state;
+	for (int advances = 0; advances <= 1; advances++) {
+		begin(40000);
+		observe(39000);
+		begin_drain();
+		observe(advances ? 1000 : 0);
+		stand_still(15);
+		finish_drain();
+		expect(TSO(START_MS - 40000) + LOGICAL, !advances);
+	}
+}
+
+static void a_process_that_joins_a_drain_counts_a_lag_from_its_request(void **state)
+{
+	(void)state;
+	for (int64_t lag_ms = 2000; lag_ms <= 12000; lag_ms += 10000) {
+		begin(lag_ms);
+		test.now_ms += 30000;
+		begin_drain();
+		observe(0);
+		finish_drain();
+		expect(TSO(START_MS - lag_ms) + LOGICAL, lag_ms > 10000);
+	}
+}
+
+static void a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused(void **state)
+{
+	(void)state;
+	begin(1000);
+	observe(0);
+	begin_drain();
+	stand_still(15);
+	td_lag_record_expire(&test.record, test.now_ms, test.now_ms, true);
+	observe(0);
+	finish_drain();
+	expect(TSO(START_MS - 1000) + LOGICAL, false);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -256,6 +359,11 @@ int main(void)
 		cmocka_unit_test(a_deletion_reads_a_changefeed_again_that_has_left_without_a_lag),
 		cmocka_unit_test(a_single_list_shows_no_standstill_of_a_changefeed_that_has_left),
 		cmocka_unit_test(a_stalled_changefeed_stays_at_risk_when_its_checkpoint_jumps),
+		cmocka_unit_test(a_standstill_that_begins_in_the_drain_counts_only_until_the_tables_have_left),
+		cmocka_unit_test(a_young_hang_that_lags_while_the_pod_waits_outlasts_the_drain),
+		cmocka_unit_test(one_jump_does_not_clear_a_hang_but_further_progress_does),
+		cmocka_unit_test(a_process_that_joins_a_drain_counts_a_lag_from_its_request),
+		cmocka_unit_test(a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -95,6 +95,25 @@ static void a_long_warning_keeps_the_oldest_checkpoint_and_its_advice(void **sta
 	td_lagging_list_done(&list);
 }
 
+static void a_cut_keeps_a_changefeed_at_risk_before_older_ones(void **state)
+{
+	struct td_lagging_list stored = {0};
+	struct td_lagging_list read = {0};
+	struct td_lagging_list merged = {0};
+
+	(void)state;
+	add_many(&read, "feed", 300);
+	for (size_t i = 0; i < read.count; i++)
+		read.at[i].is_at_risk = i == 299;
+	read.at[200].is_undecided = true;
+	td_lagging_list_merge(&stored, &read, &merged);
+	assert_string_equal(merged.at[0].name, "default/feed-299");
+	assert_string_equal(merged.at[1].name, "default/feed-200");
+	assert_string_equal(merged.at[2].name, "default/feed-0");
+	td_lagging_list_done(&read);
+	td_lagging_list_done(&merged);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -102,6 +121,7 @@ int main(void)
 		cmocka_unit_test(a_cut_drops_the_newest_checkpoints_and_counts_them_once),
 		cmocka_unit_test(the_warning_names_only_changefeeds_at_risk_with_their_oldest_checkpoints),
 		cmocka_unit_test(a_long_warning_keeps_the_oldest_checkpoint_and_its_advice),
+		cmocka_unit_test(a_cut_keeps_a_changefeed_at_risk_before_older_ones),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,4 +19,4 @@ scrape_configs:
       # The controller of each release is a job of its own, so that an alert can miss one of several.
       - {source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance], target_label: job, replacement: $1-preflight}
     metric_relabel_configs: # the other metrics describe sidecars, and would show the controller as a sidecar
-      - {action: keep, source_labels: [__name__], regex: ticdc_drain_protection_lost|ticdc_drain_sidecar_lost}
+      - {action: keep, source_labels: [__name__], regex: ticdc_drain_protection_lost|ticdc_drain_sidecar_lost|ticdc_drain_resume_overdue_seconds|ticdc_drain_last_rows_at_risk_timestamp_seconds}

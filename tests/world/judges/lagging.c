@@ -2,7 +2,10 @@
  * a changefeed aboard lags by over 10 s, its report has that changefeed.
  *
  * The checkpoint in the report is no later than the true one at the moment at which the sidecar must have read it. A
- * replay from a later checkpoint could skip lost rows. */
+ * replay from a later checkpoint could skip lost rows.
+ *
+ * A changefeed that hangs when the pod is released is marked as at risk, if the pod still has its work, or if it hung
+ * before the drain was wanted. A changefeed that had caught up until a drain began is not, if that drain finishes. */
 #include "../changefeeds.h"
 #include "truth.h"
 
@@ -12,10 +15,16 @@
 #define TSO_LOGICAL_BITS 18
 
 static struct lagging_feed {
-	int64_t unseen_ms;     /* the last moment at which it was not aboard, had caught up, or could not be seen */
-	bool is_owed;	       /* the pod's report must have it */
-	int64_t checkpoint_ms; /* when it became owed */
+	int64_t unseen_ms;	    /* the last moment at which it was not aboard, had caught up, or could not be seen */
+	bool is_owed;		    /* the pod's report must have it */
+	int64_t checkpoint_ms;	    /* when it became owed */
+	int64_t hidden_ms;	    /* the last moment at which it did not run, or could not be seen */
+	bool may_have_lagged_first; /* between the wish for a drain and its beginning */
+	bool must_be_marked;
 } lagging_feeds[PODS_MAX][FEEDS];
+
+/* For each pod, 1 plus the capture whose drain has begun, or 0. */
+static int drained_captures[PODS_MAX];
 
 static bool can_see_checkpoints(const struct pod *pod)
 {
@@ -57,10 +66,42 @@ static void observe(const struct pod *pod, int feed)
 	}
 }
 
+static bool hangs_at_risk(const struct pod *pod, int feed, const struct lagging_feed *lagging)
+{
+	int64_t wanted_for_ms = sim_now_ms() - truth_of(pod)->wanted_ms;
+	int64_t seen_since_ms = later(lagging->hidden_ms, pod->deleted_ms);
+
+	if (!lagging->is_owed || is_recent(seen_since_ms, READ_MS))
+		return false;
+	if (has_stood_still(feed, wanted_for_ms + CLEAR_LAG_MS, wanted_for_ms + READ_MS))
+		return true;
+	return !is_recent(lagging->unseen_ms, READ_MS) && has_stood_still(feed, STALLED_MS, STALLED_MS);
+}
+
+static void observe_risk(const struct pod *pod, int feed)
+{
+	struct lagging_feed *lagging = &lagging_feeds[pod - world.pods][feed];
+	const struct truth *truth = truth_of(pod);
+	bool is_visible = !is_paused(feed) && is_listed_as_running(feed) && can_see_checkpoints(pod);
+	bool may_lag = !is_recent(world.checkpoint_ms[feed], STILL_MS - SECOND);
+	bool was_released = truth->released_ms >= pod->deleted_ms && truth->released_ms < sim_now_ms();
+
+	note_if(!is_visible, &lagging->hidden_ms);
+	if (truth->wanted_ms == NEVER || was_released)
+		return;
+	if (may_lag && drained_captures[pod - world.pods] != pod->capture + 1)
+		lagging->may_have_lagged_first = true;
+	lagging->must_be_marked = hangs_at_risk(pod, feed, lagging);
+}
+
 void lagging_observe(const struct pod *pod)
 {
-	for (int feed = 0; feed < FEEDS && world.ticdc.arch != CLASSIC; feed++)
+	for (int feed = 0; feed < FEEDS && world.ticdc.arch != CLASSIC; feed++) {
 		observe(pod, feed);
+		observe_risk(pod, feed);
+	}
+	if (world.ticdc.target == pod->capture && !is_recent(world.ticdc.target_ms, SECOND))
+		drained_captures[pod - world.pods] = pod->capture + 1;
 }
 
 static void judge_entry(const struct pod *pod, int feed, const json_t *entry)
@@ -79,6 +120,24 @@ static void judge_entry(const struct pod *pod, int feed, const json_t *entry)
 		sim_count("report: it had the checkpoint of a lagging changefeed");
 }
 
+static void judge_verdict(const struct pod *pod, int feed, const json_t *entry)
+{
+	const struct lagging_feed *lagging = &lagging_feeds[pod - world.pods][feed];
+	bool is_marked = json_is_true(node_at(entry, "atRisk"));
+	bool is_healthy_drain = truth_of(pod)->ending.was_proven && !lagging->may_have_lagged_first;
+
+	if (lagging->must_be_marked && !is_marked)
+		sim_fail("rows: %s stopped while %s hung, and its report does not mark it", pod->name,
+			 changefeed_names[feed]);
+	else if (is_healthy_drain && is_marked)
+		sim_object("rows: the report of %s marks %s, which lagged only in a drain that finished", pod->name,
+			   changefeed_names[feed]);
+	else if (lagging->must_be_marked)
+		sim_count("report: it marked a hung changefeed as at risk");
+	else if (is_healthy_drain)
+		sim_count("report: it did not mark a lag that began in a finished drain");
+}
+
 void judge_lagging_changefeeds(const struct pod *pod, const json_t *status)
 {
 	const json_t *list = node_at(status, "laggingChangefeeds");
@@ -88,7 +147,12 @@ void judge_lagging_changefeeds(const struct pod *pod, const json_t *status)
 	/* What a daemon has read and not written ends with that daemon. */
 	if (world.traits.has_old_crd || pod->last_daemon->started_ms > pod->deleted_ms)
 		return;
-	for (int feed = 0; feed < FEEDS; feed++)
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const json_t *entry = item_with(list, "changefeed", changefeed_names[feed]);
+
 		if (lagging_feeds[pod - world.pods][feed].is_owed)
-			judge_entry(pod, feed, item_with(list, "changefeed", changefeed_names[feed]));
+			judge_entry(pod, feed, entry);
+		if (entry)
+			judge_verdict(pod, feed, entry);
+	}
 }
