@@ -48,7 +48,7 @@ def sink_unreachable(cluster, changefeed):
 def accepted(cluster, *kinds):
     """Returns the (kind, changefeed) of the pauses, the resumes and these other events in TiCDC, oldest first."""
     return [(event["event"], event.get("changefeed")) for event in cluster.judge()["timeline"]
-            if event["event"] in ("pause", "resume", *kinds)]
+            if event["event"] in ("pause", "resume", "replay", *kinds)]
 
 
 def pauses_of(stop):

@@ -70,7 +70,8 @@ class Healthy(unittest.TestCase):
         sim = Sim()
         self.assertEqual(sim.post("resume"), REFUSED)
         self.assertEqual(sim.post("resume", body="{"), (400, "CDC:ErrAPIInvalidParam"))
-        self.assertEqual(sim.post("resume", body='{"overwrite_checkpoint_ts":5}'), (501, ""))
+        self.assertEqual(sim.post("pause"), 200)
+        self.assertEqual(sim.post("resume", body='{"overwrite_checkpoint_ts":5}'), (400, "CDC:ErrStartTsBeforeGC"))
         for action in ("pause", "resume"):
             self.assertEqual(sim.post(action, "unknown"), (400, "CDC:ErrChangeFeedNotExists"))
 

@@ -1,11 +1,11 @@
-"""The endpoints that create and remove a changefeed in all families, and the pause of family C.
+"""The endpoints that create and remove a changefeed in all families, and the pause and the resume of family C.
 
 A changefeed gets the tables of Cluster.schema that its filter names. Wildcards and sinks are not simulated.
 """
 
 import json
 
-from . import endpoints
+from . import endpoints, pauses
 from .errors import ApiError
 
 
@@ -30,8 +30,22 @@ def create(cluster, capture, request):
 
 def pause_classic(cluster, capture, request, changefeed_id):
     """See claim_a_paused_changefeed_holds_no_table."""
+    endpoints.authenticate(cluster, capture, request)
     with cluster.lock:
         cluster.pause(endpoints.find_changefeed(cluster, request, changefeed_id))
+    return endpoints.answer({})
+
+
+def resume_classic(cluster, capture, request, changefeed_id):
+    """The owner resumes in a later tick, and ignores a running changefeed (handleAdminJob in feed_state_manager.go)."""
+    endpoints.authenticate(cluster, capture, request)
+    start_tso = endpoints.overwritten_checkpoint(request.body)
+    with cluster.lock:
+        changefeed = endpoints.find_changefeed(cluster, request, changefeed_id)
+        pauses.check_start(cluster, changefeed, start_tso)
+        if not changefeed.running():
+            pauses.note_resume(cluster, changefeed, start_tso)
+            cluster.resume(changefeed)
     return endpoints.answer({})
 
 
@@ -51,4 +65,8 @@ ROUTES = [
     ("POST", "/api/v2/changefeeds", "owner", create),
     ("DELETE", "/api/v2/changefeeds/:id", "owner", remove),
 ]
-CLASSIC_ROUTES = [*ROUTES, ("POST", "/api/v2/changefeeds/:id/pause", "owner", pause_classic)]
+CLASSIC_ROUTES = [
+    *ROUTES,
+    ("POST", "/api/v2/changefeeds/:id/pause", "owner", pause_classic),
+    ("POST", "/api/v2/changefeeds/:id/resume", "owner", resume_classic),
+]

@@ -136,22 +136,20 @@ def pause(cluster, capture, request, changefeed_id):
 
 def resume(cluster, capture, request, changefeed_id):
     authenticate(cluster, capture, request)
-    _check_resume_body(request.body)
+    start_tso = overwritten_checkpoint(request.body)
     with cluster.lock:
         _initialized(capture)
         found = find_changefeed(cluster, request, changefeed_id)
-        pauses.resume(cluster, found)
+        pauses.resume(cluster, found, start_tso)
         return Response(action="reset") if found.pause.is_cut_off else answer({})
 
 
-def _check_resume_body(body):
-    """Unlike TiCDC, the simulator refuses to overwrite a checkpoint, so that a test of such a client fails."""
+def overwritten_checkpoint(body):
+    """Returns the TSO from which a resume is to start, or 0 for the changefeed's own checkpoint."""
     try:
-        overwrites = json.loads(body or "{}").get("overwrite_checkpoint_ts")
+        return json.loads(body or "{}").get("overwrite_checkpoint_ts", 0)
     except (ValueError, AttributeError):
         raise ApiError("CDC:ErrAPIInvalidParam", "invalid api parameter: cannot bind the body") from None
-    if overwrites:
-        raise ApiError("", "ticdc-sim does not simulate overwrite_checkpoint_ts", 501)
 
 
 def resign(cluster, capture, request):

@@ -7,7 +7,7 @@ ticdc_event_service_dispatcher_count drifts negative, because triggers are decre
 from collections import Counter
 from decimal import Decimal
 
-from . import closing, own_checkpoints, pauses
+from . import closing, own_checkpoints, pauses, stalls
 
 _OLD_NAMES = {
     "ticdc_dispatchermanager_table_dispatcher_count": "ticdc_dispatchermanager_table_event_dispatcher_count",
@@ -144,6 +144,20 @@ def _classic(cluster, capture):
     namespaces = {cf.id: cf.keyspace for cf in cluster.changefeeds.values()}
     yield ("ticdc_processor_num_of_tables", "gauge", "number of synchronized table of processor",
            [("", labels(cf, namespaces.get(cf, "default")), count) for (cf, _), count in sorted(tables.items())])
+    if capture.coordinator:
+        yield ("ticdc_scheduler_slow_table_id", "gauge", "The table ID of the slowest table",
+               [("", labels(cf, namespaces.get(cf, "default")), table) for cf, table in _slowest_tables(cluster).items()])
+
+
+def _slowest_tables(cluster):
+    """Returns a hung table of each changefeed, or else any table. TiCDC updates this only every 10 s (CollectMetrics)."""
+    slowest = {}
+    for capture in cluster.captures:
+        hung = stalls.hung_in(cluster, capture)
+        for name, table, *_ in capture.dispatchers:
+            if name in hung or name not in slowest:
+                slowest[name] = table
+    return slowest
 
 
 def _broker(cluster, capture):

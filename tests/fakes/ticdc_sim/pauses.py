@@ -18,7 +18,7 @@ coordinator/controller.go. Each fault applies to the changefeeds that it names:
 - table_does_not_start: after the resume the state is normal, but the checkpoint stands still until the next pause.
 
 The faults were seen on release-8.5. They are no claims of tests/contract, which has only healthy clusters.
-Not simulated: an overwritten checkpoint, that six unfinished pauses keep other maintainers from starting, and that a
+Not simulated: the DDLs of a replay, that six unfinished pauses keep other maintainers from starting, and that a
 new coordinator reads a cut-off resume from etcd. The table that does not start is still counted as a dispatcher.
 """
 
@@ -29,6 +29,7 @@ from . import errors, stalls
 LOST_CHECKPOINT_TSO = 1
 _SETTLE_MS = 3000
 _HUNG_COMMIT_MS = 120000
+_GC_LIFE_MS = 600000
 _RESUMABLE = ("stopped", "failed", "finished")
 
 
@@ -128,14 +129,31 @@ def _check_resume(cluster, changefeed):
         raise errors.start_ts_before_gc(LOST_CHECKPOINT_TSO, (changefeed.checkpoint_ms << 18) - 1)
 
 
-def resume(cluster, changefeed):
+def check_start(cluster, changefeed, start_tso):
+    """Refuses an overwritten checkpoint that garbage collection has passed, in both architectures."""
+    safepoint_tso = (int(min(changefeed.checkpoint_ms, cluster.unix_ms() - _GC_LIFE_MS)) << 18) - 1
+    if 0 < start_tso <= safepoint_tso:
+        raise errors.start_ts_before_gc(start_tso, safepoint_tso)
+
+
+def note_resume(cluster, changefeed, start_tso):
+    """Overwrites the checkpoint if the resume asks for that. The judge then records a replay, and no resume."""
+    if not start_tso:
+        cluster.judge.event("resume", changefeed=changefeed.id)
+        return
+    cluster.judge.event("replay", changefeed=changefeed.id, start_tso=start_tso)
+    changefeed.checkpoint_ms = start_tso >> 18
+
+
+def resume(cluster, changefeed, start_tso=0):
     """Raises TiCDC's refusal, if there is one. claim_a_resume_starts_the_tables_again"""
     state = changefeed.pause
     _check_resume(cluster, changefeed)
+    check_start(cluster, changefeed, start_tso)
     state.is_cut_off = bool(_take_fault(cluster, "resume_is_cut_off", changefeed))
     if state.is_cut_off:
         return
-    cluster.judge.event("resume", changefeed=changefeed.id)
+    note_resume(cluster, changefeed, start_tso)
     if state.has_missed:
         state.has_missed = False
         state.stray_maintainer = cluster.maintainer_node(changefeed)
