@@ -38,7 +38,7 @@ static bool may_pause(const struct td_drain_pauses *pauses, const struct td_desi
 {
 	const struct td_context *context = pauses->context;
 
-	if (!context->config->pause_lagging_seconds.is_set || context->is_remote)
+	if (!td_config_lag_limit_ms(context->config) || context->is_remote)
 		return false;
 	return !desired->stops_at_once && now_ms(pauses) < desired->deadline_ms;
 }
@@ -47,7 +47,7 @@ static bool needs_pause(const struct td_drain_pauses *pauses,
 			const struct td_checkpoint *checkpoint)
 {
 	const struct td_strv *chosen = &pauses->termination.chosen;
-	int64_t limit_ms = pauses->context->config->pause_lagging_seconds.value * 1000;
+	int64_t limit_ms = td_config_lag_limit_ms(pauses->context->config);
 	int64_t lag_ms = pauses->listed->listed_wall_ms - checkpoint->value_wall_ms;
 	int64_t still_ms = td_checkpoint_unchanged_ms(pauses->listed, checkpoint);
 

@@ -17,6 +17,11 @@ void td_snprintf_utf8(char *into, size_t size, const char *format, ...)
 /* Returns text without the UTF-8 byte order mark that editors on Windows put at its start. */
 const char *td_skip_bom(const char *text);
 
+static inline const char *td_null_if_empty(const char *text)
+{
+	return text[0] ? text : NULL;
+}
+
 /* Parses a decimal integer from min to max. Returns false and leaves *ret unchanged if text
  * contains anything else, even a space. */
 bool td_parse_int64(const char *text, int64_t min, int64_t max, int64_t *ret);

@@ -2,6 +2,7 @@
  * two sidecars write at once, the API server accepts only the first. */
 #include "managed/lease.h"
 
+#include "api/lease.h"
 #include "base/date.h"
 #include "base/json.h"
 #include "base/memory.h"
@@ -14,8 +15,6 @@
 #define STATE_ANNOTATION "drain.ticdc.dev/state"
 #define REQUEST_TIMEOUT_MS 3000
 #define RENEW_MS (TD_LEASE_DURATION_MS / 3)
-
-static const struct td_kube_resource leases = {"coordination.k8s.io", "v1", "leases"};
 
 struct td_lease {
 	const struct td_context *context;
@@ -147,7 +146,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 static void start(struct td_lease *lease, enum td_kube_verb verb, json_t *body)
 {
 	const struct td_kube_request request = {.verb = verb,
-						.resource = &leases,
+						.resource = &td_leases,
 						.name = verb == TD_KUBE_CREATE ? NULL : lease->name,
 						.body = body,
 						.timeout_ms = REQUEST_TIMEOUT_MS};
@@ -203,8 +202,7 @@ struct td_lease *td_lease_new(const struct td_context *context, void (*changed)(
 	lease->userdata = userdata;
 	lease->view.read_ms = INT64_MIN;
 	lease->view.failing_ms = INT64_MAX;
-	(void)snprintf(lease->name, sizeof(lease->name), "ticdc-drain-%s",
-		       context->config->cluster);
+	td_lease_format_name(context->config, lease->name);
 	(void)snprintf(lease->identity, sizeof(lease->identity), "%s_%s", context->pod_name,
 		       context->pod_uid);
 	return lease;
