@@ -1,6 +1,8 @@
 /* The program ticdc-drain-sidecar. It reads the options, chooses the role (sidecar, controller or
- * webhook), and runs that role under the supervisor. */
+ * webhook), and runs that role under the supervisor. It is also the sidecar's hook, and has the
+ * commands for an incident. */
 #include "controller/role.h"
+#include "incident/commands.h"
 #include "sidecar/role.h"
 #include "webhook/server.h"
 
@@ -48,6 +50,8 @@ int main(int argc, char **argv)
 	(void)signal(SIGPIPE, SIG_IGN);
 	if (argc >= 2 && strcmp(argv[1], "wait") == 0)
 		return wait_at_gate(argc > 2 ? argv[2] : "8321");
+	if (argc >= 2 && td_is_command(argv[1]))
+		td_commands_run((const char *const *)argv + 1);
 	if (td_config_load(&config, argc, argv, &show_help, &show_version, &err) != TD_OK) {
 		(void)fprintf(stderr,
 			      "ticdc-drain-sidecar: %s\nThe program has not started. Correct its "
@@ -56,6 +60,7 @@ int main(int argc, char **argv)
 			      err.text);
 	} else if (show_help) {
 		td_config_print_help(stdout);
+		(void)printf("\n%s", td_commands_help);
 		status = 0;
 	} else if (show_version) {
 		puts("ticdc-drain-sidecar " TD_VERSION);

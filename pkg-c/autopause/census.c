@@ -15,23 +15,54 @@ void td_census_done(struct td_census *census)
 	for (size_t i = 0; i < census->count; i++) {
 		td_strv_done(&census->captures[i].maintainers);
 		td_strv_done(&census->captures[i].managers);
+		json_decref(census->captures[i].checkpoints);
 	}
 	free(census->captures);
 	census->captures = NULL;
 	census->count = 0;
 	census->silent_pod[0] = '\0';
 	census->joined_pods = 0;
+	census->is_classic = false;
+	json_decref(census->slowest_tables);
+	census->slowest_tables = NULL;
+}
+
+static json_t *new_checkpoints(const struct td_capture_load *load)
+{
+	json_t *checkpoints = json_object();
+
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++)
+		(void)json_object_set_new(checkpoints, load->changefeeds[TD_WORK_DISPATCHERS][i],
+					  json_integer(load->dispatchers[i].checkpoint_wall_ms));
+	return checkpoints;
+}
+
+static json_t *new_slowest_tables(const struct td_capture_load *load)
+{
+	json_t *tables = json_object();
+
+	for (size_t i = 0; i < load->slowest_table_count; i++)
+		(void)json_object_set_new(tables, load->slowest_tables[i].changefeed,
+					  json_integer(load->slowest_tables[i].id));
+	return tables;
 }
 
 static void on_load(const struct td_capture_load *load, void *userdata)
 {
 	struct td_census *census = userdata;
-	struct td_census_capture capture = {0};
+	struct td_census_capture capture = {.checkpoints = new_checkpoints(load)};
 
 	memcpy(capture.id, load->status.id, sizeof(capture.id));
 	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
 		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
-	td_strv_add(&capture.managers, load->manager_changefeeds, load->manager_count);
+	if (load->is_classic)
+		td_strv_add(&capture.managers, load->changefeeds[TD_WORK_DISPATCHERS],
+			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
+	else
+		td_strv_add(&capture.managers, load->manager_changefeeds, load->manager_count);
+	census->is_classic |= load->is_classic;
+	if (load->status.is_coordinator && !census->slowest_tables)
+		census->slowest_tables = new_slowest_tables(load);
 	census->captures = td_realloc(census->captures, (census->count + 1) * sizeof(capture));
 	census->captures[census->count++] = capture;
 }

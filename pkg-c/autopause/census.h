@@ -10,9 +10,12 @@ struct td_census_capture {
 	char id[TD_ID_MAX];
 	/* The capture's pod, or its address if no pod is known to have it. */
 	char pod[TD_ADDRESS_MAX];
-	/* The sorted names of the changefeeds with a maintainer, and with a dispatcher manager. */
+	/* The sorted names of the changefeeds with a maintainer, and with a dispatcher manager. In
+	 * the classic architecture, tables take the place of the manager. */
 	struct td_strv maintainers;
 	struct td_strv managers;
+	/* The wall time of the capture's own checkpoint, by the changefeed's name. */
+	json_t *checkpoints;
 };
 
 /* To initialize the struct, set the first three members, and zero the rest. */
@@ -36,6 +39,9 @@ struct td_census {
 	char silent_pod[TD_ADDRESS_MAX];
 	/* The number of this cluster's pods whose capture takes work. */
 	unsigned joined_pods;
+	bool is_classic;
+	/* In the classic architecture: the ID of the slowest table, by the changefeed's name. */
+	json_t *slowest_tables;
 };
 
 void td_census_start(struct td_census *census);

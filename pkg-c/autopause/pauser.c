@@ -370,10 +370,32 @@ static void begin_round(void *userdata)
 	continue_round(pauser);
 }
 
+static void cancel_requests(struct td_pauser *pauser)
+{
+	for (size_t i = 0; i < TD_PAUSES_MAX; i++)
+		pauser->calls[i].call = td_ticdc_cancel(pauser->calls[i].call);
+}
+
+/* True if a user has taken a pause over since the last save, so that the next would conflict. */
+static bool is_record_outdated(const struct td_pauser *pauser)
+{
+	const struct td_kube_object *report =
+		td_informer_get(pauser->context->drains, pauser->store.report);
+	struct td_pause_summary saved = {0};
+
+	td_pause_field_summarize(td_pause_field_get(pauser->store.object), &saved);
+	return report && td_drainrequest_of(report)->pause.open < saved.open;
+}
+
 void td_pauser_begin(struct td_pauser *pauser, const struct td_strv *changefeeds, int64_t until_ms)
 {
 	if (pauser->has_failed)
 		return;
+	if (is_record_outdated(pauser)) {
+		/* The requests of earlier batches refer to positions in the old record. */
+		cancel_requests(pauser);
+		pauser->is_loaded = false;
+	}
 	pauser->is_busy = true;
 	pauser->batch = (struct pause_batch){.began_ms = now_ms(pauser), .until_ms = until_ms};
 	td_strv_add(&pauser->batch.waiting, (const char *const *)changefeeds->at,
@@ -413,8 +435,7 @@ struct td_pauser *td_pauser_free(struct td_pauser *pauser)
 {
 	if (!pauser)
 		return NULL;
-	for (size_t i = 0; i < TD_PAUSES_MAX; i++)
-		td_ticdc_cancel(pauser->calls[i].call);
+	cancel_requests(pauser);
 	td_ticdc_cancel(pauser->read);
 	td_pause_store_done(&pauser->store);
 	td_strv_done(&pauser->batch.waiting);

@@ -93,6 +93,8 @@ enum td_error_cause {
 	TD_ERROR_CAUSE_CHANGEFEED_NOT_RUNNING,
 	/* TiCDC refused a resume, because it takes the changefeed for running. */
 	TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED,
+	/* TiCDC refused a resume, because TiDB no longer keeps the changes since the checkpoint. */
+	TD_ERROR_CAUSE_GARBAGE_COLLECTED,
 	TD_ERROR_CAUSE_COUNT
 };
 

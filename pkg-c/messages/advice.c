@@ -114,6 +114,9 @@ static const struct td_advice table[] = {
 	[TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED] = {
 		.fact = "TiCDC takes the changefeed for running",
 		.cure = "If its state is stopped, pause it again, and then resume it"},
+	[TD_ERROR_CAUSE_GARBAGE_COLLECTED] = {
+		.fact = "TiDB's garbage collection has passed the checkpoint",
+		.cure = "Copy the tables from the upstream instead"},
 };
 /* clang-format on */
 static_assert(sizeof(table) / sizeof(table[0]) == TD_ERROR_CAUSE_COUNT, "advice for every cause");

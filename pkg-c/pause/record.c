@@ -66,6 +66,7 @@ const char *td_pause_reason_name(enum td_pause_reason reason)
 		[TD_PAUSE_RUNNING] = "Running",
 		[TD_PAUSE_REMOVED] = "Removed",
 		[TD_PAUSE_FAILED] = "Failed",
+		[TD_PAUSE_TAKEN_OVER] = "TakenOver",
 		[TD_PAUSE_NO_ANSWER] = "NoAnswer",
 		[TD_PAUSE_CAPTURE_SILENT] = "CaptureSilent",
 		[TD_PAUSE_STILL_CLOSING] = "StillClosing",

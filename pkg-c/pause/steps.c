@@ -242,6 +242,9 @@ static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 		set_message(pause, "the changefeed has failed. Fix the error that TiCDC lists for "
 				   "it, and resume it yourself");
 		break;
+	case TD_PAUSE_TAKEN_OVER:
+		set_message(pause, "a user has taken the pause over, so it does not end by itself");
+		break;
 	case TD_PAUSE_NO_ANSWER:
 		set_message(pause,
 			    "TiCDC gives no usable response. Check that its pods run, and have a "
@@ -339,6 +342,20 @@ enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
 					      const struct td_pause_view *view)
 {
 	return take_step(steps_to_resume, pause, view);
+}
+
+bool td_pause_take_over(struct td_pause *pause, int64_t wall_ms)
+{
+	const struct td_pause_view view = {.wall_ms = wall_ms};
+	const struct step_facts facts = {pause, &view};
+
+	if (pause->state == TD_PAUSE_PAUSING && is_paused_within(facts, TD_PAUSE_WAIT_MS))
+		return false;
+	if (pause->state == TD_PAUSE_RESUMING && is_attempted_within(facts, TD_PAUSE_CLAIM_MS))
+		return false;
+	pause->state = TD_PAUSE_ENDED;
+	set_reason(pause, TD_PAUSE_TAKEN_OVER, &view);
+	return true;
 }
 
 static bool had_no_effect(const struct td_error *err)

@@ -52,6 +52,10 @@ enum td_pause_request td_pause_step_to_pause(struct td_pause *pause,
 enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
 					      const struct td_pause_view *view);
 
+/* Leaves an open pause to a user. Returns false, and changes nothing, while a daemon may be sending
+ * a request for it. */
+bool td_pause_take_over(struct td_pause *pause, int64_t wall_ms);
+
 /* Records the result of the request that a step has returned. */
 void td_pause_handle_response(struct td_pause *pause, enum td_pause_request request,
 			      const struct td_error *err, int64_t wall_ms);

@@ -4,6 +4,7 @@
 #include "ticdc/call.h"
 #include "ticdc/response.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define ROUTE(action) "/api/v2/changefeeds/$N" action "?keyspace=$K&namespace=$K"
@@ -23,7 +24,7 @@ static void deliver_info(struct td_ticdc_call *call, const struct td_error *err)
 	op->done(err->code == TD_OK ? &op->info : NULL, err, call->userdata);
 }
 
-static bool parse_state(const char *text, enum td_changefeed_state *ret)
+bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret)
 {
 	static const struct {
 		const char *text;
@@ -32,7 +33,7 @@ static bool parse_state(const char *text, enum td_changefeed_state *ret)
 		{"normal", TD_CHANGEFEED_RUNNING},  {"warning", TD_CHANGEFEED_RUNNING},
 		{"pending", TD_CHANGEFEED_RUNNING}, {"stopped", TD_CHANGEFEED_STOPPED},
 		{"failed", TD_CHANGEFEED_FAILED},   {"finished", TD_CHANGEFEED_GONE},
-		{"removed", TD_CHANGEFEED_GONE},
+		{"removed", TD_CHANGEFEED_GONE},    {"error", TD_CHANGEFEED_RUNNING},
 	};
 
 	for (size_t i = 0; text && i < sizeof(states) / sizeof(states[0]); i++) {
@@ -48,7 +49,7 @@ static bool parse_info(const json_t *root, const char *body, struct td_changefee
 {
 	const char *create_time = td_ticdc_text(root, "create_time");
 
-	if (!parse_state(td_ticdc_text(root, "state"), &ret->state))
+	if (!td_changefeed_parse_state(td_ticdc_text(root, "state"), &ret->state))
 		return false;
 	if (!create_time || !td_strlcpy_utf8(ret->create_time, TD_CREATE_TIME_MAX, create_time))
 		return false;
@@ -112,16 +113,19 @@ static void handle_post(struct td_ticdc_call *call, const struct td_http_respons
 	if (td_ticdc_response_has_error_code(response, response->status,
 					     "CDC:ErrChangefeedUpdateRefused"))
 		err->cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
+	if (td_ticdc_response_has_error_code(response, response->status, "CDC:ErrStartTsBeforeGC"))
+		err->cause = TD_ERROR_CAUSE_GARBAGE_COLLECTED;
 }
 
 static struct td_ticdc_call *post(struct td_ticdc_client *client,
 				  const struct td_ticdc_endpoint *endpoint, const char *path,
-				  const char *changefeed, td_ticdc_done_fn done, void *userdata)
+				  const char *body, const char *changefeed, td_ticdc_done_fn done,
+				  void *userdata)
 {
 	const struct td_ticdc_request request = {.method = "POST",
 						 .path = path,
 						 .changefeed = changefeed,
-						 .body = "{}",
+						 .body = body,
 						 .total_ms = TD_CHANGEFEED_REQUEST_MS};
 	struct post_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver_post, NULL, userdata);
@@ -135,7 +139,7 @@ struct td_ticdc_call *td_ticdc_post_pause(struct td_ticdc_client *client,
 					  const char *changefeed, td_ticdc_done_fn done,
 					  void *userdata)
 {
-	return post(client, endpoint, ROUTE("/pause"), changefeed, done, userdata);
+	return post(client, endpoint, ROUTE("/pause"), "{}", changefeed, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client,
@@ -143,5 +147,16 @@ struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client,
 					   const char *changefeed, td_ticdc_done_fn done,
 					   void *userdata)
 {
-	return post(client, endpoint, ROUTE("/resume"), changefeed, done, userdata);
+	return post(client, endpoint, ROUTE("/resume"), "{}", changefeed, done, userdata);
+}
+
+struct td_ticdc_call *td_ticdc_post_replay(struct td_ticdc_client *client,
+					   const struct td_ticdc_endpoint *endpoint,
+					   const char *changefeed, uint64_t from_tso,
+					   td_ticdc_done_fn done, void *userdata)
+{
+	char body[64];
+
+	td_snprintf_utf8(body, sizeof(body), "{\"overwrite_checkpoint_ts\":%" PRIu64 "}", from_tso);
+	return post(client, endpoint, ROUTE("/resume"), body, changefeed, done, userdata);
 }

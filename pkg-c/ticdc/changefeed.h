@@ -19,6 +19,9 @@ enum td_changefeed_state {
 	TD_CHANGEFEED_GONE,
 };
 
+/* Returns false, and leaves *ret unchanged, if the text is NULL or no state of TiCDC's. */
+bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret);
+
 struct td_changefeed_info {
 	enum td_changefeed_state state;
 	uint64_t checkpoint_tso;
@@ -47,5 +50,11 @@ struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client,
 					   const struct td_ticdc_endpoint *endpoint,
 					   const char *changefeed, td_ticdc_done_fn done,
 					   void *userdata);
+
+/* Resumes the changefeed from from_tso. TiCDC does not refuse a value that skips rows. */
+struct td_ticdc_call *td_ticdc_post_replay(struct td_ticdc_client *client,
+					   const struct td_ticdc_endpoint *endpoint,
+					   const char *changefeed, uint64_t from_tso,
+					   td_ticdc_done_fn done, void *userdata);
 
 #endif

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define KEYSPACE "default"
+#define LIST_PATH "/api/v2/changefeeds?keyspace=" KEYSPACE "&namespace=" KEYSPACE
 #define TSO_KEY "checkpoint_tso"
 #define NAMES_MAX ((size_t)4 * 1024 * 1024)
 
@@ -81,6 +82,12 @@ static bool is_worth_watching(const json_t *item)
 	       (is_meant_to_run(item) && td_ticdc_rounded_tso(item, TSO_KEY) > 0);
 }
 
+static bool is_any(const json_t *item)
+{
+	(void)item;
+	return true;
+}
+
 /* Returns NULL on success, or the reason why the JSON is no valid list of changefeeds. */
 static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *items,
 				     const char *text)
@@ -96,20 +103,23 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 		const char *id = td_ticdc_text(item, "id");
 		const char *state = td_ticdc_text(item, "state");
 		uint64_t tso = td_ticdc_exact_tso(item, TSO_KEY, &text);
+		struct td_changefeed *changefeed;
 
 		if (!id || !state)
 			return "the response has a changefeed without id or state";
 		op->has_paused |= strcmp(state, "stopped") == 0 || strcmp(state, "finished") == 0;
 		if (!op->is_wanted(item))
 			continue;
-		if (tso == 0)
+		if (tso == 0 && (op->is_wanted != is_any || is_running(item)))
 			return "the response has a changefeed without a valid checkpoint_tso";
 		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
 			return "the changefeeds' names are larger than the limit of 4 MiB";
-		op->changefeeds[op->count++] = (struct td_changefeed){
-			.checkpoint_wall_ms = (int64_t)(tso >> TD_TSO_LOGICAL_BITS),
-			.checkpoint_tso = tso,
-			.lacks_sink = !is_running(item)};
+		changefeed = &op->changefeeds[op->count++];
+		*changefeed = (struct td_changefeed){.checkpoint_wall_ms =
+							     (int64_t)(tso >> TD_TSO_LOGICAL_BITS),
+						     .checkpoint_tso = tso,
+						     .lacks_sink = !is_running(item)};
+		(void)td_strlcpy_utf8(changefeed->state, sizeof(changefeed->state), state);
 	}
 	name = td_buf_str(&op->names);
 	for (i = 0; i < op->count; i++, name += strlen(name) + 1)
@@ -138,6 +148,8 @@ static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 					td_ticdc_changefeeds_fn done, td_ticdc_check_fn checked,
 					void *userdata)
 {
+	const struct td_ticdc_request request = {
+		.method = "GET", .path = is_wanted == is_any ? LIST_PATH "&state=all" : LIST_PATH};
 	struct changefeeds_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
 
@@ -145,12 +157,7 @@ static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 	op->checked = checked;
 	op->is_wanted = is_wanted;
 	td_buf_init(&op->names, NAMES_MAX);
-	return td_ticdc_send(
-		&op->call,
-		&(struct td_ticdc_request){.method = "GET",
-					   .path = "/api/v2/changefeeds?keyspace=" KEYSPACE
-						   "&namespace=" KEYSPACE},
-		handle_list);
+	return td_ticdc_send(&op->call, &request, handle_list);
 }
 
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client,
@@ -172,6 +179,13 @@ struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						td_ticdc_changefeeds_fn done, void *userdata)
 {
 	return start_list(client, endpoint, is_meant_to_run, done, NULL, userdata);
+}
+
+struct td_ticdc_call *td_ticdc_list_all_changefeeds(struct td_ticdc_client *client,
+						    const struct td_ticdc_endpoint *endpoint,
+						    td_ticdc_changefeeds_fn done, void *userdata)
+{
+	return start_list(client, endpoint, is_any, done, NULL, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_check_paused(struct td_ticdc_client *client,

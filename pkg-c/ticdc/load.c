@@ -159,6 +159,9 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 	op->load.has_processors = op->metrics.seen[TD_SERIES_TABLES];
 	op->load.moves = (const void *)op->metrics.moves.data;
 	op->load.move_count = op->metrics.moves.len / sizeof(*op->load.moves);
+	op->load.slowest_tables = (const void *)op->metrics.slowest_tables.data;
+	op->load.slowest_table_count =
+		op->metrics.slowest_tables.len / sizeof(*op->load.slowest_tables);
 	sum_dispatchers(op);
 	add_checkpoints(op);
 	op->load.counts.paired = count_pairs(&op->load);

@@ -36,6 +36,8 @@ enum td_ticdc_series {
 	TD_SERIES_MANAGERS,
 	/* The number of unfinished operations of the maintainers, such as moves. */
 	TD_SERIES_OPERATORS,
+	/* The ID of each changefeed's slowest table, which a classic owner sets every 10 s. */
+	TD_SERIES_SLOWEST_TABLES,
 	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
 	TD_SERIES_OWNERSHIP,
 	/* The number of dispatchers (replication tasks) ever registered. TiCDC's new architecture
@@ -71,6 +73,8 @@ struct td_ticdc_metrics {
 	size_t manager_count;
 	/* An array of struct td_move_count. */
 	struct td_buf moves;
+	/* An array of struct td_slowest_table. */
+	struct td_buf slowest_tables;
 };
 
 void td_ticdc_metrics_init(struct td_ticdc_metrics *metrics);

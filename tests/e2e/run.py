@@ -26,7 +26,7 @@ from claims import Stop, cluster_of
 PARALLEL = int(os.environ.get("PARALLEL", "8"))
 SMOKE = (
     "rollout_by_one_field",  # the release's own pod; it takes longest, so it begins first
-    "autopause_from_the_pause_to_the_resume",
+    "autopause_from_the_pause_to_the_resume", "commands_with_tls_and_a_password",
     "deleted_native", "deleted_classic", "deleted_undrainable", "managed_deleted", "deleted_over_mutual_tls",  # each kind of TiCDC
     "rollout_native", "evicted_by_the_kubelet", "restart_of_the_ticdc_container", "grace_period_is_too_short",  # ways to stop
     "two_of_five_at_once", "coordinator_and_follower_at_once", "drained_capture_stays_and_another_pod_is_deleted",  # others

@@ -195,10 +195,32 @@ static void a_resume_beside_a_manager_is_followed_by_a_pause_and_a_resume(void *
 	assert_false(td_pause_is_open(&pause));
 }
 
+static void a_user_takes_a_pause_over_only_between_requests(void **state)
+{
+	static const struct {
+		enum td_pause_state state;
+		int after_s;
+		bool is_taken;
+	} cases[] = {
+		{TD_PAUSE_PAUSED, 0, true},	{TD_PAUSE_PAUSING, 29, false}, {TD_PAUSE_PAUSING, 30, true},
+		{TD_PAUSE_RESUMING, 64, false}, {TD_PAUSE_RESUMING, 65, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_pause pause = pause_in(cases[i].state);
+
+		pause.attempt_wall_ms = START_MS;
+		assert_int_equal(td_pause_take_over(&pause, START_MS + cases[i].after_s * INT64_C(1000)), cases[i].is_taken);
+		assert_int_equal(pause.state, cases[i].is_taken ? TD_PAUSE_ENDED : cases[i].state);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_pause_is_recorded_before_it_is_requested),
+		cmocka_unit_test(a_user_takes_a_pause_over_only_between_requests),
 		cmocka_unit_test(a_pause_is_ours_only_if_our_request_may_have_caused_it),
 		cmocka_unit_test(a_late_pause_stays_open_only_if_it_was_requested),
 		cmocka_unit_test(a_resume_makes_its_checks),

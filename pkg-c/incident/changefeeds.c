@@ -1,0 +1,163 @@
+/* Prints a table of the changefeeds. What cannot be found out is shown as "unknown". */
+#include "incident/changefeeds.h"
+
+#include "base/buf.h"
+#include "incident/console.h"
+#include "incident/reports.h"
+
+#include <inttypes.h>
+
+/* A pod holds a changefeed back if its own checkpoint is at most this far ahead. The margin covers
+ * the time between the two reads. */
+#define HOLDING_MS 5000
+#define PODS_TEXT_MAX 2048
+#define ROW_FORMAT "%-*s   %-8s   %-8s   %-18s   %-11s   %s"
+
+static void append_pod(struct td_buf *pods, const char *pod)
+{
+	(void)td_buf_append_format(pods, "%s%s", pods->len ? "," : "", pod);
+}
+
+/* ---- the new architecture, whose captures show their own checkpoints ---- */
+
+static void find_by_checkpoints(const struct td_census *census,
+				const struct td_changefeed *changefeed, struct td_buf *pods)
+{
+	for (size_t i = 0; i < census->count; i++) {
+		const struct td_census_capture *capture = &census->captures[i];
+		json_int_t own_wall_ms =
+			json_integer_value(json_object_get(capture->checkpoints, changefeed->name));
+
+		if (own_wall_ms && own_wall_ms - changefeed->checkpoint_wall_ms <= HOLDING_MS)
+			append_pod(pods, capture->pod);
+	}
+}
+
+/* ---- the classic architecture, whose owner names the slowest table ---- */
+
+struct table_search {
+	struct td_reply reply;
+	int64_t table;
+	bool is_found;
+};
+
+static void on_tables(const struct td_table_list *list, const struct td_error *err, void *userdata)
+{
+	struct table_search *search = userdata;
+
+	for (size_t i = 0; i < list->count; i++)
+		search->is_found |= list->tables[i].id == search->table;
+	td_reply_deliver(err, &search->reply);
+}
+
+static void find_by_slowest_table(struct td_invocation *run, const char *changefeed,
+				  struct td_buf *pods)
+{
+	const struct td_census *census = &run->census;
+	int64_t table = json_integer_value(json_object_get(census->slowest_tables, changefeed));
+
+	for (size_t i = 0; table && i < census->count && !td_invocation_is_late(run); i++) {
+		struct table_search search = {.reply.run = run, .table = table};
+
+		(void)td_ticdc_get_tables(run->context.ticdc, TD_FAMILY_CLASSIC,
+					  td_invocation_relay(run), changefeed,
+					  census->captures[i].id, on_tables, &search);
+		if (td_reply_await(&search.reply) && search.is_found)
+			append_pod(pods, census->captures[i].pod);
+	}
+}
+
+/* ---- the table ---- */
+
+static void find_holders(struct td_invocation *run, const struct td_changefeed *changefeed,
+			 struct td_buf *pods)
+{
+	if (run->census.is_classic)
+		find_by_slowest_table(run, changefeed->name, pods);
+	else
+		find_by_checkpoints(&run->census, changefeed, pods);
+	if (!pods->len)
+		append_pod(pods, "unknown");
+}
+
+struct changefeed_table {
+	struct td_invocation *run;
+	struct td_changefeed_list list;
+	int64_t listed_wall_ms;
+	/* The automatic pauses, if the reports could be read. */
+	bool knows_pauses;
+	struct td_pause_record automatic;
+	int name_width;
+};
+
+static const char *describe_pauser(const struct changefeed_table *table,
+				   const struct td_changefeed *changefeed)
+{
+	if (strcmp(changefeed->state, "stopped") != 0)
+		return "-";
+	if (!table->knows_pauses)
+		return "unknown";
+	return td_reports_have_paused(&table->automatic, changefeed) ? "ticdc-drain" : "user";
+}
+
+static void print_row(const struct changefeed_table *table, const struct td_changefeed *changefeed)
+{
+	char lag[TD_SPAN_TEXT_MAX] = "unknown";
+	char checkpoint[24];
+	struct td_buf pods;
+
+	td_buf_init(&pods, PODS_TEXT_MAX);
+	if (td_changefeed_lags(changefeed, table->listed_wall_ms))
+		find_holders(table->run, changefeed, &pods);
+	if (changefeed->checkpoint_wall_ms)
+		td_format_span(table->listed_wall_ms - changefeed->checkpoint_wall_ms, lag);
+	td_snprintf_utf8(checkpoint, sizeof(checkpoint), "%" PRIu64, changefeed->checkpoint_tso);
+	td_say(ROW_FORMAT, table->name_width, changefeed->name, changefeed->state, lag, checkpoint,
+	       describe_pauser(table, changefeed), pods.len ? td_buf_str(&pods) : "-");
+	td_buf_done(&pods);
+}
+
+static void print_table(struct changefeed_table *table)
+{
+	const struct td_census *census = &table->run->census;
+	bool is_any_lagging = false;
+
+	table->name_width = (int)strlen("CHANGEFEED");
+	for (size_t i = 0; i < table->list.count; i++) {
+		int width = (int)strnlen(table->list.at[i].name, TD_NAME_MAX);
+
+		if (width > table->name_width)
+			table->name_width = width;
+		is_any_lagging |= td_changefeed_lags(&table->list.at[i], table->listed_wall_ms);
+	}
+	if (is_any_lagging)
+		td_invocation_take_census(table->run);
+	td_say(ROW_FORMAT, table->name_width, "CHANGEFEED", "STATE", "LAG", "CHECKPOINT",
+	       "PAUSED-BY", "HELD-BACK-BY");
+	for (size_t i = 0; i < table->list.count; i++)
+		print_row(table, &table->list.at[i]);
+	if (census->err.code != TD_OK)
+		td_complain("TiCDC's pods could not be checked: %s", census->err.text);
+	if (census->silent_pod[0])
+		td_complain("the metrics of %s cannot be read, so it may hold changefeeds back",
+			    census->silent_pod);
+}
+
+void td_command_changefeeds(struct td_invocation *run, const struct td_arguments *arguments)
+{
+	struct changefeed_table table = {.run = run,
+					 .knows_pauses = !td_invocation_cache_error(run)};
+
+	(void)arguments;
+	if (table.knows_pauses)
+		table.automatic = td_reports_read_open_pauses(run);
+	table.list = td_invocation_list_changefeeds(run);
+	table.listed_wall_ms = td_invocation_wall_ms(run);
+	if (table.list.count)
+		print_table(&table);
+	else
+		td_say("TiCDC lists no changefeed in the keyspace \"default\".");
+	td_changefeed_list_done(&table.list);
+	td_pause_record_done(&table.automatic);
+	td_reports_require(run);
+}

@@ -1,0 +1,92 @@
+/* One run of a command: its clients, its time limit, and its reads.
+ *
+ * A command has nothing else to do while it waits, so these functions run the event loop until
+ * they have their result. A read from TiCDC is retried through each pod in turn. If that does not
+ * help, or if the time is up, the process ends with an error. */
+#ifndef TD_INCIDENT_INVOCATION_H
+#define TD_INCIDENT_INVOCATION_H
+
+#include "autopause/census.h"
+
+/* The interval between two rounds of reads. */
+#define TD_ROUND_MS 1000
+
+struct td_invocation {
+	struct td_context context;
+	/* The result of the last td_invocation_take_census(). */
+	struct td_census census;
+	/* The beginning of the time limit. */
+	int64_t began_ms;
+
+	/* Only invocation.c uses the members from here on. */
+	struct td_timer *timer;
+	struct td_kube_config kube_config;
+	char namespace_[TD_NAMESPACE_MAX];
+	struct td_pod_endpoint local_endpoint;
+	bool has_census;
+	/* Why the pods or the reports could not be listed. */
+	struct td_error cache_error;
+};
+
+/* The result of an asynchronous call. To initialize it, set `run`, and zero the rest. */
+struct td_reply {
+	struct td_invocation *run;
+	bool has_arrived;
+	struct td_error err;
+};
+
+/* Is the callback of a call whose userdata is a struct td_reply. */
+void td_reply_deliver(const struct td_error *err, void *userdata);
+
+/* Waits for the reply. Returns true if the call has succeeded. */
+bool td_reply_await(struct td_reply *reply);
+
+/* Connects, and tries to fill the caches. The configuration is borrowed. */
+void td_invocation_init(struct td_invocation *run, const struct td_config *config);
+
+/* Returns why the caches of pods and reports are not filled, or NULL. */
+const char *td_invocation_cache_error(const struct td_invocation *run);
+
+int64_t td_invocation_now_ms(const struct td_invocation *run);
+int64_t td_invocation_wall_ms(const struct td_invocation *run);
+
+/* True if the command has to begin nothing new, and to report what is unfinished. */
+bool td_invocation_is_late(const struct td_invocation *run);
+
+/* Waits for span_ms, or until a callback has set *flag and stopped the loop. flag may be NULL. */
+void td_invocation_wait(struct td_invocation *run, const bool *flag, int64_t span_ms);
+
+/* Like td_ask(), but the time that the user takes does not count. */
+bool td_invocation_ask(struct td_invocation *run, const char *question);
+
+/* Returns the TiCDC that forwards the next request. */
+const struct td_ticdc_endpoint *td_invocation_relay(struct td_invocation *run);
+
+struct td_changefeed_info td_invocation_read_changefeed(struct td_invocation *run,
+							const char *changefeed);
+
+/* The changefeeds of the keyspace "default", sorted by name. */
+struct td_changefeed_list {
+	struct td_changefeed *at;
+	size_t count;
+	/* The storage of their names. */
+	struct td_strv names;
+};
+
+struct td_changefeed_list td_invocation_list_changefeeds(struct td_invocation *run);
+void td_changefeed_list_done(struct td_changefeed_list *list);
+
+/* True if the changefeed runs, and lags by so much that a restart could lose its rows. */
+bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms);
+
+/* Reads the metrics of all captures. The census holds any error. */
+void td_invocation_take_census(struct td_invocation *run);
+
+/* Sends a request to the API server. Returns a new reference, or NULL with *err set. */
+json_t *td_invocation_call_kube(struct td_invocation *run, const struct td_kube_request *request,
+				struct td_error *err);
+
+/* Ends the process with the cause and the cure of a failed request to TiCDC. */
+_Noreturn void td_fail_with_advice(const struct td_error *err);
+
+#endif

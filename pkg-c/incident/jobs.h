@@ -1,0 +1,71 @@
+/* A job takes one changefeed through the steps of pause/steps.h, like an automatic pause. The
+ * requests of several jobs run side by side, because each can hang for a minute. */
+#ifndef TD_INCIDENT_JOBS_H
+#define TD_INCIDENT_JOBS_H
+
+#include "incident/notes.h"
+
+/* At most this many jobs run together. TiCDC accepts only 1,000 connections. */
+#define TD_JOBS_MAX 100
+
+struct td_job {
+	struct td_pause pause;
+	/* The changefeed as it was last read. */
+	struct td_changefeed_info info;
+	/* If not 0, a resume overwrites the checkpoint with this value. */
+	uint64_t from_tso;
+	/* True if the user has been told the job's result. */
+	bool is_finished;
+
+	/* The last request, the call while it is in flight, and then its result. */
+	enum td_pause_request request;
+	struct td_ticdc_call *call;
+	struct td_reply reply;
+};
+
+struct td_jobs {
+	struct td_invocation *run;
+	struct td_job *at;
+	size_t count;
+	/* The names of the jobs' changefeeds. */
+	struct td_strv names;
+	/* True if any job has sent a request. */
+	bool has_sent;
+};
+
+/* Makes a job for each name from the index `first` on, up to TD_JOBS_MAX, and reads its changefeed.
+ * It first waits for other commands that work on those changefeeds. */
+void td_jobs_init(struct td_jobs *jobs, struct td_invocation *run, const struct td_strv *names,
+		  size_t first);
+void td_jobs_done(struct td_jobs *jobs);
+
+/* Returns the first unfinished job after `job`, or the first of all for NULL. */
+struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job);
+
+#define td_jobs_foreach(jobs, job)                                                                 \
+	for (struct td_job *job = td_jobs_next(jobs, NULL); (job); (job) = td_jobs_next(jobs, job))
+
+/* Reads the changefeed again. If it is gone or recreated, this fails the job, and returns false. */
+bool td_job_read(struct td_jobs *jobs, struct td_job *job);
+
+/* Sends the request that a step has returned, if any. */
+void td_job_send(struct td_jobs *jobs, struct td_job *job, enum td_pause_request request);
+
+/* True if the last request was a resume, and TiCDC has accepted it. */
+bool td_job_is_resume_accepted(const struct td_job *job);
+
+/* Returns what the last read and the last census say of the job's changefeed. */
+struct td_pause_view td_job_view(const struct td_jobs *jobs, const struct td_job *job);
+
+/* Returns a pod that still has a part of the changefeed, or NULL. */
+const char *td_pause_view_closing_pod(const struct td_pause_view *view);
+
+/* Takes the time of an earlier pause from its note or from the automatic pauses. Without either,
+ * the pause counts as new, so that a resume waits longest. */
+void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
+			 const struct td_pause_record *automatic);
+
+/* Notes the time of a pause that has not finished. */
+void td_job_note_pause(const struct td_job *job, struct td_notes *notes);
+
+#endif

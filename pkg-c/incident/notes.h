@@ -1,0 +1,49 @@
+/* What a command leaves for the next, because TiCDC does not remember it: since when a pause has
+ * been unfinished, and how far a changefeed had come before a replay.
+ *
+ * Each note is an annotation of the cluster's Lease, which all sidecars may write. A note is void
+ * after a week, and the next write removes it. */
+#ifndef TD_INCIDENT_NOTES_H
+#define TD_INCIDENT_NOTES_H
+
+#include "incident/invocation.h"
+
+enum td_note_kind { TD_NOTE_PAUSE, TD_NOTE_REPLAY };
+
+/* A note that does not exist is all zero. */
+struct td_note {
+	/* When the pause or the replay was requested, and the checkpoint at that time. */
+	int64_t wall_ms;
+	uint64_t checkpoint_tso;
+	/* For a replay: its start, and the highest checkpoint before this or any earlier replay. */
+	uint64_t from_tso;
+	uint64_t reached_tso;
+	/* True if the replay is known to have begun. */
+	bool has_begun;
+};
+
+struct td_notes {
+	struct td_invocation *run;
+	/* The Lease as it was last read or written, or NULL if there is none. */
+	json_t *lease;
+	/* The annotations that the next save sets or removes. */
+	json_t *changes;
+	/* Why the load or a save has failed. After that, nothing is saved. */
+	struct td_error err;
+};
+
+void td_notes_load(struct td_notes *notes, struct td_invocation *run);
+void td_notes_done(struct td_notes *notes);
+
+/* The changefeed's name and creation identify a note, so a recreated changefeed has none. */
+struct td_note td_notes_get(const struct td_notes *notes, enum td_note_kind kind,
+			    const struct td_pause *subject);
+
+/* Sets a note, or removes it if `note` is NULL. That takes effect with the next save. */
+void td_notes_set(struct td_notes *notes, enum td_note_kind kind, const struct td_pause *subject,
+		  const struct td_note *note);
+
+/* Returns false if there are changes that could not be stored. */
+bool td_notes_save(struct td_notes *notes);
+
+#endif

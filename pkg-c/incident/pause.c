@@ -1,0 +1,237 @@
+/* The pause protects rows, so it is requested before anything that needs the API server. The
+ * changefeeds are read again after the takeover, because a daemon may have resumed them before it.
+ */
+#include "incident/pause.h"
+
+#include "incident/console.h"
+#include "incident/jobs.h"
+#include "incident/reports.h"
+
+/* A pause during a resignation can stop nothing. The wait is short, because the report of the
+ * resignation may be outdated. */
+#define RESIGNATION_MS 10000
+/* A healthy changefeed closes within this time. */
+#define CLOSE_MS 5000
+/* TiCDC stops listing a capture within this time after its process has ended. */
+#define DEAD_CAPTURE_MS 15000
+
+static bool is_running(const struct td_job *job)
+{
+	return !job->is_finished && job->info.state == TD_CHANGEFEED_RUNNING;
+}
+
+static bool must_await_election(const struct td_invocation *run)
+{
+	return td_invocation_now_ms(run) - run->began_ms < RESIGNATION_MS &&
+	       td_reports_show_resignation(run);
+}
+
+static void request_pause(struct td_jobs *jobs, struct td_job *job)
+{
+	const struct td_pause_view view = {.wall_ms = td_invocation_wall_ms(jobs->run),
+					   .changefeed = &job->info,
+					   .must_wait =
+						   job->call || must_await_election(jobs->run)};
+
+	job->pause.state = TD_PAUSE_PAUSING;
+	job->pause.paused_wall_ms = view.wall_ms;
+	td_job_send(jobs, job, td_pause_step_to_pause(&job->pause, &view));
+}
+
+static void give_up(struct td_job *job)
+{
+	const struct td_error *err = &job->reply.err;
+
+	td_complain("%s: NOT paused, because TiCDC still shows it running. Repeat the command, or "
+		    "see docs/operations.md#the-safe-order%s%s",
+		    job->pause.changefeed, err->code != TD_OK ? ". The last error: " : "",
+		    err->text);
+	job->is_finished = true;
+}
+
+/* Returns when no unfinished job's changefeed is shown as running. */
+static void stop_all(struct td_jobs *jobs)
+{
+	for (;;) {
+		bool is_any_running = false;
+
+		td_jobs_foreach (jobs, job) {
+			if (!is_running(job))
+				continue;
+			if (td_invocation_is_late(jobs->run))
+				give_up(job);
+			else
+				request_pause(jobs, job);
+			is_any_running |= is_running(job);
+		}
+		if (!is_any_running)
+			return;
+		td_invocation_wait(jobs->run, NULL, TD_ROUND_MS);
+		td_jobs_foreach (jobs, job)
+			if (is_running(job) && td_job_read(jobs, job) && !is_running(job))
+				td_say("%s: TiCDC has accepted the pause", job->pause.changefeed);
+	}
+}
+
+static bool is_any_closing(const struct td_jobs *jobs)
+{
+	td_jobs_foreach (jobs, job) {
+		const struct td_pause_view view = td_job_view(jobs, job);
+
+		if (td_pause_view_closing_pod(&view))
+			return true;
+	}
+	return false;
+}
+
+static bool may_close_soon(const struct td_jobs *jobs, int64_t began_ms)
+{
+	const struct td_census *census = &jobs->run->census;
+	int64_t waited_ms = td_invocation_now_ms(jobs->run) - began_ms;
+
+	if (census->err.code != TD_OK || census->silent_pod[0])
+		return waited_ms < DEAD_CAPTURE_MS;
+	return is_any_closing(jobs) && waited_ms < CLOSE_MS;
+}
+
+static void await_closing(struct td_jobs *jobs)
+{
+	int64_t began_ms = td_invocation_now_ms(jobs->run);
+
+	td_invocation_take_census(jobs->run);
+	while (may_close_soon(jobs, began_ms)) {
+		if (td_invocation_is_late(jobs->run))
+			return;
+		td_invocation_wait(jobs->run, NULL, TD_ROUND_MS);
+		td_invocation_take_census(jobs->run);
+	}
+}
+
+/* TiCDC responds to a pause when the maintainer has closed. So a maintainer that outlasts the
+ * response has missed the pause. Returns true if any pause is repeated. */
+static bool repeat_missed_pauses(struct td_jobs *jobs)
+{
+	bool has_repeated = false;
+
+	td_jobs_foreach (jobs, job) {
+		bool is_answered = job->reply.has_arrived && job->reply.err.code != TD_ERR_TIMEOUT;
+
+		if (!is_answered || !td_job_view(jobs, job).maintainer_pod)
+			continue;
+		td_job_send(jobs, job, TD_SEND_PAUSE);
+		has_repeated = true;
+	}
+	return has_repeated;
+}
+
+static void report_result(const struct td_job *job, const struct td_pause_view *view)
+{
+	const char *name = job->pause.changefeed;
+
+	if (job->info.state == TD_CHANGEFEED_FAILED)
+		td_say("%s: has failed, so it needs no pause", name);
+	else if (view->error)
+		td_complain("%s: shown as paused, but the pods could not be checked: %s", name,
+			    view->error);
+	else if (view->silent_pod)
+		td_complain("%s: shown as paused, but %s does not respond, and may still run it",
+			    name, view->silent_pod);
+	else if (td_pause_view_closing_pod(view))
+		td_say("%s: paused, but %s has not closed it yet, which can take two minutes", name,
+		       td_pause_view_closing_pod(view));
+	else
+		td_say("%s: paused until you resume it", name);
+}
+
+static void report_results(const struct td_jobs *jobs, const struct td_pause_record *automatic)
+{
+	struct td_notes notes;
+
+	td_jobs_foreach (jobs, job) {
+		const struct td_pause_view view = td_job_view(jobs, job);
+
+		report_result(job, &view);
+	}
+	if (!is_any_closing(jobs))
+		return;
+	td_notes_load(&notes, jobs->run);
+	td_jobs_foreach (jobs, job) {
+		const struct td_pause_view view = td_job_view(jobs, job);
+
+		if (job->request == TD_SEND_NOTHING)
+			td_job_recall_pause(job, &notes, automatic);
+		if (td_pause_view_closing_pod(&view))
+			td_job_note_pause(job, &notes);
+	}
+	/* Without the notes, a resume only waits longer. */
+	(void)td_notes_save(&notes);
+	td_notes_done(&notes);
+}
+
+static void pause_all(struct td_jobs *jobs)
+{
+	struct td_pause_record automatic;
+
+	stop_all(jobs);
+	if (!td_jobs_next(jobs, NULL))
+		return;
+	automatic = td_reports_read_open_pauses(jobs->run);
+	td_reports_take_over(jobs->run, &jobs->names);
+	td_jobs_foreach (jobs, job)
+		(void)td_job_read(jobs, job);
+	stop_all(jobs);
+	await_closing(jobs);
+	if (repeat_missed_pauses(jobs))
+		await_closing(jobs);
+	report_results(jobs, &automatic);
+	td_pause_record_done(&automatic);
+}
+
+static void pause_named(struct td_invocation *run, const struct td_strv *names)
+{
+	for (size_t first = 0; first < names->count; first += TD_JOBS_MAX) {
+		struct td_jobs jobs;
+
+		td_jobs_init(&jobs, run, names, first);
+		pause_all(&jobs);
+		td_jobs_done(&jobs);
+	}
+}
+
+/* Selects the changefeeds that lag, and those that ticdc-drain has paused because they did. */
+static struct td_strv select_lagging(struct td_invocation *run)
+{
+	struct td_pause_record automatic = {0};
+	struct td_changefeed_list list;
+	struct td_strv names = {0};
+
+	if (!td_invocation_cache_error(run))
+		automatic = td_reports_read_open_pauses(run);
+	list = td_invocation_list_changefeeds(run);
+	for (size_t i = 0; i < list.count; i++) {
+		const struct td_changefeed *changefeed = &list.at[i];
+
+		if (td_changefeed_lags(changefeed, td_invocation_wall_ms(run)) ||
+		    td_reports_have_paused(&automatic, changefeed))
+			td_names_add(&names, changefeed->name);
+	}
+	td_changefeed_list_done(&list);
+	td_pause_record_done(&automatic);
+	return names;
+}
+
+void td_command_pause(struct td_invocation *run, const struct td_arguments *arguments)
+{
+	struct td_strv lagging;
+
+	if (!arguments->selects_lagging) {
+		pause_named(run, &arguments->names);
+		return;
+	}
+	lagging = select_lagging(run);
+	if (!lagging.count)
+		td_say("No running changefeed lags by more than 10 s.");
+	pause_named(run, &lagging);
+	td_strv_done(&lagging);
+	td_reports_require(run);
+}

@@ -1,0 +1,28 @@
+/* What the commands read in the reports of their cluster, and change there. If the reports cannot
+ * be read or written, these functions end the process with an error. */
+#ifndef TD_INCIDENT_REPORTS_H
+#define TD_INCIDENT_REPORTS_H
+
+#include "incident/invocation.h"
+
+/* Only checks that the pods and the reports are known. */
+void td_reports_require(const struct td_invocation *run);
+
+/* Returns the automatic pauses that ticdc-drain has yet to end. */
+struct td_pause_record td_reports_read_open_pauses(struct td_invocation *run);
+
+/* True if the changefeed is stopped, and has one of those pauses. */
+bool td_reports_have_paused(const struct td_pause_record *open,
+			    const struct td_changefeed *changefeed);
+
+/* Ends the automatic pauses of these changefeeds, without resuming them. It first waits for a
+ * daemon that is just sending a request for any of them. */
+void td_reports_take_over(struct td_invocation *run, const struct td_strv *changefeeds);
+
+/* Returns those of the changefeeds that may have lost rows in a stop of the last day. */
+struct td_strv td_reports_find_risks(struct td_invocation *run, const struct td_strv *changefeeds);
+
+/* True if a sidecar has reported that it makes TiCDC's coordinator resign. It cannot fail. */
+bool td_reports_show_resignation(const struct td_invocation *run);
+
+#endif

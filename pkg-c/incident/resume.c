@@ -1,0 +1,232 @@
+/* An automatic pause is not taken over, so it still ends by itself if this command fails. If the
+ * command succeeds, a daemon finds the changefeed running, and closes the record. */
+#include "incident/resume.h"
+
+#include "autopause/overview.h"
+#include "incident/console.h"
+#include "incident/reports.h"
+#include "messages/advice.h"
+#include "messages/message.h"
+
+#define CURES "docs/operations.md#a-pause-does-not-end"
+/* Metrics are costly for TiCDC, so a resume that waits reads them less often. */
+#define CENSUS_INTERVAL_MS 2000
+
+/* ---- until the changefeeds run ---- */
+
+/* A resumed changefeed lags, and the new architecture can lose its rows if a pod then stops. */
+static bool must_await_stop(const struct td_invocation *run)
+{
+	return !run->census.is_classic && td_pod_overview_take(&run->context).has_terminating;
+}
+
+/* True if TiCDC has refused the resume for a cause that the steps cannot cure. */
+static bool is_refused(const struct td_job *job)
+{
+	const struct td_error *err = &job->reply.err;
+
+	if (job->request != TD_SEND_RESUME || err->code != TD_ERR_HTTP)
+		return false;
+	/* The second attempt shows whether TiCDC has left the first half done. */
+	if (err->cause == TD_ERROR_CAUSE_UNKNOWN)
+		return job->pause.attempts >= 2;
+	return err->cause == TD_ERROR_CAUSE_GARBAGE_COLLECTED;
+}
+
+static bool is_hopeless(const struct td_job *job)
+{
+	enum td_pause_reason reason = job->pause.reason;
+
+	return reason == TD_PAUSE_CHECKPOINT_LOST || reason == TD_PAUSE_FAILED ||
+	       (reason == TD_PAUSE_RESUME_FAILED && is_refused(job));
+}
+
+static void give_up(const struct td_jobs *jobs, struct td_job *job)
+{
+	const char *name = job->pause.changefeed;
+	const struct td_pause_view view = td_job_view(jobs, job);
+	const struct td_error *err = &job->reply.err;
+	const struct td_advice *advice = td_advice_for(err->cause, true);
+
+	job->is_finished = true;
+	if (err->cause == TD_ERROR_CAUSE_GARBAGE_COLLECTED)
+		td_complain("%s: NOT resumed, because %s. %s. The error: %s", name, advice->fact,
+			    advice->cure, err->text);
+	else if (job->pause.reason == TD_PAUSE_RESUME_FAILED && err->code != TD_OK)
+		td_complain("%s: NOT resumed. Unless the error names another cause, let TiCDC "
+			    "reach the sink, and repeat the command. The error: %s",
+			    name, err->text);
+	else if (job->call)
+		td_complain("%s: TiCDC has not responded in time. Check that it can reach the "
+			    "sink, and repeat the command",
+			    name);
+	else if (is_hopeless(job))
+		td_complain("%s: NOT resumed: %s", name, job->pause.message);
+	else if (must_await_stop(jobs->run))
+		td_complain("%s: NOT resumed, because a TiCDC pod is terminating, which could lose "
+			    "rows. Repeat the command when the pod has gone",
+			    name);
+	else if (job->pause.reason == TD_PAUSE_STILL_CLOSING && td_pause_view_closing_pod(&view))
+		td_complain("%s: NOT resumed, because %s is still closing it. That can take 150 s "
+			    "from the pause. Repeat the command",
+			    name, td_pause_view_closing_pod(&view));
+	else
+		td_complain("%s: the resume has not finished, so repeat the command%s%s", name,
+			    job->pause.message[0] ? ". The cause: " : "", job->pause.message);
+}
+
+/* True for the reasons whose message explains a wait. */
+static bool is_worth_telling(enum td_pause_reason reason)
+{
+	return reason == TD_PAUSE_CAPTURE_SILENT || reason == TD_PAUSE_STILL_CLOSING ||
+	       reason == TD_PAUSE_MAINTAINER_STAYS || reason == TD_PAUSE_MANAGER_STAYS ||
+	       reason == TD_PAUSE_PAUSED_AGAIN;
+}
+
+static void take_step(struct td_jobs *jobs, struct td_job *job, struct td_notes *notes)
+{
+	struct td_pause_view view = td_job_view(jobs, job);
+	enum td_pause_reason old_reason = job->pause.reason;
+
+	/* Unlike a daemon, a user may resume a failed changefeed, after fixing its error. */
+	if (job->info.state == TD_CHANGEFEED_FAILED && !td_job_is_resume_accepted(job))
+		job->info.state = TD_CHANGEFEED_STOPPED;
+	view.must_wait = must_await_stop(jobs->run) || is_refused(job);
+	view.is_late = td_invocation_is_late(jobs->run);
+	td_job_send(jobs, job, td_pause_step_to_resume(&job->pause, &view));
+	if (job->pause.reason != old_reason && is_worth_telling(job->pause.reason))
+		td_say("%s: %s", job->pause.changefeed, job->pause.message);
+	if (job->info.state == TD_CHANGEFEED_RUNNING)
+		td_notes_set(notes, TD_NOTE_PAUSE, &job->pause, NULL);
+	else if (job->pause.reason == TD_PAUSE_STILL_CLOSING)
+		td_job_note_pause(job, notes);
+}
+
+/* Returns true if a further round is needed. */
+static bool play_round(struct td_jobs *jobs, struct td_notes *notes)
+{
+	bool is_any_open = false;
+
+	td_invocation_take_census(jobs->run);
+	td_jobs_foreach (jobs, job) {
+		bool is_late = td_invocation_is_late(jobs->run);
+		bool can_step = td_pause_is_open(&job->pause) && !job->call && !is_late;
+
+		if (can_step && td_job_read(jobs, job))
+			take_step(jobs, job, notes);
+		if (job->is_finished || job->pause.reason == TD_PAUSE_RUNNING)
+			continue;
+		if (is_late || is_hopeless(job))
+			give_up(jobs, job);
+		else
+			is_any_open = true;
+	}
+	return is_any_open;
+}
+
+void td_jobs_resume(struct td_jobs *jobs, struct td_notes *notes)
+{
+	bool has_told_of_stop = false;
+
+	td_jobs_foreach (jobs, job)
+		job->pause.state = TD_PAUSE_PAUSED;
+	while (td_jobs_next(jobs, NULL) && play_round(jobs, notes)) {
+		/* The caller reports a failure, unless the notes were not needed in the end. */
+		(void)td_notes_save(notes);
+		if (must_await_stop(jobs->run) && !has_told_of_stop) {
+			td_say("Waiting, because a TiCDC pod is terminating.");
+			has_told_of_stop = true;
+		}
+		td_invocation_wait(jobs->run, NULL, CENSUS_INTERVAL_MS);
+	}
+}
+
+/* ---- until they advance ---- */
+
+/* The state "normal" proves little, because a table can fail to start after a resume. */
+static void check_progress(const struct td_jobs *jobs, struct td_job *job)
+{
+	const char *name = job->pause.changefeed;
+
+	if (job->info.state != TD_CHANGEFEED_RUNNING)
+		td_complain("%s: was resumed, but has failed or was paused since. See its state "
+			    "with the command changefeeds",
+			    name);
+	else if (job->info.checkpoint_tso > job->pause.checkpoint_tso)
+		td_say("%s: runs, and its checkpoint advances", name);
+	else if (td_invocation_is_late(jobs->run))
+		td_complain("%s: runs, but its checkpoint has not advanced yet. Repeat the command "
+			    "to wait longer. If the sink works, pause and resume again: " CURES,
+			    name);
+	else
+		return;
+	job->is_finished = true;
+}
+
+static void await_progress(struct td_jobs *jobs)
+{
+	td_jobs_foreach (jobs, job)
+		td_say("%s: %s, waiting for its checkpoint to advance", job->pause.changefeed,
+		       job->request == TD_SEND_NOTHING ? "not paused" : "resumed");
+	while (td_jobs_next(jobs, NULL)) {
+		td_jobs_foreach (jobs, job)
+			if (td_invocation_is_late(jobs->run) || td_job_read(jobs, job))
+				check_progress(jobs, job);
+		if (td_jobs_next(jobs, NULL))
+			td_invocation_wait(jobs->run, NULL, TD_ROUND_MS);
+	}
+}
+
+/* ---- the command ---- */
+
+/* A paused changefeed holds TiDB's garbage collection, and its resume releases that. */
+static void warn_of_risks(struct td_invocation *run, const struct td_arguments *arguments)
+{
+	struct td_strv risks = td_reports_find_risks(run, &arguments->names);
+	struct td_name_list names = {0};
+
+	for (size_t i = 0; i < risks.count; i++)
+		td_name_list_add(&names, risks.at[i]);
+	td_strv_done(&risks);
+	if (!names.count)
+		return;
+	td_say("Rows of %s may have been lost when a pod stopped. A resume restores none, and TiDB "
+	       "keeps them for only ten minutes.",
+	       names.text);
+	td_say("Hold TiDB's garbage collection first: SET GLOBAL tidb_gc_life_time = '24h'; unless "
+	       "it is longer already. See docs/operations.md#find-and-repair-lost-rows");
+	if (!arguments->assumes_yes && !td_invocation_ask(run, "Resume now?"))
+		td_fail("nothing was resumed. Answer yes, or add --yes");
+}
+
+static void resume_all(struct td_jobs *jobs, const struct td_pause_record *automatic)
+{
+	struct td_notes notes;
+
+	td_notes_load(&notes, jobs->run);
+	td_jobs_foreach (jobs, job)
+		td_job_recall_pause(job, &notes, automatic);
+	td_jobs_resume(jobs, &notes);
+	if (!td_notes_save(&notes))
+		td_complain("the time of the pause cannot be noted, so each resume waits from the "
+			    "start. The error: %s",
+			    notes.err.text);
+	td_notes_done(&notes);
+	await_progress(jobs);
+}
+
+void td_command_resume(struct td_invocation *run, const struct td_arguments *arguments)
+{
+	struct td_pause_record automatic;
+	struct td_jobs jobs;
+
+	if (arguments->names.count > TD_JOBS_MAX)
+		td_fail("resume takes at most %d changefeeds at a time, and has got %zu",
+			TD_JOBS_MAX, arguments->names.count);
+	warn_of_risks(run, arguments);
+	automatic = td_reports_read_open_pauses(run);
+	td_jobs_init(&jobs, run, &arguments->names, 0);
+	resume_all(&jobs, &automatic);
+	td_jobs_done(&jobs);
+	td_pause_record_done(&automatic);
+}

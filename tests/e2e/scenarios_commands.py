@@ -1,0 +1,267 @@
+"""The commands changefeeds, pause, resume and replay, started as `kubectl exec` starts them."""
+
+import json
+import signal
+import subprocess
+from pathlib import Path
+
+from claims import Stop, cluster_of, daemon_of, followers
+from harness import NAMESPACE, wait_for
+from scenarios_autopause import (FIRST, LAG_MS, SECOND, SMALL, THIRD, accepted, let_lag, pauses_of, pausing_cluster,
+                                 sink_unreachable, wait_for_paused_gauge, wait_for_reason)
+
+LIMIT_S = 90
+MINUTE_TSO = 60000 << 18
+LEASE = f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases/ticdc-drain-ticdc"
+
+
+class Commands:
+    """Runs the program with the environment of a pod's sidecar, and without its arguments."""
+
+    def __init__(self, cluster, pod=None):
+        self.program = f"{cluster.build}/ticdc-drain-sidecar"
+        variables = Path(f"/proc/{daemon_of(cluster, pod or cluster.ticdc_owner_pod())}/environ").read_text()
+        self.environment = dict(variable.split("=", 1) for variable in variables.split("\0") if variable)
+
+    def start(self, *words):
+        return subprocess.Popen([self.program, *map(str, words)], env=self.environment, text=True,
+                                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def run(self, *words, says="", status=0, answer=""):
+        return expect(self.start(*words), says, status, answer)
+
+    def refuses(self, *words, says, answer=""):
+        return self.run(*words, says=says, status=1, answer=answer)
+
+    def row(self, changefeed):
+        header, *rows = (line.split() for line in self.run("changefeeds").splitlines())
+        return next(dict(zip(header, row)) for row in rows if row[0] == f"default/{changefeed}")
+
+    def checkpoint(self, changefeed):
+        return int(self.row(changefeed)["CHECKPOINT"])
+
+
+def expect(process, says="", status=0, answer=""):
+    try:
+        output, _ = process.communicate(answer, LIMIT_S)
+    finally:
+        process.kill()
+    assert process.returncode == status and says in output, (process.args, process.returncode, output)
+    assert "Sanitizer" not in output and "runtime error" not in output, output
+    return output
+
+
+def read_until(process, text):
+    assert any(text in line for line in process.stdout), f"{process.args} has not said {text}"
+
+
+def replays(cluster):
+    return [event["start_tso"] for event in cluster.judge()["timeline"] if event["event"] == "replay"]
+
+
+def requests(cluster):
+    return [kind for kind, _ in accepted(cluster)]
+
+
+def hang_in_one_pod(cluster):
+    sick = followers(cluster)[0]
+    cluster.fault("connection_hangs", capture=cluster.capture_of(sick)["id"], changefeeds=[FIRST], ago_ms=LAG_MS)
+    return sick
+
+
+def play_incident(cluster, commands):
+    sick = hang_in_one_pod(cluster)
+    wait_for("only the sick pod is named", lambda: commands.row(FIRST)["HELD-BACK-BY"] == sick)
+    before = commands.checkpoint(FIRST)
+    commands.run("pause", "--lagging", says=f"{FIRST}: paused")
+    assert (commands.row(FIRST)["STATE"], commands.row(FIRST)["PAUSED-BY"]) == ("stopped", "user")
+    assert commands.row(SECOND)["STATE"] == "normal"
+
+    cluster.fault("connection_hangs", enabled=False)
+    commands.run("resume", FIRST, says="its checkpoint advances")
+    commands.run("pause", f"default/{FIRST}")
+    assert commands.checkpoint(FIRST) > before
+    commands.run("replay", FIRST, "--from", before, answer="y\n", says="DDLs are repeated")
+    commands.run("replay", FIRST, "--from", before, says="already begun")
+    assert set(replays(cluster)) == {before} and commands.row(FIRST)["STATE"] == "normal", replays(cluster)
+
+
+def scenario_commands_with_tls_and_a_password():
+    with cluster_of("N1", tls=True, password="right", **SMALL) as cluster:
+        cluster.fault("auth_401", user="drainer", password="right")
+        commands = Commands(cluster)
+        play_incident(cluster, commands)
+        assert requests(cluster) == ["pause", "resume", "pause", "replay"], requests(cluster)
+
+        cluster.fault("auth_401", enabled=False)
+        cluster.fault("auth_401", user="drainer", password="changed")
+        commands.refuses("pause", FIRST, SECOND, THIRD, says="refuses the sidecar's user or password")
+        logins = [event["result"] for event in cluster.judge()["timeline"] if event["event"] == "login"]
+        assert len(logins) - logins.count("accepted") == 1, logins
+
+
+def scenario_commands_in_the_controller_of_classic_ticdc():
+    with cluster_of("C", tls=True, installed=False, **SMALL) as cluster:
+        play_incident(cluster, Commands(cluster, "preflight"))
+
+
+def scenario_commands_replay_never_skips_unwritten_rows():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        let_lag(cluster, FIRST, SECOND)
+        reached = commands.checkpoint(FIRST)
+        start = reached - MINUTE_TSO
+        commands.refuses("replay", FIRST, "--from", start, "--yes", says="is not paused")
+        commands.refuses("pause", FIRST, SECOND, "typo", says="default/typo: TiCDC has no such changefeed")
+        commands.refuses("replay", FIRST, "--from", reached + 1, "--yes", says="would skip rows")
+        commands.refuses("replay", FIRST, "--from", start - 60 * MINUTE_TSO, "--yes", says="Copy the tables")
+        for answer in ("", "\n", "no\n", "yesterday\n"):
+            commands.refuses("replay", FIRST, "--from", start, answer=answer, says="nothing was replayed")
+
+        asking = commands.start("replay", SECOND, "--from", start)
+        read_until(asking, "[y/N]")
+        cluster.sim("POST", f"/sim/changefeed/{SECOND}/resume")
+        wait_for("another user's resume has worked", lambda: commands.row(SECOND)["STATE"] == "normal")
+        expect(asking, "is not paused", 1, "y\n")
+        assert replays(cluster) == []
+
+        # The way out outlasts a further replay, and is known in each pod.
+        for tso in (start, start - MINUTE_TSO):
+            commands.run("replay", FIRST, "--from", tso, "--yes", says=f"--from {reached} ")
+            commands.run("pause", FIRST)
+        elsewhere = Commands(cluster, followers(cluster)[0])
+        elsewhere.refuses("replay", FIRST, "--from", reached + 1, "--yes", says=f"use --from {reached}")
+        elsewhere.run("replay", FIRST, "--from", reached, "--yes", says="skips the rest")
+        assert replays(cluster) == [start, start - MINUTE_TSO, reached], replays(cluster)
+
+
+def scenario_commands_take_an_automatic_pause_over():
+    with pausing_cluster() as cluster:
+        commands = Commands(cluster)
+        let_lag(cluster, FIRST, SECOND)
+        cluster.fault("sink_is_unreachable", changefeeds=[FIRST, SECOND])
+        stop = Stop(cluster).delete()
+        wait_for_reason(stop, FIRST, "ResumeFailed")
+        assert commands.row(FIRST)["PAUSED-BY"] == "ticdc-drain"
+        commands.run("pause", FIRST, says="no longer ends by itself")
+        # A resume that fails leaves the automatic pause open.
+        commands.refuses("resume", SECOND, "--yes", says="reach the sink")
+        cluster.fault("sink_is_unreachable", enabled=False)
+        wait_for_reason(stop, SECOND, "Running")
+        wait_for_paused_gauge(cluster, cluster.pods, 0)
+        assert pauses_of(stop)[FIRST]["reason"] == "TakenOver" and commands.row(FIRST)["PAUSED-BY"] == "user"
+
+
+def scenario_commands_beside_a_terminating_pod():
+    """After a takeover, its sidecar still pauses further changefeeds. A resume waits until the pod has gone."""
+    with pausing_cluster(sidecar_args=("--pause-lagging-seconds", "30")) as cluster:
+        commands = Commands(cluster)
+        let_lag(cluster, FIRST)
+        cluster.fault("freeze")
+        stop = Stop(cluster).delete()
+        wait_for("the sidecar has paused", lambda: pauses_of(stop).get(FIRST, {}).get("state") == "Paused")
+        commands.run("pause", FIRST, says="no longer ends by itself")
+        cluster.fault("sink_hangs", enabled=False)
+        let_lag(cluster, SECOND)
+        wait_for("it has paused again", lambda: pauses_of(stop).get(SECOND, {}).get("state") == "Paused", 60)
+        resume = commands.start("resume", FIRST, "--yes")
+        read_until(resume, "a TiCDC pod is terminating")
+        assert "resume" not in requests(cluster), requests(cluster)
+        cluster.fault("sink_hangs", enabled=False)
+        cluster.fault("freeze", enabled=False)
+        expect(resume, "its checkpoint advances")
+
+
+def scenario_commands_resume_says_to_hold_garbage_collection():
+    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
+        commands = Commands(cluster)
+        stop = Stop(cluster)
+        let_lag(cluster, FIRST)
+        uid = cluster.pod(stop.pod)["metadata"]["uid"]
+        stop.delete()
+        cluster.wait_replaced(stop.pod, uid)
+        commands.run("pause", FIRST, SECOND)
+        cluster.fault("sink_hangs", enabled=False)
+        commands.refuses("resume", FIRST, says="Hold TiDB's garbage collection first")
+        assert "resume" not in requests(cluster)
+        commands.run("resume", FIRST, "--yes", says="Hold TiDB's garbage collection first")
+        assert "garbage" not in commands.run("resume", SECOND)
+
+
+def scenario_commands_cure_half_done_requests():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        cluster.fault("pause_meets_resignation", changefeeds=[FIRST], count=1)
+        commands.run("pause", FIRST, says="paused until you resume it")
+        assert requests(cluster) == ["pause", "pause"], requests(cluster)
+        with sink_unreachable(cluster, FIRST):
+            commands.refuses("resume", FIRST, says="reach the sink")
+        cluster.fault("resume_is_cut_off", changefeeds=[FIRST], count=1)
+        commands.run("resume", FIRST, says="its checkpoint advances")
+        cluster.fault("rest", changefeed=SECOND, state="failed", ms=100)
+        commands.run("resume", SECOND, says="its checkpoint advances")
+
+
+def backdate_notes(cluster, span_ms):
+    notes = {key: json.loads(text) for key, text in cluster.kube("GET", LEASE)["metadata"]["annotations"].items()}
+    older = {key: json.dumps({**note, "unixMs": note["unixMs"] - span_ms}) for key, note in notes.items()}
+    cluster.kube("PATCH", LEASE, {"metadata": {"annotations": older}})
+
+
+def scenario_commands_go_on_after_ctrl_c():
+    """A dispatcher manager stays. The wait for it counts from the pause, and not from the last command."""
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        cluster.fault("manager_stays", changefeeds=[FIRST], closed=True, count=1)
+        commands.run("pause", FIRST, says="has not closed it yet")
+        commands.refuses("replay", FIRST, "--from", commands.checkpoint(FIRST), "--yes", says="has not finished")
+        interrupted = commands.start("resume", FIRST)
+        read_until(interrupted, "still closing")
+        repeated = commands.start("resume", FIRST)
+        read_until(repeated, "waiting for an earlier command")
+        assert requests(cluster) == ["pause"], requests(cluster)
+
+        backdate_notes(cluster, 150000)
+        interrupted.terminate()
+        expect(interrupted, status=-signal.SIGTERM)
+        expect(repeated, "its checkpoint advances")
+        assert requests(cluster) == ["pause", "resume", "pause", "resume"], requests(cluster)
+        assert not cluster.kube("GET", LEASE)["metadata"].get("annotations")
+
+
+def scenario_commands_fail_in_time_if_ticdc_hangs():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        commands.run("pause", SECOND, THIRD)
+        cluster.fault("table_does_not_start", changefeeds=[THIRD])
+        standing = commands.start("resume", THIRD)
+        read_until(standing, "resumed")
+        cluster.fault("http", method="POST", path_prefix="/api/v2/changefeeds", action="hang")
+        pause, resume = commands.start("pause", FIRST), commands.start("resume", SECOND)
+        expect(standing, "has not advanced", 1)
+        expect(pause, "NOT paused", 1)
+        expect(resume, "reach the sink", 1)
+        cluster.fault("http", path_prefix="/", action="hang")
+        commands.refuses("changefeeds", says="TiCDC does not respond in time")
+
+
+def scenario_commands_name_a_missing_right():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        commands.run("pause", FIRST)
+        cluster.kube_sim("POST", "/sim/fault", {"resource": "leases", "verb": "create", "action": "status",
+                                                "status": 403})
+        commands.refuses("replay", FIRST, "--from", commands.checkpoint(FIRST), "--yes", says="403")
+        cluster.kube_sim("POST", "/sim/fault", {"resource": "drainrequests", "action": "status", "status": 403})
+        assert "unknown" in commands.refuses("changefeeds", says="403").splitlines()[1]
+        commands.refuses("resume", FIRST, says="403")
+        commands.refuses("pause", SECOND, says="403")
+        assert accepted(cluster) == [("pause", FIRST), ("pause", SECOND)], accepted(cluster)
+
+
+def scenario_commands_pause_more_than_one_batch():
+    with cluster_of("N1", pods=2, changefeeds=120, tables=120) as cluster:
+        commands = Commands(cluster)
+        let_lag(cluster, *(f"changefeed-{index:03d}" for index in range(120)))
+        commands.run("pause", "--lagging")
+        assert commands.run("changefeeds").count(" stopped ") == 120
