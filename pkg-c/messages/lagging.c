@@ -41,9 +41,9 @@ static int compare_age(const void *left, const void *right)
 	return strcmp(a->name, b->name);
 }
 
-enum rank { RANK_AT_RISK, RANK_UNDECIDED, RANK_NOT_AT_RISK };
+enum verdict_rank { RANK_AT_RISK, RANK_UNDECIDED, RANK_NOT_AT_RISK };
 
-static enum rank rank_of(const struct td_lagging_changefeed *changefeed)
+static enum verdict_rank rank_of(const struct td_lagging_changefeed *changefeed)
 {
 	if (changefeed->is_undecided)
 		return RANK_UNDECIDED;

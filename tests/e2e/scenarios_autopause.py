@@ -107,6 +107,7 @@ def scenario_autopause_from_the_pause_to_the_resume():
         assert_are_resumed(stop, FIRST)
         order = [kind for kind, _ in accepted(cluster, "resign", "stop", "registered")]
         assert order[cluster.count:] == ["pause", "resign", "stop", "registered", "resume"], order
+        assert not any(entry["atRisk"] for entry in final_report(stop)["laggingChangefeeds"]), final_report(stop)
         record = final_report(stop)["pause"]
         assert record["pods"] == cluster.count and "resumeDueTime" in record and "message" not in record, record
         assert record["changefeeds"][0]["checkpointTs"] == str(before["checkpoint_ts"]), (record, before)
