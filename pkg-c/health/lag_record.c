@@ -132,8 +132,11 @@ static void observe_advance(struct prior_lag *prior, int64_t lag_ms)
 	bool keeps_pace = lag_ms <= prior->lag_ms + STEADY_MS;
 	bool may_be_jump = lag_ms < prior->lag_ms - STEADY_MS && !prior->has_advanced;
 
-	prior->has_replicated |= keeps_pace && !may_be_jump;
 	prior->has_advanced = true;
+	if (!keeps_pace || may_be_jump)
+		return;
+	prior->has_replicated = true;
+	prior->lag_ms = lag_ms;
 }
 
 static void follow_prior_lag(const struct td_lag_record *record,
@@ -143,10 +146,13 @@ static void follow_prior_lag(const struct td_lag_record *record,
 	int64_t lag_ms = wall_ms - checkpoint_wall_ms;
 	bool is_first = !changefeed->last_wall_ms;
 	bool is_early = is_first || !record->has_begun;
+	/* A checkpoint that keeps pace need not differ in each list. */
+	bool is_steady =
+		changefeed->prior.has_replicated && lag_ms <= changefeed->prior.lag_ms + STEADY_MS;
 
 	if (!is_first && checkpoint_wall_ms > changefeed->last_wall_ms)
 		observe_advance(&changefeed->prior, lag_ms);
-	else if (is_early && shows_prior_lag(record, checkpoint_wall_ms, wall_ms))
+	else if (is_early && !is_steady && shows_prior_lag(record, checkpoint_wall_ms, wall_ms))
 		changefeed->prior = (struct prior_lag){.exists = true, .lag_ms = lag_ms};
 	changefeed->last_wall_ms = checkpoint_wall_ms;
 }

@@ -319,6 +319,9 @@ static void a_standstill_withholds_a_request_but_not_the_only_terminating_pod(vo
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 		assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
 		script_delete(&s);
+		/* A checkpoint that may merely lag first gets its time to advance. */
+		if (standstills[i] == &still_elsewhere)
+			script_pass(&s, 2000);
 		script_until(&s, TD_STATE_MOVING, 1000);
 	}
 }
@@ -453,6 +456,23 @@ static void only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit(vo
 	}
 }
 
+static void a_lagging_checkpoint_gets_a_moment_to_advance_before_the_drain(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int advances = 0; advances <= 1; advances++) {
+		begin(&s, &still_elsewhere);
+		script_delete(&s);
+		script_pass(&s, 900);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+		if (advances)
+			s.health = healthy;
+		script_pass(&s, advances ? 500 : 2000);
+		assert_true(s.asked[TD_REQUEST_DRAIN]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -478,6 +498,7 @@ int main(void)
 		cmocka_unit_test(a_terminating_pod_whose_capture_has_left_ticdc_withholds_no_drain),
 		cmocka_unit_test(a_dry_run_gives_its_verdict_before_its_own_timeout),
 		cmocka_unit_test(only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit),
+		cmocka_unit_test(a_lagging_checkpoint_gets_a_moment_to_advance_before_the_drain),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -345,6 +345,20 @@ static void a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused(
 	expect(TSO(START_MS - 1000) + LOGICAL, false);
 }
 
+static void a_steady_lag_may_rest_for_a_few_seconds_before_the_drain(void **state)
+{
+	(void)state;
+	for (int seconds = 3; seconds <= 8; seconds += 5) {
+		begin(20000);
+		observe(1000);
+		stand_still(seconds);
+		begin_drain();
+		stand_still(15);
+		finish_drain();
+		expect(TSO(START_MS - 20000) + LOGICAL, seconds > 5);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -364,6 +378,7 @@ int main(void)
 		cmocka_unit_test(one_jump_does_not_clear_a_hang_but_further_progress_does),
 		cmocka_unit_test(a_process_that_joins_a_drain_counts_a_lag_from_its_request),
 		cmocka_unit_test(a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused),
+		cmocka_unit_test(a_steady_lag_may_rest_for_a_few_seconds_before_the_drain),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
