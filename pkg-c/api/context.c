@@ -1,11 +1,10 @@
-/* Builds and sends Events. An Event is sent once and never retried. */
+/* Builds Events, and passes them to the context's sender. */
 #include "api/context.h"
 
 #include "api/drainrequest.h"
 #include "base/date.h"
 #include "base/hash.h"
 #include "base/json.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "messages/message.h"
 
@@ -15,25 +14,6 @@
 
 /* The API server's limit for the message of an Event, in bytes. */
 #define MESSAGE_MAX 1024
-
-const struct td_kube_resource td_events = {"", "v1", "events"};
-
-void td_event_log_failure(const struct td_error *err)
-{
-	if (err->code != TD_OK && err->http_status != 409)
-		td_log(TD_LOG_WARN, "event_not_written", "error", err->text, "message",
-		       "a Kubernetes Event could not be written, so kubectl describe may not show "
-		       "it. Drains are not affected. If this repeats, run kubectl ticdc-drain "
-		       "check",
-		       NULL);
-}
-
-static void on_written(json_t *object, const struct td_error *err, void *userdata)
-{
-	(void)object;
-	(void)userdata;
-	td_event_log_failure(err);
-}
 
 static json_t *new_event(const struct td_context *context,
 			 const struct td_object_reference *subject, uint64_t id, const char *type,
@@ -58,35 +38,25 @@ static json_t *new_event(const struct td_context *context,
 			 "lastTimestamp", now, "count", 1);
 }
 
-json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject,
-		     const char *type, const char *reason, const char *message)
-{
-	uint64_t id = (uint64_t)arc4random() << 32 | arc4random();
-
-	return new_event(context, subject, id, type, reason, message);
-}
-
 static void create(const struct td_context *context, json_t *event)
 {
-	const struct td_kube_request request = {
-		.verb = TD_KUBE_CREATE, .resource = &td_events, .body = event};
-
-	(void)td_kube_start(context->kube, &request, on_written, NULL);
+	td_event_sender_send(context->events, event, NULL);
 }
 
-json_t *td_event_new_once(const struct td_context *context,
-			  const struct td_object_reference *subject, const char *reason,
-			  const char *message)
+void td_event_warn_once_with_waiter(const struct td_context *context,
+				    const struct td_object_reference *subject, const char *reason,
+				    const char *message, struct td_event_waiter *waiter)
 {
 	uint64_t id = td_hash_string(subject->uid) ^ td_hash_string(reason);
+	json_t *event = new_event(context, subject, id, "Warning", reason, message);
 
-	return new_event(context, subject, id, "Warning", reason, message);
+	td_event_sender_send(context->events, event, waiter);
 }
 
 void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
 			const char *reason, const char *message)
 {
-	create(context, td_event_new_once(context, subject, reason, message));
+	td_event_warn_once_with_waiter(context, subject, reason, message, NULL);
 }
 
 void td_event_warn_once_for_capture(const struct td_context *context,
@@ -102,7 +72,9 @@ void td_event_record_for(const struct td_context *context,
 			 const struct td_object_reference *subject, const char *type,
 			 const char *reason, const char *message)
 {
-	create(context, td_event_new(context, subject, type, reason, message));
+	uint64_t id = (uint64_t)arc4random() << 32 | arc4random();
+
+	create(context, new_event(context, subject, id, type, reason, message));
 }
 
 void td_event_record(const struct td_context *context, const char *type, const char *reason,

@@ -4,6 +4,7 @@
 #ifndef TD_API_CONTEXT_H
 #define TD_API_CONTEXT_H
 
+#include "api/event_sender.h"
 #include "kube/informer.h"
 #include "settings/config.h"
 #include "ticdc/client.h"
@@ -13,6 +14,7 @@ struct td_context {
 	struct td_loop *loop;
 	struct td_http_client *http;
 	struct td_kube_client *kube;
+	struct td_event_sender *events;
 	struct td_ticdc_client *ticdc;
 	/* The caches. Their values are struct td_pod and struct td_drainrequest. */
 	struct td_informer *pods, *drains;
@@ -37,12 +39,6 @@ void td_event_record_for(const struct td_context *context,
 			 const struct td_object_reference *subject, const char *type,
 			 const char *reason, const char *message);
 
-extern const struct td_kube_resource td_events;
-
-/* Returns the body of an Event with a random name, for a caller that sends the Event itself. */
-json_t *td_event_new(const struct td_context *context, const struct td_object_reference *subject,
-		     const char *type, const char *reason, const char *message);
-
 /* Records a Warning Event only once, even if several pods try to. The Event's name is derived from
  * the object's uid and the reason, so the API server stores the first Event and rejects the
  * duplicates. */
@@ -54,12 +50,9 @@ void td_event_warn_once_for_capture(const struct td_context *context,
 				    const struct td_object_reference *pod, const char *capture,
 				    const char *reason, const char *message);
 
-/* Returns the body of td_event_warn_once()'s Event, for a caller that sends it itself. */
-json_t *td_event_new_once(const struct td_context *context,
-			  const struct td_object_reference *subject, const char *reason,
-			  const char *message);
-
-/* Logs the result of creating an Event if it is a failure. An Event that exists already is none. */
-void td_event_log_failure(const struct td_error *err);
+/* Like td_event_warn_once(), for an urgent Event that the process should not end without. */
+void td_event_warn_once_with_waiter(const struct td_context *context,
+				    const struct td_object_reference *subject, const char *reason,
+				    const char *message, struct td_event_waiter *waiter);
 
 #endif

@@ -32,7 +32,7 @@ static void record_stop(const struct td_actions *actions)
 		actions->action == TD_ACTION_DELETE_POD ? "BudgetBypassed" : "RestartedForStall";
 
 	if (actions->justification[0])
-		td_events_warn_once(actions->events, &pod, reason, actions->justification);
+		td_event_warn_once(actions->queue->context, &pod, reason, actions->justification);
 }
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)

@@ -7,13 +7,12 @@
 #define TD_CONTROLLER_ACTIONS_H
 
 #include "controller/observe.h"
-#include "controller/status/events.h"
+#include "controller/queue/queue.h"
 
 /* Sends the rollout's requests that change a pod, one at a time. To initialize the struct, set
- * queue, events and observer, and zero the other members. */
+ * queue and observer, and zero the other members. */
 struct td_actions {
 	struct td_queue *queue;
-	struct td_event_recorder *events;
 	/* The observer records each action for later reconciles: which pod is being replaced, and
 	 * whether the request has failed. */
 	struct td_observer *observer;

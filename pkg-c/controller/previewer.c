@@ -109,10 +109,10 @@ static void warn_of_missing_sidecar(struct td_previewer *previewer,
 			continue;
 		(void)td_strlcpy_utf8(previewer->warned_uid, sizeof(previewer->warned_uid),
 				      pod->uid);
-		td_events_record(previewer->events, &subject, "Warning", "NoSidecar",
-				 "Unlike other TiCDC pods, this pod has no sidecar, so it would "
-				 "stop undrained. To drain and replace all such pods: kubectl "
-				 "ticdc-drain rollout");
+		td_event_record_for(previewer->queue->context, &subject, "Warning", "NoSidecar",
+				    "Unlike other TiCDC pods, this pod has no sidecar, so it would "
+				    "stop undrained. To drain and replace all such pods: kubectl "
+				    "ticdc-drain rollout");
 		return;
 	}
 }

@@ -9,13 +9,12 @@
 #define TD_CONTROLLER_PREVIEWER_H
 
 #include "api/drainrequest.h"
-#include "controller/status/events.h"
+#include "controller/queue/queue.h"
 
-/* Maintains the dry-run DrainRequests. To initialize the struct, set queue and events, and zero the
+/* Maintains the dry-run DrainRequests. To initialize the struct, set queue, and zero the
  * other members. */
 struct td_previewer {
 	struct td_queue *queue;
-	struct td_event_recorder *events;
 	struct td_queue_call call;
 	/* The backoff for repeated API requests: a hash of the last request, how often it was sent
 	 * in a row, and when it may be sent again. */

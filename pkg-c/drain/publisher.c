@@ -290,7 +290,7 @@ enum td_flush td_publisher_flush_state(const struct td_publisher *publisher)
 		publisher->requests->report, publisher->requests->request, publisher->duplicate};
 	enum td_flush worst = TD_FLUSH_DONE;
 
-	if (awaits_checkpoints(publisher) || publisher->risk_warning.call)
+	if (awaits_checkpoints(publisher) || publisher->risk_warning.waiter.is_waiting)
 		return TD_FLUSH_PENDING;
 	for (size_t i = 0; i < sizeof(writers) / sizeof(writers[0]); i++)
 		if (td_status_writer_flush_state(writers[i]) < worst)
@@ -317,7 +317,8 @@ void td_publisher_init(struct td_publisher *publisher, const struct td_target_re
 		.facts = requests->facts,
 		.requests = requests,
 		.duplicate = td_status_writer_new(context, changed, userdata),
-		.risk_warning = {.context = context, .changed = changed, .userdata = userdata},
+		.risk_warning = {.context = context,
+				 .waiter = {.done = changed, .userdata = userdata}},
 	};
 }
 

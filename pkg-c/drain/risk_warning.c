@@ -7,7 +7,7 @@
 
 void td_risk_warning_done(struct td_risk_warning *warning)
 {
-	warning->call = td_kube_cancel(warning->call);
+	td_event_sender_cancel_wait(warning->context->events, &warning->waiter);
 }
 
 static void log_risks(const struct td_lagging_list *risks, const char *pod)
@@ -24,26 +24,14 @@ static void log_risks(const struct td_lagging_list *risks, const char *pod)
 	}
 }
 
-static void on_created(json_t *object, const struct td_error *err, void *userdata)
-{
-	struct td_risk_warning *warning = userdata;
-
-	(void)object;
-	warning->call = NULL;
-	td_event_log_failure(err);
-	warning->changed(warning->userdata);
-}
-
 static void create_event(struct td_risk_warning *warning, const struct td_lagging_list *risks)
 {
 	const struct td_context *context = warning->context;
 	const struct td_object_reference pod = {"v1", "Pod", context->pod_name, context->pod_uid};
-	struct td_kube_request request = {.verb = TD_KUBE_CREATE, .resource = &td_events};
 	char message[TD_MESSAGE_MAX];
 
 	td_lagging_list_describe_risks(risks, context->pod_name, message);
-	request.body = td_event_new_once(context, &pod, "RowsAtRisk", message);
-	warning->call = td_kube_start(context->kube, &request, on_created, warning);
+	td_event_warn_once_with_waiter(context, &pod, "RowsAtRisk", message, &warning->waiter);
 }
 
 void td_risk_warning_send(struct td_risk_warning *warning, const struct td_lagging_list *risks)

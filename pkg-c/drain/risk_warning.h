@@ -6,15 +6,11 @@
 #include "api/context.h"
 #include "messages/lagging.h"
 
-/* To initialize the struct, set the first three members, and zero the rest. */
+/* To initialize the struct, set the first two members, and zero the rest. */
 struct td_risk_warning {
 	const struct td_context *context;
-	/* Runs from the event loop when the API server has responded. */
-	void (*changed)(void *userdata);
-	void *userdata;
+	struct td_event_waiter waiter;
 	bool is_sent;
-	/* The request that creates the Event, while it is in flight. */
-	struct td_kube_call *call;
 };
 
 void td_risk_warning_done(struct td_risk_warning *warning);

@@ -50,7 +50,8 @@ def assert_is_reported(stop, entry):
     assert report["laggingChangefeeds"] == [{**entry, "atRisk": True}], report
     assert "laggingChangefeedsOmitted" not in report and "garbage collection" in report["message"], report
     for pod in set(stop.cluster.pods) - {stop.pod}:
-        wait_for("the metric shows the risk", lambda pod=pod: RISK_SAMPLE in stop.cluster.ask_sidecar(pod, "/metrics"), 10)
+        wait_for("the metric shows the risk",
+                 lambda pod=pod: RISK_SAMPLE in stop.cluster.ask_sidecar(pod, "/metrics"), 10)
 
 
 def status_writes(cluster):
@@ -89,6 +90,34 @@ def scenario_rows_at_risk_with_the_drains_off():
         ended = wait_for("the sidecar has ended", lambda: sick.event("exited", "ticdc-drain"), 15)
         outlived_ms = ended["t"] - sick.event("delete-requested", "")["t"]
         assert outlived_ms >= SLOW_EVENT_MS, f"the sidecar ended after {outlived_ms} ms, with its Warning in flight"
+        assert_is_reported(sick, entry)
+
+
+def scenario_rows_at_risk_outlast_the_sidecar():
+    """The sidecar breaks in the drain, and the hang ends. A helper closes the report."""
+    with cluster_of("N1", sim_args=("--move-ms", "3000"), **SMALL) as cluster:
+        healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
+        entry = {**hang_in(sick), "atRisk": True}
+        healthy.delete()
+        wait_for("the report has the verdict", lambda: entry in healthy.status().get("laggingChangefeeds", []), 10)
+        cluster.break_sidecar(healthy.pod)
+        cluster.fault("connection_hangs", enabled=False)
+        wait_for("the report is closed", lambda: healthy.status().get("completionTime"), 60)
+        report = healthy.status()
+        assert condition(report, "Helped")[0] == "True", report
+        assert entry in report["laggingChangefeeds"] and "garbage collection" in report["message"], report
+        assert entry["checkpointTs"] in warning_about(healthy, "RowsAtRisk")
+
+
+def scenario_rows_at_risk_beside_failing_events():
+    """The first attempts of all the pod's Events fail."""
+    with cluster_of("N1", early_allowed=True, sidecar_args=DRAINS_OFF, **SMALL) as cluster:
+        sick = Stop(cluster)
+        entry = hang_in(sick)
+        fault = {"verb": "create", "resource": "events", "action": "status", "status": 500, "count": 3}
+        cluster.kube_sim("POST", "/sim/fault", fault)
+        sick.delete().undrained("TimedOut", timeout=10)
+        assert held_seconds(sick) < AT_ONCE_S, held_seconds(sick)
         assert_is_reported(sick, entry)
 
 

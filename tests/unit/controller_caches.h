@@ -13,14 +13,23 @@ struct caches {
 	struct informers informers;
 	struct td_informer *templates;
 	struct td_context context;
+	size_t events;
+	json_t *last_event;
 };
 
 static inline void caches_on_request(struct peer *peer, const struct peer_request *request)
 {
-	const struct caches *caches = peer->test;
+	struct caches *caches = peer->test;
 	const char *items = strstr(request->uri, "/pods?") ? caches->pod_items : NULL;
 	char *text;
 
+	if (strstr(request->uri, "/events")) {
+		caches->events++;
+		json_decref(caches->last_event);
+		caches->last_event = json_loads(request->body, 0, NULL);
+		peer_reply(request, 201, "{}");
+		return;
+	}
 	if (strstr(request->uri, "/drainrequests?"))
 		items = caches->drain_items;
 	text = strdup(items ? items : "");
@@ -43,6 +52,7 @@ static inline void caches_start(struct caches *caches)
 	caches->context = (struct td_context){.config = &config,
 					      .loop = caches->peer.loop,
 					      .kube = caches->peer.client,
+					      .events = peer_event_sender(&caches->peer),
 					      .namespace_ = "ns",
 					      .pod_name = "controller",
 					      .pod_uid = "u"};
@@ -56,6 +66,7 @@ static inline void caches_stop(struct caches *caches)
 {
 	informers_stop(&caches->informers);
 	KEEP_UNTIL_EXIT(caches->templates);
+	json_decref(caches->last_event);
 	peer_stop(&caches->peer);
 }
 

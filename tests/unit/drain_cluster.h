@@ -189,6 +189,7 @@ static inline void cluster_start(struct cluster *cluster, const char *pods, cons
 	*context = (struct td_context){.config = &cluster->config,
 				       .loop = cluster->peer.loop,
 				       .kube = cluster->peer.client,
+				       .events = peer_event_sender(&cluster->peer),
 				       .namespace_ = "ns",
 				       .pod_name = "ticdc-0",
 				       .pod_uid = "u-0",

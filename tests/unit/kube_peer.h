@@ -6,6 +6,7 @@
 
 #include "base_test.h"
 
+#include "api/event_sender.h"
 #include "base/buf.h"
 #include "kube/client.h"
 
@@ -246,6 +247,14 @@ static inline void peer_start(struct peer *peer, peer_fn handler, void *test)
 	assert_non_null(peer->client);
 	peer->watchdog = td_timer_new(peer->loop, peer_on_watchdog, peer);
 	assert_non_null(peer->watchdog);
+}
+
+static inline struct td_event_sender *peer_event_sender(struct peer *peer)
+{
+	struct td_event_sender *sender = td_event_sender_new(peer->loop, peer->client);
+
+	KEEP_UNTIL_EXIT(sender);
+	return sender;
 }
 
 static inline void peer_stop(struct peer *peer)

@@ -28,6 +28,7 @@ static void record(struct test *test, const char *pod, const char *message)
 	test->context = (struct td_context){.config = &config,
 					    .loop = test->peer.loop,
 					    .kube = test->peer.client,
+					    .events = peer_event_sender(&test->peer),
 					    .namespace_ = "ns",
 					    .pod_name = pod,
 					    .pod_uid = "u"};

@@ -9,7 +9,6 @@ struct test {
 	struct peer peer;
 	struct td_context context;
 	struct td_queue queue;
-	struct td_event_recorder events;
 	struct td_observer observer;
 	struct td_pod_snapshot pods[2];
 	bool refuses;
@@ -25,9 +24,10 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 		peer_reply(request, 200, "{}");
 }
 
-static void flush_events(struct td_clock *clock, void *userdata)
+static void ignore_reconcile(struct td_clock *clock, void *userdata)
 {
-	td_events_flush(userdata, clock);
+	(void)clock;
+	(void)userdata;
 }
 
 static int set_up(void **state)
@@ -35,7 +35,7 @@ static int set_up(void **state)
 	static const struct td_config config = {.pod_name = (char *)"controller"};
 	static struct test test;
 
-	test = (struct test){.events.queue = &test.queue, .observer.snapshot = {.pods = test.pods, .count = 2}};
+	test = (struct test){.observer.snapshot = {.pods = test.pods, .count = 2}};
 	test.observer.snapshot.replaced_pod = "";
 	test.pods[0] = (struct td_pod_snapshot){
 		.name = "ticdc-0",
@@ -49,10 +49,11 @@ static int set_up(void **state)
 	test.context = (struct td_context){.config = &config,
 					   .loop = test.peer.loop,
 					   .kube = test.peer.client,
+					   .events = peer_event_sender(&test.peer),
 					   .namespace_ = "ns",
 					   .pod_name = "controller",
 					   .pod_uid = "u"};
-	td_queue_init(&test.queue, &test.context, flush_events, &test.events);
+	td_queue_init(&test.queue, &test.context, ignore_reconcile, NULL);
 	test.observer.prechecks = td_prechecks_new(&test.queue, NULL, "");
 	*state = &test;
 	return 0;
@@ -75,7 +76,7 @@ static bool has_sent(const struct test *test, const char *text)
 
 static void stop_pod(struct test *test, enum td_action action)
 {
-	struct td_actions actions = {.queue = &test->queue, .events = &test->events, .observer = &test->observer};
+	struct td_actions actions = {.queue = &test->queue, .observer = &test->observer};
 
 	test->pods[0].stop_cause = td_stop_find_cause(&test->observer.snapshot, &test->pods[0]);
 	td_buf_clear(&test->peer.log);

@@ -22,8 +22,7 @@ static bool is_protection_lost_in_look(const char *pod)
 	const struct td_kube_object template = {.name = "drain", .uid = "t", .value = &spec};
 	struct caches caches = {.pod_items = pod};
 	struct td_queue queue;
-	struct td_event_recorder events = {.queue = &queue};
-	struct td_alarm alarm = {.queue = &queue, .events = &events, .template_name = "drain"};
+	struct td_alarm alarm = {.queue = &queue, .template_name = "drain"};
 	struct td_clock clock;
 
 	caches_start(&caches);
@@ -31,7 +30,6 @@ static bool is_protection_lost_in_look(const char *pod)
 	alarm.templates = caches.templates;
 	clock = td_loop_clock(caches.peer.loop);
 	td_alarm_assess(&alarm, &template, &snapshot, &clock);
-	KEEP_UNTIL_EXIT(events);
 	KEEP_UNTIL_EXIT(queue);
 	caches_stop(&caches);
 	return alarm.is_lost;

@@ -12,7 +12,6 @@
 struct test {
 	struct caches caches; /* first, because the peer's `test` points here */
 	struct td_queue queue;
-	struct td_event_recorder events;
 	struct td_prechecks *prechecks;
 	struct td_budget_warning warning;
 	bool allows_eviction;
@@ -35,7 +34,7 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 		peer_refuse(request, 500, "", TWO_BUDGETS);
 }
 
-/* Runs the check of the eviction alone. The Events stay in their queue. */
+/* Runs the check of the eviction alone. */
 static void reconcile(struct td_clock *clock, void *userdata)
 {
 	struct test *test = userdata;
@@ -58,19 +57,18 @@ static void reconcile(struct td_clock *clock, void *userdata)
 
 static void start(struct test *test)
 {
-	*test = (struct test){.caches.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}}", .events.queue = &test->queue};
+	*test = (struct test){.caches.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}}"};
 	caches_start(&test->caches);
 	test->caches.peer.handler = on_request;
 	td_queue_init(&test->queue, &test->caches.context, reconcile, test);
 	test->prechecks = td_prechecks_new(&test->queue, NULL, "");
 	test->prechecks->filter.selector = "app=ticdc";
-	test->warning = (struct td_budget_warning){.events = &test->events};
+	test->warning = (struct td_budget_warning){.context = &test->caches.context};
 }
 
 static void stop(struct test *test)
 {
 	KEEP_UNTIL_EXIT(test->prechecks);
-	KEEP_UNTIL_EXIT(test->events);
 	KEEP_UNTIL_EXIT(test->queue);
 	caches_stop(&test->caches);
 }
@@ -79,7 +77,7 @@ static size_t warnings_after(struct test *test, int64_t seconds)
 {
 	td_queue_add(&test->queue);
 	peer_run_for(&test->caches.peer, seconds * 1000);
-	return test->events.count;
+	return test->caches.events;
 }
 
 static void a_lasting_refusal_is_quoted_before_each_event_expires(void **state)
@@ -90,7 +88,7 @@ static void a_lasting_refusal_is_quoted_before_each_event_expires(void **state)
 	start(&test);
 	assert_int_equal(warnings_after(&test, 55), 0);
 	assert_int_equal(warnings_after(&test, 10), 1);
-	assert_non_null(strstr(td_json_get_string(test.events.pending[0].body, "message"), TWO_BUDGETS));
+	assert_non_null(strstr(td_json_get_string(test.caches.last_event, "message"), TWO_BUDGETS));
 	assert_int_equal(warnings_after(&test, 400), 1);
 	assert_int_equal(test.evictions, 4);
 	test.warning.warn_ms -= INT64_C(3000) * 1000; /* fifty minutes pass */

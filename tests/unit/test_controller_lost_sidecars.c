@@ -27,33 +27,21 @@
 
 struct test {
 	struct caches caches;
-	struct td_queue queue;
-	struct td_event_recorder events;
 	struct td_lost_sidecars lost;
 	struct td_clock clock;
 	int64_t staleness_ms;
 };
 
-static void ignore_reconcile(struct td_clock *clock, void *userdata)
-{
-	(void)clock;
-	(void)userdata;
-}
-
 static void start(struct test *test, const char *pods)
 {
 	*test = (struct test){.caches.pod_items = pods,
-			      .events.queue = &test->queue,
-			      .lost.events = &test->events,
+			      .lost.context = &test->caches.context,
 			      .clock = {.wall_ms = NOW_S * INT64_C(1000), .wake_ms = INT64_MAX}};
 	caches_start(&test->caches);
-	td_queue_init(&test->queue, &test->caches.context, ignore_reconcile, NULL);
 }
 
 static void stop(struct test *test)
 {
-	KEEP_UNTIL_EXIT(test->events);
-	KEEP_UNTIL_EXIT(test->queue);
 	caches_stop(&test->caches);
 }
 
@@ -170,16 +158,13 @@ static void a_stale_template_adds_no_pod_and_keeps_none_that_has_gone(void **sta
 /* Returns the name of the pod whose Event the reconcile records, as its only letter, or 0. */
 static char next_warned_pod(struct test *test)
 {
-	char name;
-
+	test->caches.events = 0;
 	(void)reconcile(test, TEMPLATE(1, "", MODE("NewPods"), ""));
-	if (test->events.count == 0)
+	peer_run_for(&test->caches.peer, 100);
+	if (test->caches.events == 0)
 		return 0;
-	assert_int_equal(test->events.count, 1);
-	name = td_json_get_string(test->events.pending[0].body, "involvedObject.name")[0];
-	json_decref(test->events.pending[0].body);
-	test->events.count = 0;
-	return name;
+	assert_int_equal(test->caches.events, 1);
+	return td_json_get_string(test->caches.last_event, "involvedObject.name")[0];
 }
 
 static void each_pod_gets_its_warning_and_again_after_ten_minutes(void **state)
@@ -189,6 +174,9 @@ static void each_pod_gets_its_warning_and_again_after_ten_minutes(void **state)
 	(void)state;
 	start(&test, POD("a", 25, "", BARE) "," POD("b", 25, "", BARE));
 	assert_int_equal(next_warned_pod(&test), 'a');
+	assert_int_equal(test.clock.wake_ms, 500);
+	test.clock.now_ms = 500;
+	test.clock.wake_ms = INT64_MAX;
 	assert_int_equal(next_warned_pod(&test), 'b');
 	assert_int_equal(next_warned_pod(&test), 0);
 	assert_int_equal(test.clock.wake_ms, 600000);

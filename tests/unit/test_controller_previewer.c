@@ -88,6 +88,7 @@ static void start(struct test *test)
 	test->context = (struct td_context){.config = &config,
 					    .loop = test->peer.loop,
 					    .kube = test->peer.client,
+					    .events = peer_event_sender(&test->peer),
 					    .namespace_ = "ns",
 					    .pod_name = "preflight",
 					    .pod_uid = "u"};

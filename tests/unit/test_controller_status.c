@@ -21,7 +21,6 @@ struct test {
 
 	struct td_context context;
 	struct td_queue queue;
-	struct td_event_recorder events;
 	struct td_template_writer writer;
 	struct td_snapshot snapshot;
 	struct td_plan plan;
@@ -75,11 +74,13 @@ static void start(struct test *test)
 	test->object =
 		(struct td_kube_object){.name = "drain", .uid = "u", .version = test->version, .value = &test->cached};
 	peer_start(&test->peer, on_request, test);
-	test->context = (struct td_context){
-		.config = &config, .loop = test->peer.loop, .kube = test->peer.client, .namespace_ = "ns"};
+	test->context = (struct td_context){.config = &config,
+					    .loop = test->peer.loop,
+					    .kube = test->peer.client,
+					    .events = peer_event_sender(&test->peer),
+					    .namespace_ = "ns"};
 	td_queue_init(&test->queue, &test->context, reconcile, test);
-	test->events.queue = &test->queue;
-	test->writer = (struct td_template_writer){.queue = &test->queue, .events = &test->events};
+	test->writer = (struct td_template_writer){.queue = &test->queue};
 
 	test->snapshot = (struct td_snapshot){.is_current = true, .replaced_pod = "", .checks.watch_matches = true};
 	test->plan.situation = TD_SITUATION_POD_STARTING;
@@ -90,7 +91,6 @@ static void start(struct test *test)
 
 static void stop(struct test *test)
 {
-	KEEP_UNTIL_EXIT(test->events);
 	KEEP_UNTIL_EXIT(test->queue);
 	json_decref(test->stored);
 	peer_stop(&test->peer);

@@ -1,5 +1,5 @@
 /* The controller's work queue. It schedules reconciles, and sends all requests to the API server
- * except the watches.
+ * except the watches and the Events.
  *
  * A token bucket limits the requests to two a second, after an initial burst. Each request takes a
  * token. Requests are sent only during a reconcile, and an empty bucket postpones the next

@@ -76,6 +76,7 @@ static size_t count_exposed_pods(struct td_alarm *alarm, struct td_clock *clock)
 
 static void report_loss(const struct td_alarm *alarm, const struct td_kube_object *template)
 {
+	const struct td_context *context = alarm->queue->context;
 	const struct td_condition *loss = &alarm->protection;
 	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate",
 						    alarm->template_name,
@@ -83,8 +84,10 @@ static void report_loss(const struct td_alarm *alarm, const struct td_kube_objec
 
 	td_log(TD_LOG_WARN, "protection_lost", "reason", loss->reason, "message", loss->message,
 	       NULL);
-	td_events_record(alarm->events, template ? &subject : NULL, "Warning", "ProtectionLost",
-			 loss->message);
+	if (template)
+		td_event_record_for(context, &subject, "Warning", "ProtectionLost", loss->message);
+	else
+		td_event_record(context, "Warning", "ProtectionLost", loss->message);
 }
 
 void td_alarm_assess(struct td_alarm *alarm, const struct td_kube_object *template,

@@ -4,14 +4,13 @@
 #ifndef TD_CONTROLLER_ALARM_H
 #define TD_CONTROLLER_ALARM_H
 
-#include "controller/status/events.h"
+#include "controller/queue/queue.h"
 #include "controller/plan/snapshot.h"
 
-/* Tracks whether new pods would get a sidecar. To initialize the struct, set its first four members
- * and zero the others. */
+/* Tracks whether new pods would get a sidecar. To initialize the struct, set its first three
+ * members and zero the others. */
 struct td_alarm {
 	struct td_queue *queue;
-	struct td_event_recorder *events;
 	const struct td_informer *templates;
 	const char *template_name;
 

@@ -26,5 +26,5 @@ void td_budget_warning_reconcile(struct td_budget_warning *warning,
 	td_snprintf_utf8(message, sizeof(message),
 			 "node drains are blocked although all TiCDC pods are Ready, because %s",
 			 refusal->message);
-	td_events_record(warning->events, &subject, "Warning", "EvictionsRefused", message);
+	td_event_record_for(warning->context, &subject, "Warning", "EvictionsRefused", message);
 }

@@ -4,11 +4,12 @@
 #define TD_CONTROLLER_BUDGET_WARNING_H
 
 #include "controller/plan/snapshot.h"
-#include "controller/status/events.h"
+#include "api/context.h"
+#include "base/clock.h"
 
 /* To initialize the struct, set the pointer and zero the other member. */
 struct td_budget_warning {
-	struct td_event_recorder *events;
+	const struct td_context *context;
 	/* The earliest time for the next Event. */
 	int64_t warn_ms;
 };

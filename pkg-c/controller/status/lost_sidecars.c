@@ -10,6 +10,8 @@
 /* An Event expires after an hour, and is dropped in an outage. So it is sent again at this period.
  * The API server refuses it while the first one exists. */
 #define WARN_PERIOD_MS 600000
+/* How long a pod's Warning is put off while another Event is being sent. */
+#define WARN_DELAY_MS 500
 
 /* ---- since when pods should get a sidecar ---- */
 
@@ -62,7 +64,7 @@ static bool has_lost_sidecar(const struct td_lost_sidecars *lost,
 			     const struct td_kube_object *object,
 			     const struct td_sidecartemplate *template)
 {
-	const struct td_config *config = lost->events->queue->context->config;
+	const struct td_config *config = lost->context->config;
 	int64_t since_wall_ms = lost->period.since_wall_ms;
 	const struct td_pod_info *pod = td_pod_info_of(object);
 	bool is_ending =
@@ -88,7 +90,7 @@ static const struct td_lost_sidecar *find_entry(const struct td_lost_sidecars *l
 static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemplate *template,
 		      int64_t confirmed_wall_ms)
 {
-	const struct td_informer *pods = lost->events->queue->context->pods;
+	const struct td_informer *pods = lost->context->pods;
 	struct td_lost_sidecar found[TD_LOST_SIDECARS_MAX] = {0};
 	const struct td_kube_object *pod;
 	size_t count = 0;
@@ -111,24 +113,28 @@ static void find_pods(struct td_lost_sidecars *lost, const struct td_sidecartemp
 	lost->count = count;
 }
 
-/* The recorder's queue is short, so these Events enter it only while it is empty. The response to
- * each Event causes the next reconcile. */
+/* Many pods can lack a sidecar, so each of these Events waits until the sender has no other. */
 static void warn_of_next_pod(struct td_lost_sidecars *lost, struct td_clock *clock)
 {
-	for (size_t i = 0; i < lost->count && !lost->events->count; i++) {
+	for (size_t i = 0; i < lost->count; i++) {
 		struct td_lost_sidecar *entry = &lost->pods[i];
 		const struct td_object_reference subject = {"v1", "Pod", entry->pod, entry->uid};
 		char message[TD_MESSAGE_MAX];
 
 		if (!td_clock_reached_or_wake(clock, entry->warn_ms))
 			continue;
+		if (td_event_sender_is_busy(lost->context->events)) {
+			entry->warn_ms = clock->now_ms + WARN_DELAY_MS;
+			(void)td_clock_reached_or_wake(clock, entry->warn_ms);
+			continue;
+		}
 		entry->warn_ms = clock->now_ms + WARN_PERIOD_MS;
 		td_snprintf_utf8(message, sizeof(message),
 				 "%s was created without the sidecar that the SidecarTemplate asks "
 				 "for, so it would stop undrained. To see the fix: kubectl "
 				 "ticdc-drain check",
 				 entry->pod);
-		td_events_warn_once(lost->events, &subject, "NoSidecar", message);
+		td_event_warn_once(lost->context, &subject, "NoSidecar", message);
 	}
 }
 

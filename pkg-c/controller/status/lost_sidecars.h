@@ -9,7 +9,8 @@
 #define TD_CONTROLLER_LOST_SIDECARS_H
 
 #include "controller/objects/sidecartemplate.h"
-#include "controller/status/events.h"
+#include "api/context.h"
+#include "base/clock.h"
 
 /* Further pods are reported once these are replaced. */
 #define TD_LOST_SIDECARS_MAX 64
@@ -31,9 +32,9 @@ struct td_lost_sidecar {
 	int64_t warn_ms;
 };
 
-/* To initialize the struct, set events and zero the other members. */
+/* To initialize the struct, set context and zero the other members. */
 struct td_lost_sidecars {
-	struct td_event_recorder *events;
+	const struct td_context *context;
 	struct td_injection_period period;
 	struct td_lost_sidecar pods[TD_LOST_SIDECARS_MAX];
 	size_t count;

@@ -26,7 +26,7 @@ static bool waits_for_slot(const struct td_context *context, const struct td_kub
 	return runs_ticdc && !td_drainrequest_has_drained(context->drains, object->name);
 }
 
-static void warn(struct td_event_recorder *events, const struct td_kube_object *pod,
+static void warn(const struct td_context *context, const struct td_kube_object *pod,
 		 const struct td_kube_object *drained)
 {
 	const struct td_object_reference subject = {"v1", "Pod", pod->name, pod->uid};
@@ -37,13 +37,13 @@ static void warn(struct td_event_recorder *events, const struct td_kube_object *
 			 "hook of your own: TiCDC drains one pod at a time, and is busy with %s. "
 			 "Stop no other pod until the rollout is complete",
 			 pod->name, drained->name);
-	td_events_warn_once(events, &subject, "DrainSlotTaken", message);
+	td_event_warn_once(context, &subject, "DrainSlotTaken", message);
 }
 
 void td_slot_warning_reconcile(struct td_slot_warning *warning,
 			       const struct td_kube_object *drained)
 {
-	const struct td_context *context = warning->events->queue->context;
+	const struct td_context *context = warning->context;
 	const struct td_kube_object *pod;
 	uint64_t key = 0;
 
@@ -55,5 +55,5 @@ void td_slot_warning_reconcile(struct td_slot_warning *warning,
 	warning->pods_key = key;
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++)
 		if (waits_for_slot(context, pod, drained))
-			warn(warning->events, pod, drained);
+			warn(warning->context, pod, drained);
 }

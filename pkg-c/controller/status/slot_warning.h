@@ -4,11 +4,11 @@
 #ifndef TD_CONTROLLER_SLOT_WARNING_H
 #define TD_CONTROLLER_SLOT_WARNING_H
 
-#include "controller/status/events.h"
+#include "api/context.h"
 
-/* To initialize the struct, set events and zero the other member. */
+/* To initialize the struct, set context and zero the other member. */
 struct td_slot_warning {
-	struct td_event_recorder *events;
+	const struct td_context *context;
 	/* A hash of the uids of the pods that were last found waiting for the slot. */
 	uint64_t pods_key;
 };

@@ -7,7 +7,7 @@
 #ifndef TD_CONTROLLER_STATUS_H
 #define TD_CONTROLLER_STATUS_H
 
-#include "controller/status/events.h"
+#include "controller/queue/queue.h"
 #include "controller/plan/plan.h"
 #include "kube/failures.h"
 #include "kube/version.h"
@@ -58,11 +58,10 @@ struct td_status_summary {
 	const char *reason;
 };
 
-/* Writes the SidecarTemplate's status. To initialize the struct, set queue and events, and zero the
+/* Writes the SidecarTemplate's status. To initialize the struct, set queue, and zero the
  * other members. */
 struct td_template_writer {
 	struct td_queue *queue;
-	struct td_event_recorder *events;
 
 	/* The name and uid of the SidecarTemplate. The members below are reset when the uid
 	 * changes. */
