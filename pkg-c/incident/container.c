@@ -14,6 +14,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+static int lock_file = -1;
+
 /* Reads a process's file of NUL-terminated strings. A process that has gone has none. */
 static struct td_strv read_strings(const char *pid, const char *name)
 {
@@ -101,11 +103,15 @@ bool td_container_load_config(struct td_config *ret)
  * system that cannot lock that must not keep a user from pausing. */
 bool td_container_try_lock(const char *pod_uid, const char *changefeed)
 {
-	static int file = -1;
 	uint64_t hash = td_hash_add_text(td_hash_string(pod_uid), changefeed);
 	struct flock lock = {.l_type = F_WRLCK, .l_start = (off_t)(hash % INT32_MAX), .l_len = 1};
 
-	if (file < 0)
-		file = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	return fcntl(file, F_SETLK, &lock) == 0 || errno != EAGAIN;
+	if (lock_file < 0)
+		lock_file = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	return fcntl(lock_file, F_SETLK, &lock) == 0 || errno != EAGAIN;
+}
+
+void td_container_unlock_all(void)
+{
+	(void)fcntl(lock_file, F_SETLK, &(struct flock){.l_type = F_UNLCK});
 }

@@ -8,8 +8,9 @@
  * settings file. Returns false if none runs. */
 bool td_container_load_config(struct td_config *ret);
 
-/* True if no other command in this container works on the changefeed. This process then has it
- * until it ends. Ctrl-C ends only kubectl, so an interrupted command may still run. */
+/* True if no other command in this container is resuming the changefeed. This process then has the
+ * lock. Ctrl-C ends only kubectl, so an interrupted command may still run. */
 bool td_container_try_lock(const char *pod_uid, const char *changefeed);
+void td_container_unlock_all(void);
 
 #endif

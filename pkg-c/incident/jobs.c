@@ -11,6 +11,9 @@
 /* The first request goes alone for this long. With a wrong password, a hundred requests at once
  * could make TiDB lock the account. */
 #define LOGIN_MS 2000
+/* A new checkpoint usually shows that the changefeed was resumed after the noted pause. But it also
+ * advances if the pause has missed, so a note counts for this long in any case. */
+#define SAME_PAUSE_MS 600000
 
 static void lock_changefeed(struct td_invocation *run, const char *changefeed)
 {
@@ -26,24 +29,18 @@ static void lock_changefeed(struct td_invocation *run, const char *changefeed)
 	}
 }
 
-void td_jobs_init(struct td_jobs *jobs, struct td_invocation *run, const struct td_strv *names,
-		  size_t first)
+void td_jobs_lock(const struct td_jobs *jobs)
 {
-	size_t left = names->count - first;
+	td_jobs_foreach (jobs, job)
+		lock_changefeed(jobs->run, job->pause.changefeed);
+}
 
-	*jobs = (struct td_jobs){.run = run, .count = left < TD_JOBS_MAX ? left : TD_JOBS_MAX};
+void td_jobs_init(struct td_jobs *jobs, struct td_invocation *run, const struct td_strv *names)
+{
+	*jobs = (struct td_jobs){.run = run, .count = names->count, .names = names};
 	jobs->at = td_alloc(jobs->count * sizeof(*jobs->at));
-	td_strv_add(&jobs->names, (const char *const *)names->at + first, jobs->count);
-	for (size_t i = 0; i < jobs->count; i++) {
-		struct td_job *job = &jobs->at[i];
-
-		(void)td_strlcpy_utf8(job->pause.changefeed, TD_NAME_MAX, jobs->names.at[i]);
-		lock_changefeed(run, job->pause.changefeed);
-		(void)td_job_read(jobs, job);
-		memcpy(job->pause.create_time, job->info.create_time, TD_CREATE_TIME_MAX);
-		job->pause.checkpoint_tso = job->info.checkpoint_tso;
-		job->pause.paused_wall_ms = td_invocation_wall_ms(run);
-	}
+	for (size_t i = 0; i < jobs->count; i++)
+		(void)td_strlcpy_utf8(jobs->at[i].pause.changefeed, TD_NAME_MAX, names->at[i]);
 }
 
 void td_jobs_done(struct td_jobs *jobs)
@@ -51,7 +48,6 @@ void td_jobs_done(struct td_jobs *jobs)
 	for (size_t i = 0; i < jobs->count; i++)
 		td_ticdc_cancel(jobs->at[i].call);
 	free(jobs->at);
-	td_strv_done(&jobs->names);
 }
 
 struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job)
@@ -65,14 +61,19 @@ struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job
 bool td_job_read(struct td_jobs *jobs, struct td_job *job)
 {
 	const char *name = job->pause.changefeed;
-	const char *created = job->pause.create_time;
+	bool is_first_read = !job->pause.paused_wall_ms;
 
 	job->info = td_invocation_read_changefeed(jobs->run, name);
+	if (is_first_read) {
+		memcpy(job->pause.create_time, job->info.create_time, TD_CREATE_TIME_MAX);
+		job->pause.checkpoint_tso = job->info.checkpoint_tso;
+		job->pause.paused_wall_ms = td_invocation_wall_ms(jobs->run);
+	}
 	if (job->info.state == TD_CHANGEFEED_GONE)
 		td_complain("%s: TiCDC has no such changefeed, or it has finished. The command "
 			    "changefeeds lists the names",
 			    name);
-	else if (created[0] && strcmp(created, job->info.create_time) != 0)
+	else if (strcmp(job->pause.create_time, job->info.create_time) != 0)
 		td_complain("%s: the changefeed was recreated meanwhile, and is left alone", name);
 	else
 		return true;
@@ -138,8 +139,10 @@ void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
 {
 	const struct td_pause *recorded = td_pause_record_find(automatic, job->pause.changefeed);
 	const struct td_note note = td_notes_get(notes, TD_NOTE_PAUSE, &job->pause);
-	/* With another checkpoint, the changefeed has run since the noted pause. */
-	int64_t noted_ms = note.checkpoint_tso == job->info.checkpoint_tso ? note.wall_ms : 0;
+	bool is_same_pause =
+		note.checkpoint_tso == job->info.checkpoint_tso ||
+		td_pause_is_recent(note.wall_ms, SAME_PAUSE_MS, td_invocation_wall_ms(notes->run));
+	int64_t noted_ms = is_same_pause ? note.wall_ms : 0;
 	int64_t latest_ms = td_max_ms(noted_ms, recorded ? recorded->paused_wall_ms : 0);
 
 	if (latest_ms)
@@ -149,6 +152,7 @@ void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
 void td_job_note_pause(const struct td_job *job, struct td_notes *notes)
 {
 	const struct td_note note = {.wall_ms = job->pause.paused_wall_ms,
+				     .command_wall_ms = job->pause_command_wall_ms,
 				     .checkpoint_tso = job->info.checkpoint_tso};
 
 	td_notes_set(notes, TD_NOTE_PAUSE, &job->pause, &note);

@@ -14,6 +14,8 @@ struct td_job {
 	struct td_changefeed_info info;
 	/* If not 0, a resume overwrites the checkpoint with this value. */
 	uint64_t from_tso;
+	/* When a user last ran the command "pause", as known at the job's beginning. */
+	int64_t pause_command_wall_ms;
 	/* True if the user has been told the job's result. */
 	bool is_finished;
 
@@ -27,17 +29,18 @@ struct td_jobs {
 	struct td_invocation *run;
 	struct td_job *at;
 	size_t count;
-	/* The names of the jobs' changefeeds. */
-	struct td_strv names;
+	/* The names of the jobs' changefeeds, which are borrowed. */
+	const struct td_strv *names;
 	/* True if any job has sent a request. */
 	bool has_sent;
 };
 
-/* Makes a job for each name from the index `first` on, up to TD_JOBS_MAX, and reads its changefeed.
- * It first waits for other commands that work on those changefeeds. */
-void td_jobs_init(struct td_jobs *jobs, struct td_invocation *run, const struct td_strv *names,
-		  size_t first);
+/* Makes a job for each name. */
+void td_jobs_init(struct td_jobs *jobs, struct td_invocation *run, const struct td_strv *names);
 void td_jobs_done(struct td_jobs *jobs);
+
+/* Waits for earlier commands that resume any of the changefeeds. */
+void td_jobs_lock(const struct td_jobs *jobs);
 
 /* Returns the first unfinished job after `job`, or the first of all for NULL. */
 struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job);
@@ -45,7 +48,7 @@ struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job
 #define td_jobs_foreach(jobs, job)                                                                 \
 	for (struct td_job *job = td_jobs_next(jobs, NULL); (job); (job) = td_jobs_next(jobs, job))
 
-/* Reads the changefeed again. If it is gone or recreated, this fails the job, and returns false. */
+/* Reads the changefeed. If it is gone or recreated, this fails the job, and returns false. */
 bool td_job_read(struct td_jobs *jobs, struct td_job *job);
 
 /* Sends the request that a step has returned, if any. */
@@ -65,7 +68,7 @@ const char *td_pause_view_closing_pod(const struct td_pause_view *view);
 void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
 			 const struct td_pause_record *automatic);
 
-/* Notes the time of a pause that has not finished. */
+/* Notes the time of the pause. */
 void td_job_note_pause(const struct td_job *job, struct td_notes *notes);
 
 #endif

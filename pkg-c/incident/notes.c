@@ -39,6 +39,7 @@ static struct td_note decode(const json_t *annotation, int64_t wall_ms)
 	struct td_error ignored;
 	json_t *object = text ? td_json_parse(text, strlen(text), 0, &ignored) : NULL;
 	const struct td_note note = {.wall_ms = (int64_t)read_number(object, "unixMs"),
+				     .command_wall_ms = (int64_t)read_number(object, "commandMs"),
 				     .checkpoint_tso = read_number(object, "checkpoint"),
 				     .from_tso = read_number(object, "from"),
 				     .reached_tso = read_number(object, "reached"),
@@ -48,21 +49,27 @@ static struct td_note decode(const json_t *annotation, int64_t wall_ms)
 	return td_pause_is_recent(note.wall_ms, VALID_MS, wall_ms) ? note : (struct td_note){0};
 }
 
-static json_t *new_tso(uint64_t tso)
+static void set_number(json_t *object, const char *key, uint64_t number)
 {
-	return tso ? json_integer((json_int_t)tso) : NULL;
+	if (number)
+		(void)json_object_set_new(object, key, json_integer((json_int_t)number));
 }
 
 static json_t *encode(const char *changefeed, const struct td_note *note)
 {
-	json_t *object =
-		json_pack("{s:s, s:I, s:o*, s:o*, s:o*, s:o*}", "changefeed", changefeed, "unixMs",
-			  (json_int_t)note->wall_ms, "checkpoint", new_tso(note->checkpoint_tso),
-			  "from", new_tso(note->from_tso), "reached", new_tso(note->reached_tso),
-			  "begun", note->has_begun ? json_true() : NULL);
-	char *text = json_dumps(object, JSON_COMPACT);
-	json_t *annotation = json_string(text);
+	json_t *object = json_pack("{s:s}", "changefeed", changefeed);
+	json_t *annotation;
+	char *text;
 
+	set_number(object, "unixMs", (uint64_t)note->wall_ms);
+	set_number(object, "commandMs", (uint64_t)note->command_wall_ms);
+	set_number(object, "checkpoint", note->checkpoint_tso);
+	set_number(object, "from", note->from_tso);
+	set_number(object, "reached", note->reached_tso);
+	if (note->has_begun)
+		(void)json_object_set_new(object, "begun", json_true());
+	text = json_dumps(object, JSON_COMPACT);
+	annotation = json_string(text);
 	free(text);
 	json_decref(object);
 	return annotation;
@@ -119,6 +126,11 @@ static void send_request(struct td_notes *notes, enum td_kube_verb verb)
 void td_notes_load(struct td_notes *notes, struct td_invocation *run)
 {
 	*notes = (struct td_notes){.run = run, .changes = json_object()};
+	td_notes_reload(notes);
+}
+
+void td_notes_reload(struct td_notes *notes)
+{
 	send_request(notes, TD_KUBE_GET);
 	if (notes->err.http_status == 404)
 		td_error_clear(&notes->err);

@@ -1,5 +1,5 @@
-/* What a command leaves for the next, because TiCDC does not remember it: since when a pause has
- * been unfinished, and how far a changefeed had come before a replay.
+/* What a command leaves for the next, because TiCDC does not remember it: when a changefeed was
+ * paused, and how far a changefeed had come before a replay.
  *
  * Each note is an annotation of the cluster's Lease, which all sidecars may write. A note is void
  * after a week, and the next write removes it. */
@@ -15,6 +15,8 @@ struct td_note {
 	/* When the pause or the replay was requested, and the checkpoint at that time. */
 	int64_t wall_ms;
 	uint64_t checkpoint_tso;
+	/* For a pause: when a user last ran the command "pause", or 0. */
+	int64_t command_wall_ms;
 	/* For a replay: its start, and the highest checkpoint before this or any earlier replay. */
 	uint64_t from_tso;
 	uint64_t reached_tso;
@@ -28,11 +30,13 @@ struct td_notes {
 	json_t *lease;
 	/* The annotations that the next save sets or removes. */
 	json_t *changes;
-	/* Why the load or a save has failed. After that, nothing is saved. */
+	/* Why the load or a save has failed. Nothing is saved until a load has succeeded. */
 	struct td_error err;
 };
 
 void td_notes_load(struct td_notes *notes, struct td_invocation *run);
+/* Reads the Lease again, and keeps the unsaved changes. */
+void td_notes_reload(struct td_notes *notes);
 void td_notes_done(struct td_notes *notes);
 
 /* The changefeed's name and creation identify a note, so a recreated changefeed has none. */

@@ -1,6 +1,6 @@
-/* The pause protects rows, so it is requested before anything that needs the API server. The
- * changefeeds are read again after the takeover, because a daemon may have resumed them before it.
- */
+/* The pause protects rows, so it is requested before anything that needs the API server, and waits
+ * for no other command. Then the daemons and the earlier commands are kept from resuming. They may
+ * just have done so, which is why all changefeeds are read and stopped a second time. */
 #include "incident/pause.h"
 
 #include "incident/console.h"
@@ -14,6 +14,8 @@
 #define CLOSE_MS 5000
 /* TiCDC stops listing a capture within this time after its process has ended. */
 #define DEAD_CAPTURE_MS 15000
+/* The notes of more pauses would not fit into the Lease. */
+#define PAUSES_MAX 1000
 
 static bool is_running(const struct td_job *job)
 {
@@ -42,7 +44,7 @@ static void give_up(struct td_job *job)
 {
 	const struct td_error *err = &job->reply.err;
 
-	td_complain("%s: NOT paused, because TiCDC still shows it running. Repeat the command, or "
+	td_complain("%s: NOT paused, and the time is up. Repeat the command, or "
 		    "see docs/operations.md#the-safe-order%s%s",
 		    job->pause.changefeed, err->code != TD_OK ? ". The last error: " : "",
 		    err->text);
@@ -50,8 +52,10 @@ static void give_up(struct td_job *job)
 }
 
 /* Returns when no unfinished job's changefeed is shown as running. */
-static void stop_all(struct td_jobs *jobs)
+static void stop_batch(struct td_jobs *jobs)
 {
+	td_jobs_foreach (jobs, job)
+		(void)td_job_read(jobs, job);
 	for (;;) {
 		bool is_any_running = false;
 
@@ -70,6 +74,22 @@ static void stop_all(struct td_jobs *jobs)
 		td_jobs_foreach (jobs, job)
 			if (is_running(job) && td_job_read(jobs, job) && !is_running(job))
 				td_say("%s: TiCDC has accepted the pause", job->pause.changefeed);
+	}
+}
+
+static void stop_all(struct td_jobs *jobs)
+{
+	struct td_jobs batch = {.run = jobs->run};
+
+	for (size_t first = 0; first < jobs->count; first += TD_JOBS_MAX) {
+		size_t left = jobs->count - first;
+
+		/* TiCDC has stored the last batch's pauses, and finishes them without a client. */
+		for (size_t i = 0; i < batch.count; i++)
+			batch.at[i].call = td_ticdc_cancel(batch.at[i].call);
+		batch.at = jobs->at + first;
+		batch.count = left < TD_JOBS_MAX ? left : TD_JOBS_MAX;
+		stop_batch(&batch);
 	}
 }
 
@@ -107,21 +127,34 @@ static void await_closing(struct td_jobs *jobs)
 	}
 }
 
-/* TiCDC responds to a pause when the maintainer has closed. So a maintainer that outlasts the
- * response has missed the pause. Returns true if any pause is repeated. */
+/* TiCDC responds to a pause when the maintainer has closed. So a maintainer has missed the pause if
+ * it outlasts the response, or the longest time to close. */
+static bool has_missed_pause(const struct td_job *job, const struct td_pause_view *view)
+{
+	bool is_answered = job->reply.has_arrived && job->reply.err.code != TD_ERR_TIMEOUT;
+	bool is_overdue =
+		!td_pause_is_recent(job->pause.paused_wall_ms, TD_PAUSE_CLOSING_MS, view->wall_ms);
+
+	return view->maintainer_pod && !job->call && (is_answered || is_overdue);
+}
+
+/* Returns true if any pause is repeated. An earlier repetition would make TiCDC lose track of a
+ * maintainer that is only slow. */
 static bool repeat_missed_pauses(struct td_jobs *jobs)
 {
-	bool has_repeated = false;
+	size_t repeated = 0;
 
 	td_jobs_foreach (jobs, job) {
-		bool is_answered = job->reply.has_arrived && job->reply.err.code != TD_ERR_TIMEOUT;
+		const struct td_pause_view view = td_job_view(jobs, job);
 
-		if (!is_answered || !td_job_view(jobs, job).maintainer_pod)
+		if (repeated == TD_JOBS_MAX || !has_missed_pause(job, &view))
+			continue;
+		if (!td_job_read(jobs, job) || job->info.state != TD_CHANGEFEED_STOPPED)
 			continue;
 		td_job_send(jobs, job, TD_SEND_PAUSE);
-		has_repeated = true;
+		repeated++;
 	}
-	return has_repeated;
+	return repeated > 0;
 }
 
 static void report_result(const struct td_job *job, const struct td_pause_view *view)
@@ -130,12 +163,18 @@ static void report_result(const struct td_job *job, const struct td_pause_view *
 
 	if (job->info.state == TD_CHANGEFEED_FAILED)
 		td_say("%s: has failed, so it needs no pause", name);
+	else if (is_running(job))
+		td_complain("%s: was paused, but has been resumed since", name);
 	else if (view->error)
 		td_complain("%s: shown as paused, but the pods could not be checked: %s", name,
 			    view->error);
 	else if (view->silent_pod)
 		td_complain("%s: shown as paused, but %s does not respond, and may still run it",
 			    name, view->silent_pod);
+	else if (has_missed_pause(job, view))
+		td_complain("%s: shown as paused, but %s still has its maintainer. See "
+			    "docs/operations.md#a-pause-does-not-end",
+			    name, view->maintainer_pod);
 	else if (td_pause_view_closing_pod(view))
 		td_say("%s: paused, but %s has not closed it yet, which can take two minutes", name,
 		       td_pause_view_closing_pod(view));
@@ -143,59 +182,58 @@ static void report_result(const struct td_job *job, const struct td_pause_view *
 		td_say("%s: paused until you resume it", name);
 }
 
-static void report_results(const struct td_jobs *jobs, const struct td_pause_record *automatic)
+/* The notes end any resume that still waits. Without them, a later resume only waits longer. */
+static void note_pauses(const struct td_jobs *jobs)
 {
+	struct td_pause_record automatic = td_reports_read_open_pauses(jobs->run);
 	struct td_notes notes;
 
+	td_notes_load(&notes, jobs->run);
+	td_jobs_foreach (jobs, job) {
+		if (job->request == TD_SEND_NOTHING)
+			td_job_recall_pause(job, &notes, &automatic);
+		job->pause_command_wall_ms = td_invocation_wall_ms(jobs->run);
+		td_job_note_pause(job, &notes);
+	}
+	if (!td_notes_save(&notes))
+		td_say("The pause cannot be noted in the Lease, so a resume of the last 75 s may "
+		       "still undo it. The error: %s",
+		       notes.err.text);
+	td_notes_done(&notes);
+	td_pause_record_done(&automatic);
+}
+
+static void pause_all(struct td_jobs *jobs)
+{
+	stop_all(jobs);
+	if (!td_jobs_next(jobs, NULL))
+		return;
+	note_pauses(jobs);
+	td_reports_take_over(jobs->run, jobs->names);
+	stop_all(jobs);
+	await_closing(jobs);
+	if (repeat_missed_pauses(jobs))
+		await_closing(jobs);
 	td_jobs_foreach (jobs, job) {
 		const struct td_pause_view view = td_job_view(jobs, job);
 
 		report_result(job, &view);
 	}
-	if (!is_any_closing(jobs))
-		return;
-	td_notes_load(&notes, jobs->run);
-	td_jobs_foreach (jobs, job) {
-		const struct td_pause_view view = td_job_view(jobs, job);
-
-		if (job->request == TD_SEND_NOTHING)
-			td_job_recall_pause(job, &notes, automatic);
-		if (td_pause_view_closing_pod(&view))
-			td_job_note_pause(job, &notes);
-	}
-	/* Without the notes, a resume only waits longer. */
-	(void)td_notes_save(&notes);
-	td_notes_done(&notes);
 }
 
-static void pause_all(struct td_jobs *jobs)
+static void pause_named(struct td_invocation *run, struct td_strv names)
 {
-	struct td_pause_record automatic;
+	struct td_jobs jobs;
 
-	stop_all(jobs);
-	if (!td_jobs_next(jobs, NULL))
-		return;
-	automatic = td_reports_read_open_pauses(jobs->run);
-	td_reports_take_over(jobs->run, &jobs->names);
-	td_jobs_foreach (jobs, job)
-		(void)td_job_read(jobs, job);
-	stop_all(jobs);
-	await_closing(jobs);
-	if (repeat_missed_pauses(jobs))
-		await_closing(jobs);
-	report_results(jobs, &automatic);
-	td_pause_record_done(&automatic);
-}
-
-static void pause_named(struct td_invocation *run, const struct td_strv *names)
-{
-	for (size_t first = 0; first < names->count; first += TD_JOBS_MAX) {
-		struct td_jobs jobs;
-
-		td_jobs_init(&jobs, run, names, first);
-		pause_all(&jobs);
-		td_jobs_done(&jobs);
+	if (names.count > PAUSES_MAX) {
+		td_complain("only the first %d of %zu changefeeds are paused now. Repeat the "
+			    "command for those from %s on",
+			    PAUSES_MAX, names.count, names.at[PAUSES_MAX]);
+		names.count = PAUSES_MAX;
 	}
+	td_jobs_init(&jobs, run, &names);
+	pause_all(&jobs);
+	td_jobs_done(&jobs);
 }
 
 /* Selects the changefeeds that lag, and those that ticdc-drain has paused because they did. */
@@ -225,13 +263,13 @@ void td_command_pause(struct td_invocation *run, const struct td_arguments *argu
 	struct td_strv lagging;
 
 	if (!arguments->selects_lagging) {
-		pause_named(run, &arguments->names);
+		pause_named(run, arguments->names);
 		return;
 	}
 	lagging = select_lagging(run);
 	if (!lagging.count)
 		td_say("No running changefeed lags by more than 10 s.");
-	pause_named(run, &lagging);
+	pause_named(run, lagging);
 	td_strv_done(&lagging);
 	td_reports_require(run);
 }

@@ -62,8 +62,8 @@ static void check_changefeed(const struct replay *replay)
 	const struct td_note *note = &replay->note;
 
 	if (job->info.state == TD_CHANGEFEED_RUNNING)
-		refuse("%s is not paused. First run: kubectl ticdc-drain pause %s -n %s",
-		       replay->name, replay->name, replay->jobs.run->context.namespace_);
+		refuse("%s is not paused. First run: kubectl ticdc-drain pause %s", replay->name,
+		       replay->name);
 	if (job->info.checkpoint_tso <= 1)
 		refuse("TiCDC shows no valid checkpoint. See "
 		       "docs/operations.md#a-pause-does-not-end");
@@ -121,11 +121,12 @@ static void describe(const struct replay *replay)
 
 static void show_way_out(const struct replay *replay)
 {
+	td_say("If its checkpoint stands still while the sink works, pause and resume it.");
 	if (replay->note.from_tso == replay->note.reached_tso)
 		return;
 	td_say("If it gets stuck at a DDL, pause the changefeed, and skip the rest with:");
-	td_say("  kubectl ticdc-drain replay %s --from %" PRIu64 " -n %s", replay->name,
-	       replay->note.reached_tso, replay->jobs.run->context.namespace_);
+	td_say("  kubectl ticdc-drain replay %s --from %" PRIu64, replay->name,
+	       replay->note.reached_tso);
 }
 
 /* ---- the command ---- */
@@ -155,7 +156,7 @@ static void carry_out(struct replay *replay)
 {
 	struct td_job *job = replay->job;
 
-	td_reports_take_over(replay->jobs.run, &replay->jobs.names);
+	td_reports_take_over(replay->jobs.run, replay->jobs.names);
 	if (!td_job_read(&replay->jobs, job))
 		return;
 	check_changefeed(replay);
@@ -196,9 +197,11 @@ void td_command_replay(struct td_invocation *run, const struct td_arguments *arg
 	struct replay replay = {.name = arguments->names.at[0]};
 
 	td_reports_require(run);
-	td_jobs_init(&replay.jobs, run, &arguments->names, 0);
+	td_jobs_init(&replay.jobs, run, &arguments->names);
+	td_jobs_lock(&replay.jobs);
 	replay.job = &replay.jobs.at[0];
 	replay.job->from_tso = arguments->from_tso;
+	(void)td_job_read(&replay.jobs, replay.job);
 	td_notes_load(&replay.notes, run);
 	if (replay.notes.err.code != TD_OK)
 		refuse("the Lease cannot be read. The error: %s", replay.notes.err.text);

@@ -4,6 +4,7 @@
 
 #include "autopause/overview.h"
 #include "incident/console.h"
+#include "incident/container.h"
 #include "incident/reports.h"
 #include "messages/advice.h"
 #include "messages/message.h"
@@ -14,10 +15,16 @@
 
 /* ---- until the changefeeds run ---- */
 
-/* A resumed changefeed lags, and the new architecture can lose its rows if a pod then stops. */
-static bool must_await_stop(const struct td_invocation *run)
+/* A resumed changefeed lags, and the new architecture can lose its rows if a pod then stops or
+ * joins. */
+static bool must_await_restart(const struct td_invocation *run)
 {
-	return !run->census.is_classic && td_pod_overview_take(&run->context).has_terminating;
+	const struct td_pod_overview pods = td_pod_overview_take(&run->context);
+	bool may_join_soon = run->census.joined_pods < pods.count &&
+			     td_pause_is_recent(pods.stopped_wall_ms, TD_RESUME_LIMIT_MS,
+						td_invocation_wall_ms(run));
+
+	return !run->census.is_classic && (pods.has_terminating || may_join_soon);
 }
 
 /* True if TiCDC has refused the resume for a cause that the steps cannot cure. */
@@ -62,9 +69,9 @@ static void give_up(const struct td_jobs *jobs, struct td_job *job)
 			    name);
 	else if (is_hopeless(job))
 		td_complain("%s: NOT resumed: %s", name, job->pause.message);
-	else if (must_await_stop(jobs->run))
-		td_complain("%s: NOT resumed, because a TiCDC pod is terminating, which could lose "
-			    "rows. Repeat the command when the pod has gone",
+	else if (!view.error && !view.silent_pod && must_await_restart(jobs->run))
+		td_complain("%s: NOT resumed, because a TiCDC pod is restarting, which could lose "
+			    "rows. Repeat the command afterwards",
 			    name);
 	else if (job->pause.reason == TD_PAUSE_STILL_CLOSING && td_pause_view_closing_pod(&view))
 		td_complain("%s: NOT resumed, because %s is still closing it. That can take 150 s "
@@ -91,7 +98,7 @@ static void take_step(struct td_jobs *jobs, struct td_job *job, struct td_notes 
 	/* Unlike a daemon, a user may resume a failed changefeed, after fixing its error. */
 	if (job->info.state == TD_CHANGEFEED_FAILED && !td_job_is_resume_accepted(job))
 		job->info.state = TD_CHANGEFEED_STOPPED;
-	view.must_wait = must_await_stop(jobs->run) || is_refused(job);
+	view.must_wait = must_await_restart(jobs->run) || is_refused(job);
 	view.is_late = td_invocation_is_late(jobs->run);
 	td_job_send(jobs, job, td_pause_step_to_resume(&job->pause, &view));
 	if (job->pause.reason != old_reason && is_worth_telling(job->pause.reason))
@@ -102,12 +109,35 @@ static void take_step(struct td_jobs *jobs, struct td_job *job, struct td_notes 
 		td_job_note_pause(job, notes);
 }
 
+static int64_t last_pause_command_wall_ms(const struct td_notes *notes, const struct td_job *job)
+{
+	return td_notes_get(notes, TD_NOTE_PAUSE, &job->pause).command_wall_ms;
+}
+
+/* Ctrl-C does not end a command in its pod, so a user's later pause has to. */
+static void yield_to_later_pauses(const struct td_jobs *jobs, struct td_notes *notes)
+{
+	td_notes_reload(notes);
+	td_jobs_foreach (jobs, job) {
+		int64_t command_wall_ms = last_pause_command_wall_ms(notes, job);
+
+		if (!command_wall_ms || command_wall_ms == job->pause_command_wall_ms)
+			continue;
+		td_complain("%s: NOT resumed, because a user has paused it again",
+			    job->pause.changefeed);
+		job->call = td_ticdc_cancel(job->call);
+		job->is_finished = true;
+	}
+}
+
 /* Returns true if a further round is needed. */
 static bool play_round(struct td_jobs *jobs, struct td_notes *notes)
 {
 	bool is_any_open = false;
 
 	td_invocation_take_census(jobs->run);
+	if (!td_invocation_is_late(jobs->run))
+		yield_to_later_pauses(jobs, notes);
 	td_jobs_foreach (jobs, job) {
 		bool is_late = td_invocation_is_late(jobs->run);
 		bool can_step = td_pause_is_open(&job->pause) && !job->call && !is_late;
@@ -126,16 +156,18 @@ static bool play_round(struct td_jobs *jobs, struct td_notes *notes)
 
 void td_jobs_resume(struct td_jobs *jobs, struct td_notes *notes)
 {
-	bool has_told_of_stop = false;
+	bool has_told_of_restart = false;
 
-	td_jobs_foreach (jobs, job)
+	td_jobs_foreach (jobs, job) {
 		job->pause.state = TD_PAUSE_PAUSED;
+		job->pause_command_wall_ms = last_pause_command_wall_ms(notes, job);
+	}
 	while (td_jobs_next(jobs, NULL) && play_round(jobs, notes)) {
 		/* The caller reports a failure, unless the notes were not needed in the end. */
 		(void)td_notes_save(notes);
-		if (must_await_stop(jobs->run) && !has_told_of_stop) {
-			td_say("Waiting, because a TiCDC pod is terminating.");
-			has_told_of_stop = true;
+		if (must_await_restart(jobs->run) && !has_told_of_restart) {
+			td_say("Waiting, because a TiCDC pod is restarting.");
+			has_told_of_restart = true;
 		}
 		td_invocation_wait(jobs->run, NULL, CENSUS_INTERVAL_MS);
 	}
@@ -190,7 +222,8 @@ static void warn_of_risks(struct td_invocation *run, const struct td_arguments *
 	td_strv_done(&risks);
 	if (!names.count)
 		return;
-	td_say("Rows of %s may have been lost when a pod stopped. A resume restores none, and TiDB "
+	td_say("A pod has stopped while %s lagged, so rows may be lost. A resume restores none, "
+	       "and TiDB "
 	       "keeps them for only ten minutes.",
 	       names.text);
 	td_say("Hold TiDB's garbage collection first: SET GLOBAL tidb_gc_life_time = '24h'; unless "
@@ -203,15 +236,18 @@ static void resume_all(struct td_jobs *jobs, const struct td_pause_record *autom
 {
 	struct td_notes notes;
 
+	td_jobs_lock(jobs);
 	td_notes_load(&notes, jobs->run);
 	td_jobs_foreach (jobs, job)
-		td_job_recall_pause(job, &notes, automatic);
+		if (td_job_read(jobs, job))
+			td_job_recall_pause(job, &notes, automatic);
 	td_jobs_resume(jobs, &notes);
 	if (!td_notes_save(&notes))
 		td_complain("the time of the pause cannot be noted, so each resume waits from the "
 			    "start. The error: %s",
 			    notes.err.text);
 	td_notes_done(&notes);
+	td_container_unlock_all();
 	await_progress(jobs);
 }
 
@@ -225,7 +261,7 @@ void td_command_resume(struct td_invocation *run, const struct td_arguments *arg
 			TD_JOBS_MAX, arguments->names.count);
 	warn_of_risks(run, arguments);
 	automatic = td_reports_read_open_pauses(run);
-	td_jobs_init(&jobs, run, &arguments->names, 0);
+	td_jobs_init(&jobs, run, &arguments->names);
 	resume_all(&jobs, &automatic);
 	td_jobs_done(&jobs);
 	td_pause_record_done(&automatic);

@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
-#define CLOSING_MS 150000
 /* A resumed changefeed's maintainer has reached all captures within this time. */
 #define STARTING_MS 15000
 #define BACKOFF_FIRST_MS 2000
@@ -146,7 +144,8 @@ static bool has_better_cause(struct step_facts facts)
 		return false;
 	if (has_error(facts) && reason == TD_PAUSE_NO_ANSWER)
 		return true;
-	return reason == TD_PAUSE_CHECKPOINT_LOST || is_attempted_within(facts, CLOSING_MS);
+	return reason == TD_PAUSE_CHECKPOINT_LOST ||
+	       is_attempted_within(facts, TD_PAUSE_CLOSING_MS);
 }
 
 static bool has_maintainer(struct step_facts facts)
@@ -163,7 +162,7 @@ static bool is_closing(struct step_facts facts)
 {
 	bool has_parts = has_maintainer(facts) || has_manager(facts);
 
-	return has_parts && is_paused_within(facts, CLOSING_MS);
+	return has_parts && is_paused_within(facts, TD_PAUSE_CLOSING_MS);
 }
 
 /* A resume would fail, or else store this checkpoint in place of the true value. */

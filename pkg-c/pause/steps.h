@@ -19,6 +19,8 @@
 
 /* A drain waits at most this long for its pauses, and requests none of them later. */
 #define TD_PAUSE_WAIT_MS 30000
+/* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
+#define TD_PAUSE_CLOSING_MS 150000
 /* A request of a caller that has died is over after this time. */
 #define TD_PAUSE_CLAIM_MS (TD_CHANGEFEED_REQUEST_MS + 5000)
 

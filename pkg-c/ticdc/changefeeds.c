@@ -20,6 +20,7 @@ struct changefeeds_call {
 	/* Exactly one of the two callbacks is set. */
 	td_ticdc_changefeeds_fn done;
 	td_ticdc_check_fn checked;
+	/* The filter, or NULL to list all changefeeds. */
 	bool (*is_wanted)(const json_t *item);
 	/* True if a paused or finished changefeed was listed. */
 	bool has_paused;
@@ -82,12 +83,6 @@ static bool is_worth_watching(const json_t *item)
 	       (is_meant_to_run(item) && td_ticdc_rounded_tso(item, TSO_KEY) > 0);
 }
 
-static bool is_any(const json_t *item)
-{
-	(void)item;
-	return true;
-}
-
 /* Returns NULL on success, or the reason why the JSON is no valid list of changefeeds. */
 static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *items,
 				     const char *text)
@@ -108,9 +103,9 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 		if (!id || !state)
 			return "the response has a changefeed without id or state";
 		op->has_paused |= strcmp(state, "stopped") == 0 || strcmp(state, "finished") == 0;
-		if (!op->is_wanted(item))
+		if (op->is_wanted && !op->is_wanted(item))
 			continue;
-		if (tso == 0 && (op->is_wanted != is_any || is_running(item)))
+		if (tso == 0 && (op->is_wanted || is_running(item)))
 			return "the response has a changefeed without a valid checkpoint_tso";
 		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
 			return "the changefeeds' names are larger than the limit of 4 MiB";
@@ -149,7 +144,7 @@ static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 					void *userdata)
 {
 	const struct td_ticdc_request request = {
-		.method = "GET", .path = is_wanted == is_any ? LIST_PATH "&state=all" : LIST_PATH};
+		.method = "GET", .path = is_wanted ? LIST_PATH : LIST_PATH "&state=all"};
 	struct changefeeds_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
 
@@ -185,7 +180,7 @@ struct td_ticdc_call *td_ticdc_list_all_changefeeds(struct td_ticdc_client *clie
 						    const struct td_ticdc_endpoint *endpoint,
 						    td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, is_any, done, NULL, userdata);
+	return start_list(client, endpoint, NULL, done, NULL, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_check_paused(struct td_ticdc_client *client,

@@ -127,7 +127,7 @@ def scenario_commands_replay_never_skips_unwritten_rows():
 
         # The way out outlasts a further replay, and is known in each pod.
         for tso in (start, start - MINUTE_TSO):
-            commands.run("replay", FIRST, "--from", tso, "--yes", says=f"--from {reached} ")
+            commands.run("replay", FIRST, "--from", tso, "--yes", says=f"--from {reached}\n")
             commands.run("pause", FIRST)
         elsewhere = Commands(cluster, followers(cluster)[0])
         elsewhere.refuses("replay", FIRST, "--from", reached + 1, "--yes", says=f"use --from {reached}")
@@ -165,7 +165,7 @@ def scenario_commands_beside_a_terminating_pod():
         let_lag(cluster, SECOND)
         wait_for("it has paused again", lambda: pauses_of(stop).get(SECOND, {}).get("state") == "Paused", 60)
         resume = commands.start("resume", FIRST, "--yes")
-        read_until(resume, "a TiCDC pod is terminating")
+        read_until(resume, "a TiCDC pod is restarting")
         assert "resume" not in requests(cluster), requests(cluster)
         cluster.fault("sink_hangs", enabled=False)
         cluster.fault("freeze", enabled=False)
@@ -229,6 +229,21 @@ def scenario_commands_go_on_after_ctrl_c():
         assert not cluster.kube("GET", LEASE)["metadata"].get("annotations")
 
 
+def scenario_commands_pause_overrules_a_waiting_resume():
+    """The pause has missed twice, so the resume waits for the maintainer. A later pause ends both."""
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        cluster.fault("pause_meets_resignation", changefeeds=[FIRST], count=2)
+        commands.refuses("pause", FIRST, says="still has its maintainer")
+        abandoned = commands.start("resume", FIRST)
+        read_until(abandoned, "still closing")
+        commands.run("pause", FIRST)
+        expect(abandoned, "a user has paused it again", 1)
+        backdate_notes(cluster, 150000)
+        commands.run("pause", FIRST, says="paused until you resume it")
+        assert requests(cluster) == ["pause"] * 3, requests(cluster)
+
+
 def scenario_commands_fail_in_time_if_ticdc_hangs():
     with cluster_of("N1", **SMALL) as cluster:
         commands = Commands(cluster)
@@ -249,7 +264,7 @@ def scenario_commands_name_a_missing_right():
     with cluster_of("N1", **SMALL) as cluster:
         commands = Commands(cluster)
         commands.run("pause", FIRST)
-        cluster.kube_sim("POST", "/sim/fault", {"resource": "leases", "verb": "create", "action": "status",
+        cluster.kube_sim("POST", "/sim/fault", {"resource": "leases", "verb": "patch", "action": "status",
                                                 "status": 403})
         commands.refuses("replay", FIRST, "--from", commands.checkpoint(FIRST), "--yes", says="403")
         cluster.kube_sim("POST", "/sim/fault", {"resource": "drainrequests", "action": "status", "status": 403})
@@ -259,9 +274,11 @@ def scenario_commands_name_a_missing_right():
         assert accepted(cluster) == [("pause", FIRST), ("pause", SECOND)], accepted(cluster)
 
 
-def scenario_commands_pause_more_than_one_batch():
+def scenario_commands_pause_all_batches_before_anything_else():
     with cluster_of("N1", pods=2, changefeeds=120, tables=120) as cluster:
         commands = Commands(cluster)
         let_lag(cluster, *(f"changefeed-{index:03d}" for index in range(120)))
-        commands.run("pause", "--lagging")
+        cluster.kube_sim("POST", "/sim/fault", {"resource": "drainrequests", "action": "status", "status": 403})
+        commands.refuses("pause", "--lagging", says="403")
+        cluster.kube_sim("DELETE", "/sim/fault")
         assert commands.run("changefeeds").count(" stopped ") == 120
