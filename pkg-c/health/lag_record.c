@@ -249,6 +249,18 @@ static bool is_stalled(const struct td_checkpoints *checkpoints, const char *nam
 	return checkpoint && td_checkpoint_is_stalled(checkpoints, checkpoint);
 }
 
+/* True if a lag from before the drain has been seen to stand still for long. Later progress cannot
+ * clear that, because a changefeed that has skipped rows catches up, too. */
+static bool has_lasting_hang(const struct td_recorded_changefeed *changefeed,
+			     const struct td_checkpoints *listed)
+{
+	const struct td_checkpoint *checkpoint = td_checkpoints_find(listed, changefeed->name);
+
+	if (!checkpoint || !changefeed->prior.exists || changefeed->prior.has_advanced)
+		return false;
+	return td_checkpoint_unchanged_ms(listed, checkpoint) >= TD_REPLICATING_MS;
+}
+
 static bool has_unfinished_moves(const struct td_recorded_changefeed *changefeed,
 				 const struct td_drain_watch *watch)
 {
@@ -298,6 +310,7 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 		return;
 	changefeed->has_stalled |=
 		is_stalled(&watch->listed, name) || is_stalled(&watch->own, name);
+	changefeed->has_stalled |= has_lasting_hang(changefeed, &watch->listed);
 	is_still = changefeed->has_stalled || stands_still(changefeed, &watch->listed) ||
 		   stands_still(changefeed, &watch->own);
 	/* If this node's clock is behind PD's, only the standstill shows the lag. */

@@ -46,7 +46,8 @@ void td_jobs_lock(const struct td_jobs *jobs);
 struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job);
 
 #define td_jobs_foreach(jobs, job)                                                                 \
-	for (struct td_job *job = td_jobs_next(jobs, NULL); (job); (job) = td_jobs_next(jobs, job))
+	for (struct td_job * (job) = td_jobs_next(jobs, NULL); (job);                              \
+	     (job) = td_jobs_next(jobs, job))
 
 /* Reads the changefeed. If it is gone or recreated, this fails the job, and returns false. */
 bool td_job_read(struct td_jobs *jobs, struct td_job *job);

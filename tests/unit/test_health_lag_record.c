@@ -319,6 +319,22 @@ static void one_jump_does_not_clear_a_hang_but_further_progress_does(void **stat
 	}
 }
 
+static void no_progress_clears_a_hang_that_was_watched_for_10_s(void **state)
+{
+	(void)state;
+	begin(20000);
+	observe(0);
+	begin_drain();
+	stand_still(11);
+	test.listed_ms = test.now_ms;
+	test.own_ms = test.now_ms;
+	for (int i = 0; i < 10; i++)
+		observe(1000);
+	finish_drain();
+	observe(1000);
+	expect(TSO(START_MS - 20000) + LOGICAL, true);
+}
+
 static void a_process_that_joins_a_drain_counts_a_lag_from_its_request(void **state)
 {
 	(void)state;
@@ -376,6 +392,7 @@ int main(void)
 		cmocka_unit_test(a_standstill_that_begins_in_the_drain_counts_only_until_the_tables_have_left),
 		cmocka_unit_test(a_young_hang_that_lags_while_the_pod_waits_outlasts_the_drain),
 		cmocka_unit_test(one_jump_does_not_clear_a_hang_but_further_progress_does),
+		cmocka_unit_test(no_progress_clears_a_hang_that_was_watched_for_10_s),
 		cmocka_unit_test(a_process_that_joins_a_drain_counts_a_lag_from_its_request),
 		cmocka_unit_test(a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused),
 		cmocka_unit_test(a_steady_lag_may_rest_for_a_few_seconds_before_the_drain),
