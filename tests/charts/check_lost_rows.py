@@ -92,6 +92,7 @@ class Checkpoints(AtOneMoment):
             status["laggingChangefeeds"] = [
                 {"changefeed": name, "checkpointTs": str(value)} for name, value in checkpoints.items()]
         self.api.add("drainrequests", f"{pod}-{uid}", spec={"podName": pod, "podUID": uid},
+                     metadata={"creationTimestamp": ago(0)},
                      status={"phase": "Drained", "podName": pod, "podUID": uid, "selector": selector, **status})
         return uid
 
@@ -116,7 +117,7 @@ class Checkpoints(AtOneMoment):
         for way in 0, 1:
             self.assertEqual(self.shown("ticdc-0", way=way), [("ks/b", older), ("default/a", old + 1)])
             said = self.explain("ticdc-0", way=way)
-            self.assertRegex(said, f"{older}, 2 h 5 min old, from the stop of ticdc-1 .*\n.*, 12 min old")
+            self.assertRegex(said, f"{older}, 2 h 5 min old, from the stop of ticdc-1 .*\n.*\n.*, 12 min old")
             self.assertIn(RUNBOOK, said)
             self.assertIn("proves no loss", said)
 
@@ -126,8 +127,9 @@ class Checkpoints(AtOneMoment):
             self.report(pod, {"default/a": checkpoint})
             self.api.objects["drainrequests"][-1]["metadata"]["creationTimestamp"] = ago(seconds)
         said = self.explain()
-        self.assertIn(f"from the stop of ticdc-1 at {ago(300)}. It last lagged in a stop at {ago(100)}", said)
-        self.assertIn("pause it now", said)
+        self.assertIn(f"from the stop of ticdc-1 at {ago(300)}", said)
+        self.assertIn(f"Incident from {ago(300)} to {ago(100)} (ticdc-1 ticdc-0)", said)
+        self.assertIn("pause --lagging", said)
 
     def test_a_namespace_without_reports_is_no_all_clear(self):
         done = self.run_plugin("explain")
@@ -177,7 +179,8 @@ class Checkpoints(AtOneMoment):
         bound = tso(500)
         self.report("ticdc-0", {"default/a": tso(900), "default/b": bound}, laggingChangefeedsOmitted=7)
         self.report("ticdc-1", {"default/a": tso(800), "default/late": tso(100)}, laggingChangefeedsOmitted=1)
-        self.assertRegex(self.explain(), f"was cut.* ticdc-0.* 7 more.* not listed.* later checkpoint, use {bound}, ")
+        self.assertRegex(self.explain(), f"was cut.* ticdc-0.* 7 more.* not listed.* use {bound}, ")
+        self.assertIn(f"replay default/late --from {bound}\n", self.explain())
 
     def test_warnings_stand_in_if_the_crd_drops_the_list(self):
         old, new = tso(600), tso(60)
@@ -185,14 +188,14 @@ class Checkpoints(AtOneMoment):
         self.warning("ticdc-0", self.report("ticdc-0", {}), first)
         self.warning("ticdc-1", self.report("ticdc-1", {}), f"default/a at {new}")
         self.assertEqual(self.shown("ticdc-1"), [("default/a", old), ("ks/b", new)])
-        self.assertIn(f"RowsAtRisk of ticdc-0: {first}\n", self.explain("ticdc-1"))
+        self.assertRegex(self.explain("ticdc-1"), f"ticdc-0 omits at least 3 more.* AT RISK, and use {new}, ")
 
     def test_a_warning_marks_its_changefeed_and_hides_no_older_checkpoint(self):
         old, new = tso(600), tso(60)
         self.report("ticdc-0", {"default/a": old, "default/b": new})
         self.warning("ticdc-1", self.report("ticdc-1", {"default/a": new + 1}), f"default/a at {new + 1}")
         said = self.explain()
-        self.assertEqual(re.findall(r"(?m)^  (\S+) at .*RowsAtRisk", said), ["default/a"])
+        self.assertEqual(re.findall(r"(?m)^  (\S+) at .*AT RISK", said), ["default/a"])
         self.assertNotIn(str(new + 1), said)
 
     def test_what_cannot_be_read_is_said(self):
