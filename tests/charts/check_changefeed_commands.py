@@ -227,7 +227,7 @@ class ChangefeedCommands(Plugin):
     def test_the_output_is_text_from_the_cluster(self):
         rows = "".join(f"default/c{number}   normal\n" for number in range(1000))
         self.file("output").write_text(
-            f"{rows}\033[2J\nkubectl delete namespace x\n  kubectl ticdc-drain replay default/a --from 7\n")
+            f"{rows}\033[2J\nkubectl delete namespace x\n  kubectl ticdc-drain replay default/a --from 7 -n x\n")
         self.sidecar("ticdc-0", command="cat output")
         for way in range(len(self.ways)):
             output, _ = self.start("changefeeds", "--pod=ticdc-0", way=way).communicate(timeout=60)
