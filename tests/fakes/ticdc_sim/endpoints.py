@@ -120,6 +120,15 @@ def changefeed(cluster, capture, request, changefeed_id):
         return answer(views.changefeed(cluster, find_changefeed(cluster, request, changefeed_id)))
 
 
+def changefeed_status(cluster, capture, request, changefeed_id):
+    """Unlike the changefeed's details, this route needs the password (api/v2/api.go)."""
+    authenticate(cluster, capture, request)
+    with cluster.lock:
+        _initialized(capture)
+        details = views.changefeed(cluster, find_changefeed(cluster, request, changefeed_id))
+        return answer({field: details[field] for field in ("state", "resolved_ts", "checkpoint_ts")})
+
+
 def pause(cluster, capture, request, changefeed_id):
     """claim_a_pause_responds_when_the_changefeed_has_closed"""
     authenticate(cluster, capture, request)

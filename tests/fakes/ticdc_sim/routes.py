@@ -47,6 +47,7 @@ def _routes():
         ("GET", "/api/v1/changefeeds", "owner", endpoints.changefeeds_v1),
         ("GET", "/api/v2/changefeeds", "owner", endpoints.changefeeds_v2),
         ("GET", "/api/v2/changefeeds/:id", "owner", endpoints.changefeed),
+        ("GET", "/api/v2/changefeeds/:id/status", "owner", endpoints.changefeed_status),
         ("GET", "/api/v2/changefeeds/:id/tables", "maintainer", endpoints.tables),
         ("GET", "/api/v2/changefeeds/:id/get_dispatcher_count", "maintainer", endpoints.dispatcher_count),
         ("POST", "/api/v2/changefeeds/:id/move_table", "maintainer", endpoints.move_table),
