@@ -18,7 +18,8 @@ BYSTANDERS = (
 
 def abort_script():
     """Returns what the manual's command runs in TiCDC's container."""
-    command, = [line for line in read("docs", "operations.md").splitlines() if "kill -ABRT" in line]
+    page = read("docs", "reference", "plain-commands.md")
+    command, = [line for line in page.splitlines() if "kill -ABRT" in line]
     return shlex.split(command)[-1]
 
 

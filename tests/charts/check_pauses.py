@@ -2,7 +2,7 @@
 import re
 import subprocess
 
-from check_docs import TREE
+from check_docs import PLAIN, TREE
 from check_lost_rows import AtOneMoment, ago
 from check_plugin import Lines, Plugin
 from check_switch_blocks import blocks
@@ -183,7 +183,7 @@ class PauseBlocks(Plugin):
         self.alone = blocks("sidecar-alone.md", "Remove")[0]
         gitops = re.search(r"(?s)    kubectl wait .*?grep -x Remove", (TREE / "docs" / "gitops.md").read_text())[0]
         self.guarded = [self.readme, self.alone, gitops, *blocks("tasks.md", "Remove"),
-                        *blocks("tasks.md", "Go back"), *blocks("operations.md", "Undo an upgrade")]
+                        *blocks("tasks.md", "Go back"), *blocks(PLAIN, "Roll back to a version before 0.13.0")]
 
     def paste(self, block, way=1, empty_reads=0):
         shell = self.ways[way][0]
@@ -233,7 +233,7 @@ class PauseBlocks(Plugin):
     def test_the_alerts_block_lists_causes(self):
         self.add_reports_without_an_open_pause()
         add_report(self.api, entry(message="Repair the sink."), entry("Resuming", "default/users"))
-        block, = [block for block in blocks("operations.md", "Alerts") if ".status.pause" in block]
+        block, = blocks(PLAIN, "List the open pauses")
         for way in 0, 1:
             self.assertEqual(self.paste(block, way).stdout.splitlines(), [
                 f"default/orders: Paused, paused at {PAUSE_TIME}, report ticdc-9-abc. Repair the sink.",

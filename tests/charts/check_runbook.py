@@ -1,10 +1,12 @@
-"""The manual's commands that pause and replay a changefeed, and that check TiCDC's logs, run as they are pasted.
+"""The manual's plain commands that pause and replay a changefeed, run as they are pasted.
 
 The real curl talks to small servers that stand in for TiCDC. A shell function stands in for `kubectl exec`.
+tests/e2e/scenarios_plain_commands.py adds TLS and a password.
 """
 import http.server
 import json
 import pathlib
+import re
 import subprocess
 import tempfile
 import threading
@@ -12,27 +14,29 @@ import unittest
 
 import rendering
 from check_abort import SHELLS
+from check_docs import PLAIN
 from check_switch_blocks import blocks
 
 # This TSO and its neighbours are the same number as a double.
 CHECKPOINT = 471546789012345678
+REPORT_TIME = "2026-01-02T03:04:05Z"
 ROUTE = "/api/v2/changefeeds/orders"
 # The stand-in runs the command locally, against the named pod's server. It demands both timeouts.
 KUBECTL = """
 kubectl() {
   case "$*" in
-    "exec -n ns "*" -c ticdc --request-timeout="*" -- curl "*"-m "[1-9]*) ;;
+    "exec -i -n ns "*" -c ticdc --request-timeout="*" -- curl "*"-m "[1-9]*) ;;
     *) echo "unexpected: kubectl $*" >&2; return 1 ;;
   esac
-  eval "port=\\$PORT_OF_$4"
-  shift 8
-  "$@" --noproxy '*' --connect-to "127.0.0.1:8300:127.0.0.1:$port"
+  eval "port=\\$PORT_OF_$5"
+  shift 10
+  curl --connect-to "127.0.0.1:8300:127.0.0.1:$port" "$@"
 }
 """
 
 
-def block_with(heading, words):
-    block, = [block for block in blocks("operations.md", heading) if words in block]
+def block_with(words, heading="Changefeeds with curl"):
+    block, = [block for block in blocks(PLAIN, heading) if words in block]
     return block
 
 
@@ -98,29 +102,29 @@ class TwoCaptures(unittest.TestCase):
     def follow(self, commands, shell=("sh",), **variables):
         pods = {"PORT_OF_healthy": str(self.healthy.server_port), "PORT_OF_sick": str(self.sick.server_port)}
         variables = {"VIA": "healthy", "POD": "sick", "CHANGEFEED": "orders", **pods, **variables}
-        return paste(KUBECTL + block_with("The safe order", "ticdc() {") + commands, shell, self.folder, **variables)
+        return paste(KUBECTL + block_with("ticdc() (") + commands, shell, self.folder, **variables)
 
 
 class SafeOrder(TwoCaptures):
     def test_the_list_has_a_line_for_each_changefeed(self):
         items = [{"id": name, "checkpoint_tso": CHECKPOINT} for name in ("orders", "users")]
         self.healthy.replies["/api/v2/changefeeds"] = {"total": 2, "items": items}
-        lines = self.follow(block_with("The safe order", '/changefeeds"')).stdout.splitlines()
+        lines = self.follow(block_with("/changefeeds |")).stdout.splitlines()
         self.assertEqual([line.split('"')[3] for line in lines if str(CHECKPOINT) in line], ["orders", "users"])
 
     def test_pause_and_resume_go_through_the_healthy_pod(self):
-        done = self.follow(block_with("The safe order", "/pause") + block_with("The safe order", "/resume"))
+        done = self.follow(block_with("/pause") + block_with("}/resume"))
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         self.assertEqual(self.healthy.posts, [(f"{ROUTE}/pause", None), (f"{ROUTE}/resume", None)])
 
     def test_a_pause_beside_a_blocked_sink_times_out_and_shows_the_state(self):
         self.healthy.is_sink_blocked = True
-        done = self.follow(block_with("The safe order", "/pause"))
+        done = self.follow(block_with("/pause"))
         self.assertIn("timed out", done.stderr)
         self.assertIn('"state":"stopped"', done.stdout)
 
     def test_the_check_before_a_resume_names_what_still_runs(self):
-        check = block_with("The safe order", "PODS")
+        check = block_with("PODS")
         self.assertEqual(self.follow(check, PODS="healthy sick").stdout, "")
         self.sick.replies["/metrics"] = gauges("orders", maintainers=1, managers=1)
         del self.healthy.replies["/metrics"]
@@ -130,14 +134,14 @@ class SafeOrder(TwoCaptures):
     def test_the_search_for_the_sick_pod_changes_no_variable(self):
         lag = 'ticdc_dispatchermanager_checkpoint_ts_lag{changefeed="orders",namespace="default"} 95\n'
         self.sick.replies["/metrics"] += lag + lag.replace("orders", "orders-2")
-        done = self.follow(block_with("The safe order", "CANDIDATE") + 'echo "$VIA $POD"', CANDIDATE="sick")
+        done = self.follow(block_with("CANDIDATE") + 'echo "$VIA $POD"', CANDIDATE="sick")
         self.assertEqual(done.stdout, lag + "healthy sick\n")
 
 
 class Replay(TwoCaptures):
     def replay(self, shell, tso, **variables):
         """The last line shows that a refusal does not end the reader's shell."""
-        block = block_with("Find and repair lost rows", "overwrite_checkpoint_ts")
+        block = block_with("overwrite_checkpoint_ts")
         self.healthy.posts.clear()
         return self.follow(block + 'echo " exit $?"', shell, TSO=str(tso), **variables)
 
@@ -217,13 +221,17 @@ class Replay(TwoCaptures):
 class RecordedCheckpoints(unittest.TestCase):
     def test_the_oldest_checkpoint_of_each_changefeed_comes_first(self):
         """The real kubectl reads the reports from a server that has only DrainRequests."""
-        def report(**checkpoints):
-            lagging = [{"changefeed": f"default/{name}", "checkpointTs": str(tso)} for name, tso in checkpoints.items()]
-            return {"metadata": {"name": "report"}, "status": {"laggingChangefeeds": lagging} if lagging else {}}
+        def entry(name, tso, **verdict):
+            return {"changefeed": f"default/{name}", "checkpointTs": str(tso), **verdict}
+
+        def report(*lagging):
+            return {"metadata": {"name": "report", "creationTimestamp": REPORT_TIME},
+                    "status": {"laggingChangefeeds": lagging} if lagging else {}}
 
         version = {"groupVersion": "drain.ticdc.dev/v1alpha1", "version": "v1alpha1"}
         resource = {"name": "drainrequests", "shortNames": ["drains"], "kind": "DrainRequest", "namespaced": True}
-        reports = [report(users=CHECKPOINT, orders=CHECKPOINT + 1), report(), report(orders=CHECKPOINT - 1)]
+        reports = [report(entry("users", CHECKPOINT, atRisk=False), entry("orders", CHECKPOINT + 1, atRisk=True)),
+                   report(), {"metadata": {"name": "new"}}, report(entry("orders", CHECKPOINT - 1))]
         server = self.enterContext(Capture())
         self.addCleanup(server.shutdown)
         server.replies = {
@@ -234,73 +242,27 @@ class RecordedCheckpoints(unittest.TestCase):
                 {"apiVersion": version["groupVersion"], "kind": "DrainRequestList", "items": reports},
         }
         done = paste('kubectl() { "$BIN/kubectl" --server="$SERVER" "$@"; }\n'
-                     + block_with("Find and repair lost rows", "laggingChangefeeds"),
+                     + block_with("laggingChangefeeds", "List the recorded checkpoints"),
                      BIN=rendering.BIN, SERVER=server.address, HOME=self.enterContext(tempfile.TemporaryDirectory()))
-        expected = [f"default/orders {CHECKPOINT - 1}", f"default/orders {CHECKPOINT + 1}",
-                    f"default/users {CHECKPOINT}"]
+        expected = [f"default/orders {CHECKPOINT - 1} {REPORT_TIME} atRisk=unknown",
+                    f"default/orders {CHECKPOINT + 1} {REPORT_TIME} atRisk=true",
+                    f"default/users {CHECKPOINT} {REPORT_TIME} atRisk=false"]
         self.assertEqual(done.stdout.splitlines(), expected, done.stderr)
 
 
-def log_line(message, fields):
-    return f'[2026/01/02 03:04:05.678 +00:00] [INFO] [file.go:1] ["{message}"] {fields}\n'
+class OnCallPage(unittest.TestCase):
+    @staticmethod
+    def commands(text):
+        return "".join(re.findall(r"(?s)```\w+\n(.*?)```", text)).splitlines()
 
+    def test_it_has_no_program_to_paste(self):
+        for command in self.commands(rendering.read("docs", "operations.md")):
+            self.assertRegex(command, r"^(kubectl |helm |SELECT |ADMIN |TSO=)")
+            self.assertNotRegex(command, r"&&|[|]|sh -c|go-template|\\$")
 
-def ddl_job(table, tso, kind='"create table"'):
-    return log_line("handle a ddl job", f"[schemaID=2] [schemaName=shop] [tableID={table}] [tableName=t{table}] "
-                    f'[type={kind}] [DDL="a statement"] [schemaVersion=7] [jobFinishTs={tso}] [storeFinishedDDLTS=1]')
-
-
-def added(table, tso):
-    return log_line("add new table", f"[commitTs={tso}] [changefeed=orders] [schema=2] [table={table}] [mode=0]")
-
-
-def started(table, tso, changefeed="orders"):
-    return log_line("new dispatcher created", f"[changefeedID=default/{changefeed}] [dispatcherID=1] "
-                    f'[tableSpan="tableID: {table}, startKey: 74, endKey: 75, keyspaceID: 0"] [startTs={tso}]')
-
-
-class NewTables(unittest.TestCase):
-    NOTHING = "NOTHING WAS CHECKED: these logs show the start of no new table. Check LOGS and SINCE."
-
-    def assert_finds(self, logs, expected, exit_code=1):
-        """Each text of logs is the log of one pod."""
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for number, text in enumerate(logs):
-            (folder / f"ticdc-{number}.log").write_text(text)
-        block = block_with("Find and repair lost rows", "LOGS")
-        for awk in "command awk", "busybox awk":
-            done = paste(f'awk() {{ {awk} "$@"; }}\n{block}', LOGS=str(folder), SINCE=str(CHECKPOINT))
-            self.assertEqual((done.stdout + done.stderr).splitlines(), expected, awk)
-            self.assertEqual(done.returncode, exit_code, awk)
-
-    def test_a_table_that_began_one_tick_late(self):
-        """On v8.5.7, a skipped CREATE TABLE leaves only the line of its job."""
-        logs = [ddl_job(7, CHECKPOINT), started(7, CHECKPOINT + 1) + started(7, CHECKPOINT, "users")]
-        finding = f"default/orders: table 7 (shop.t7) was created at {CHECKPOINT}, but replicated from {CHECKPOINT + 1}"
-        self.assert_finds(logs, [finding, "1 of 2 new tables began late."])
-
-    def test_a_table_without_a_job_of_its_own(self):
-        """A partition is such a table."""
-        finding = f"default/orders: table 8 was created at {CHECKPOINT}, but replicated from {CHECKPOINT + 5}"
-        logs = [added(8, CHECKPOINT), started(8, CHECKPOINT + 5)]
-        self.assert_finds(logs, [finding, "1 of 1 new tables began late."])
-
-    def test_a_move_of_a_table_that_began_in_time(self):
-        logs = [started(7, CHECKPOINT + 5), ddl_job(7, CHECKPOINT) + started(7, CHECKPOINT), started(7, CHECKPOINT + 9)]
-        self.assert_finds(logs, ["0 of 1 new tables began late."], exit_code=0)
-
-    def test_an_older_table_is_not_checked(self):
-        """A new pod logs the jobs of older tables too, although their first start is in no log."""
-        jobs = ddl_job(7, CHECKPOINT - 1) + ddl_job(7, CHECKPOINT, '"add column"')
-        logs = [jobs + started(7, CHECKPOINT + 5)]
-        self.assert_finds(logs, [self.NOTHING])
-
-    def test_logs_without_the_needed_lines_are_no_pass(self):
-        for text in "", "a log of another program\n", started(7, CHECKPOINT):
-            self.assert_finds([text], [self.NOTHING])
-
-    def test_a_table_without_a_start_is_named(self):
-        """Its pod's log may be missing, or it may never have been replicated."""
-        logs = [ddl_job(7, CHECKPOINT) + ddl_job(8, CHECKPOINT), started(8, CHECKPOINT)]
-        finding = f"NOT CHECKED: table 7 (shop.t7) was created at {CHECKPOINT}, but no log shows its start."
-        self.assert_finds(logs, [finding, "0 of 1 new tables began late."])
+    def test_six_lines_lead_from_garbage_collection_to_the_replay(self):
+        steps = rendering.read("docs", "operations.md").partition("### Compare the data")[0]
+        commands = self.commands(steps)
+        self.assertLessEqual(len(commands), 6)
+        self.assertIn("SET GLOBAL tidb_gc_life_time", commands[0])
+        self.assertIn("ticdc-drain replay", commands[-1])

@@ -3,7 +3,7 @@ import re
 import subprocess
 import unittest
 
-from check_docs import TREE, pages, section
+from check_docs import PLAIN, TREE, pages, section
 
 # A command that writes prints what it was given. The generated patch is just the text of the settings.
 TOOLS = """
@@ -72,7 +72,7 @@ class WaitingBlocks(unittest.TestCase):
 
 class SwitchBlocks(unittest.TestCase):
     def setUp(self):
-        self.off = blocks("operations.md", "Switch it off")[0]
+        self.off = blocks(PLAIN, "Switch it off")[0]
         self.on, = blocks("sidecar-alone.md", "Switch the drains off")
 
     def written(self, block, **variables):
@@ -111,14 +111,14 @@ class SwitchBlocks(unittest.TestCase):
                 self.assert_stops(block, "Nothing was changed", STORED=text)
 
     def test_the_mode_is_stored_only_in_a_release_that_has_a_mode(self):
-        block, = blocks("operations.md", "Make the switches last")
+        block, = blocks(PLAIN, "Make the switches last")
         self.assertIn("values --set=maxDrainSeconds=0\n", self.written(block, STORED=OFF, RENDERED="spec:"))
         for live, stored in ("NewPods", "NewPods"), ("", "Look"):
             said = self.written(block, RENDERED="spec:\n  rollout: AllPods", LIVE_MODE=live)
             self.assertIn(f"values --set=sidecarTemplate.rollout={stored}\n", said)
 
     def test_switching_on_guesses_no_value(self):
-        with_mode, without_mode = blocks("operations.md", "Switch everything on again")
+        with_mode, without_mode = blocks(PLAIN, "Switch everything on again")
         self.assert_stops(with_mode, "FORMER_MODE", FORMER_LIMIT="90")
         self.assert_stops(with_mode, "FORMER_LIMIT", FORMER_MODE="NewPods")
         self.assertIn("values --set maxDrainSeconds=90\n", self.written(without_mode, FORMER_LIMIT="90"))

@@ -7,6 +7,7 @@ import registry
 from machine import HERE
 
 ROOT = HERE.parent.parent
+PLAIN = "reference/plain-commands.md"
 _BLOCK = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 

@@ -17,9 +17,9 @@ def stop_a_running_rollout(world):
     guide.run(start.partition("&&")[0], world.namespace)
     wait_for("a drain has begun", lambda: world.status().get("reason") in ("Draining", "Replacing") or world.sidecars(),
              120)
-    run(world, "operations.md", "Stop the rollout")
+    run(world, guide.PLAIN, "Stop the rollout")
     world.wait_reason("OnlyNewPods", timeout=180)
-    run(world, "operations.md", "Make the switches last")
+    run(world, guide.PLAIN, "Make the switches last")
     assert len(world.sidecars()) < world.count
     world.wait_settled()
 
@@ -34,9 +34,9 @@ def injects(world):
 
 
 def switch_off_and_on(world):
-    run(world, "operations.md", "Switch it off", index=1)
+    run(world, "operations.md", "Switch it off")
     wait_for("a new pod gets no sidecar", lambda: not injects(world), 60)
-    switch_on = guide.blocks("operations.md")["Switch everything on again"][0]
+    switch_on = guide.blocks(guide.PLAIN)["Switch everything on again"][0]
     guide.run(switch_on, world.namespace, FORMER_MODE="NewPods", FORMER_LIMIT="null")
     run(world, "tasks.md", "Change a value")
     wait_for("a new pod gets the sidecar again", lambda: injects(world), 60)
@@ -95,7 +95,7 @@ def scenario_on_call_ends_the_hook(name):
         pod = world.pod("ticdc-1")
         delete(world, pod)
         wait_for("the hook waits", lambda: hook_runs(world, pod), 60)
-        end_the_hook = guide.blocks("operations.md")["A pod does not stop"][2]
+        end_the_hook = guide.blocks(guide.PLAIN)["End the hook"][0]
         # kubectl fails if the container ends before the command has returned.
         guide.run(f"{end_the_hook.strip()} || true", name, POD="ticdc-1")
         world.wait_stopped(pod, 60)
@@ -125,7 +125,7 @@ def exports_an_undrained_stop(world):
 def scenario_on_call_switches_the_drains_off(name):
     with Rollout(name, rollout=None, pods=2, grace=600) as world:
         run(world, "install.md", "The rollout")
-        switch_off = guide.blocks("operations.md")["Switch it off"][0]
+        switch_off = guide.blocks(guide.PLAIN)["Switch it off"][0]
         change_settings(world, switch_off)
         pod = world.pod("ticdc-1")  # the rollout has drained ticdc-0 onto it
         began = delete(world, pod)
@@ -135,7 +135,7 @@ def scenario_on_call_switches_the_drains_off(name):
         wait_for("the alert has its series", lambda: exports_an_undrained_stop(world), 30)
         world.wait_settled()
 
-        switch_on = guide.blocks("operations.md")["Switch everything on again"][1]
+        switch_on = guide.blocks(guide.PLAIN)["Switch everything on again"][1]
         change_settings(world, f"FORMER_LIMIT=null\n{switch_on}")
         pod = world.pod("ticdc-0")
         expect_drained(world, "maxDrainSeconds=null", pod, delete(world, pod))

@@ -18,7 +18,7 @@ from world import ROOT, SIM_IMAGE, SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wai
 
 EXAMPLE = ROOT / "manifests" / "statefulset.yaml"
 STEPS = guide.blocks("sidecar-alone.md")
-SWITCH_OFF = guide.blocks("operations.md")["Switch it off"][0]
+SWITCH_OFF = guide.blocks(guide.PLAIN)["Switch it off"][0]
 SWITCH_ON, = STEPS["Switch the drains off"]
 
 

@@ -9,7 +9,7 @@ from scenarios_stops import delete
 from schedule import runs
 from world import World, wait_for, wait_for_value
 
-HEADING = "TiCDC does not exit after SIGTERM"
+HEADING = "Abort TiCDC"
 SERVER, CLI = "cdc\0server\0", "cdc\0cli\0"
 SHORT_GRACE_S = 5
 # Python under the name cdc runs the files `server` and `cli`, so the processes have TiCDC's command lines. The server
@@ -66,7 +66,7 @@ def scenario_slow_exit_of_process_1(name):
         events = wait_for_value(lambda: world.items("events", fieldSelector="reason=TiCDCStillRunning"), 45)
         assert events and "#ticdc-does-not-exit-after-sigterm" in events[0]["message"], events
 
-        command, = guide.blocks("operations.md")[HEADING]
+        command, = guide.blocks(guide.PLAIN)[HEADING]
         assert command.partition(" -- ")[2] in plugin(world, "explain", "ticdc-1")
         # kubectl fails if the container ends before the command has returned.
         guide.run(f"{command.strip()} || true", name, POD="ticdc-1")
@@ -84,7 +84,7 @@ def scenario_slow_exit_in_a_shared_namespace(name):
         wait_for("it is drained", lambda: world.report(pod).get("phase") == "Drained", 60)
         assert is_running(world, pod, SERVER)
 
-        guide.run(guide.blocks("operations.md")[HEADING][0], name, POD="ticdc-1")
+        guide.run(guide.blocks(guide.PLAIN)[HEADING][0], name, POD="ticdc-1")
         wait_for("TiCDC has ended", lambda: not is_running(world, pod, SERVER), 15)
         for words in CLI, "/bin/sh", "/pause":
             assert is_running(world, pod, words), words

@@ -1,4 +1,4 @@
-"""The emergency switches of docs/operations.md, pasted during a rollout, in two orders and with Helm 3 and 4."""
+"""The emergency switches of the manual, pasted during a rollout, in two orders and with Helm 3 and 4."""
 
 import re
 
@@ -10,9 +10,10 @@ from scenarios_upgrade import delete_a_pod
 from schedule import runs
 from world import wait_for, wait_for_value
 
-PAGE = guide.blocks("operations.md")
+PAGE = guide.blocks(guide.PLAIN)
 STOP_ROLLOUT, = PAGE["Stop the rollout"]
-STOP_DRAINS, STOP_INJECTION, DELIVER = PAGE["Switch it off"]
+STOP_DRAINS, DELIVER = PAGE["Switch it off"]
+STOP_INJECTION, = guide.blocks("operations.md")["Switch it off"]
 MAKE_LAST, = PAGE["Make the switches last"]
 SWITCH_ON, _ = PAGE["Switch everything on again"]
 UPGRADE = 'helm upgrade --install ticdc-drain "$CHART" -n "$NS" --reset-then-reuse-values'

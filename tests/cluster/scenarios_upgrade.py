@@ -63,7 +63,7 @@ def stop_a_bad_upgrade(world):
     """By the patch for a Helm that is busy. Helm 4 notices who else has written a field, and the rollback must pass."""
     helm("upgrade", "ticdc-drain", f"oci://{registry.published()}/charts/ticdc-drain", "-n", world.namespace,
          "--reset-then-reuse-values", "--set=image.tag=missing")
-    guide.run(guide.blocks("operations.md")["Stop the rollout"][0], world.namespace)
+    guide.run(guide.blocks(guide.PLAIN)["Stop the rollout"][0], world.namespace)
     spec = world.template()["spec"]
     assert spec["rollout"] == "NewPods" and spec["sidecar"]["image"].endswith(":missing"), spec
 
@@ -77,7 +77,7 @@ def upgrade_undo_and_upgrade(world, tag):
 
     change_version(world, "tasks.md", "Upgrade", guide.VERSION)
     stop_a_bad_upgrade(world)
-    change_version(world, "operations.md", "Undo an upgrade", tag, REVISION="1", SYSTEM_REVISION="1")
+    change_version(world, guide.PLAIN, "Roll back to a version before 0.13.0", tag, REVISION="1", SYSTEM_REVISION="1")
     change_version(world, "tasks.md", "Upgrade", guide.VERSION)
     delete_a_pod(world, "after the upgrade")
 
