@@ -8,6 +8,7 @@ import time
 
 import guide
 from machine import CACHE, FOLDER
+from scenarios_incident import pause_and_replay
 from scenarios_requests import apply
 from scenarios_on_call import change_settings
 from scenarios_rollout import ticdc
@@ -117,6 +118,7 @@ def scenario_sidecar_alone(name):
         assert world.stop_of(pod)
         world.wait_settled()
 
+        pause_and_replay(world)
         undrained.append(switch_the_drains_off_and_on(world))
 
         world.write(without_sidecar(items))
