@@ -114,8 +114,8 @@ static const char *find_unmet_need(const struct td_arguments *arguments)
 	case TD_COMMAND_RESUME:
 		return names ? NULL : "the names of changefeeds";
 	case TD_COMMAND_REPLAY:
-		if (names != 1 || !arguments->from_tso)
-			return "the name of one changefeed, and --from TSO";
+		if (!names || !arguments->from_tso)
+			return "the names of changefeeds, and --from TSO";
 		return NULL;
 	case TD_COMMAND_COUNT:
 		break;
@@ -142,6 +142,10 @@ enum td_error_code td_arguments_parse(const char *const *words, struct td_argume
 		if (code != TD_OK)
 			return code;
 	}
+	if (ret->names.count > TD_JOBS_MAX && ret->command != TD_COMMAND_PAUSE)
+		return td_error_set(err, TD_ERR_INVALID,
+				    "%s has got %zu names. Give at most %d at a time", words[0],
+				    ret->names.count, TD_JOBS_MAX);
 	need = ret->wants_help ? NULL : find_unmet_need(ret);
 	return need ? td_error_set(err, TD_ERR_INVALID, "%s takes %s", words[0], need) : TD_OK;
 }

@@ -5,6 +5,10 @@
 #include "base/error.h"
 #include "base/text.h"
 
+/* At most this many changefeeds get their requests together. TiCDC accepts only 1,000 connections.
+ */
+#define TD_JOBS_MAX 100
+
 enum td_command {
 	TD_COMMAND_CHANGEFEEDS,
 	TD_COMMAND_PAUSE,

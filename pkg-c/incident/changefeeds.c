@@ -2,14 +2,18 @@
 #include "incident/changefeeds.h"
 
 #include "base/buf.h"
+#include "base/memory.h"
 #include "incident/console.h"
 #include "incident/reports.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 /* A pod holds a changefeed back if its own checkpoint is at most this far ahead. The margin covers
  * the time between the two reads. */
 #define HOLDING_MS 5000
+/* After this time, the search for the pods of further classic changefeeds is given up. */
+#define SEARCH_MS 20000
 #define PODS_TEXT_MAX 2048
 #define ROW_FORMAT "%-*s   %-8s   %-8s   %-18s   %-11s   %s"
 
@@ -50,21 +54,27 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 	td_reply_deliver(err, &search->reply);
 }
 
+/* Each request waits for several of the owner's ticks, so all captures are searched at once. */
 static void find_by_slowest_table(struct td_invocation *run, const char *changefeed,
 				  struct td_buf *pods)
 {
 	const struct td_census *census = &run->census;
 	int64_t table = json_integer_value(json_object_get(census->slowest_tables, changefeed));
+	struct table_search *searches;
 
-	for (size_t i = 0; table && i < census->count && !td_invocation_is_late(run); i++) {
-		struct table_search search = {.reply.run = run, .table = table};
-
+	if (!table || td_invocation_now_ms(run) - census->ended_ms >= SEARCH_MS)
+		return;
+	searches = td_alloc(census->count * sizeof(*searches));
+	for (size_t i = 0; i < census->count; i++) {
+		searches[i] = (struct table_search){.reply.run = run, .table = table};
 		(void)td_ticdc_get_tables(run->context.ticdc, TD_FAMILY_CLASSIC,
 					  td_invocation_relay(run), changefeed,
-					  census->captures[i].id, on_tables, &search);
-		if (td_reply_await(&search.reply) && search.is_found)
-			append_pod(pods, census->captures[i].pod);
+					  census->captures[i].id, on_tables, &searches[i]);
 	}
+	for (size_t i = 0; i < census->count; i++)
+		if (td_reply_await(&searches[i].reply) && searches[i].is_found)
+			append_pod(pods, census->captures[i].pod);
+	free(searches);
 }
 
 /* ---- the table ---- */

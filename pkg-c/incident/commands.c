@@ -14,8 +14,9 @@ const char td_commands_help[] =
 	"Commands, for kubectl exec in the container of a running sidecar or controller:\n"
 	"  changefeeds                      list each state and lag, and the pods that lag\n"
 	"  pause NAME... | pause --lagging  pause changefeeds, or take over their automatic pause\n"
-	"  resume NAME... [--yes]           resume changefeeds when that is safe\n"
-	"  replay NAME --from TSO [--yes]   send a paused changefeed's changes since TSO again\n";
+	"  resume NAME...                   resume changefeeds when that is safe\n"
+	"  replay NAME... --from TSO        send paused changefeeds' changes since TSO again\n"
+	"    --yes                          resume or replay without a question\n";
 
 typedef void (*command_fn)(struct td_invocation *run, const struct td_arguments *arguments);
 

@@ -3,10 +3,8 @@
 #ifndef TD_INCIDENT_JOBS_H
 #define TD_INCIDENT_JOBS_H
 
+#include "incident/arguments.h"
 #include "incident/notes.h"
-
-/* At most this many jobs run together. TiCDC accepts only 1,000 connections. */
-#define TD_JOBS_MAX 100
 
 struct td_job {
 	struct td_pause pause;
@@ -14,6 +12,7 @@ struct td_job {
 	struct td_changefeed_info info;
 	/* If not 0, a resume overwrites the checkpoint with this value. */
 	uint64_t from_tso;
+	struct td_note last_replay;
 	/* When a user last ran the command "pause", as known at the job's beginning. */
 	int64_t pause_command_wall_ms;
 	/* True if the user has been told the job's result. */

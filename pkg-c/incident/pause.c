@@ -172,9 +172,9 @@ static void report_result(const struct td_job *job, const struct td_pause_view *
 		td_complain("%s: shown as paused, but %s does not respond, and may still run it",
 			    name, view->silent_pod);
 	else if (has_missed_pause(job, view))
-		td_complain("%s: shown as paused, but %s still has its maintainer. See "
-			    "docs/operations.md#a-pause-does-not-end",
-			    name, view->maintainer_pod);
+		td_complain(
+			"%s: shown as paused, but %s still has its maintainer. See " TD_PAUSE_CURES,
+			name, view->maintainer_pod);
 	else if (td_pause_view_closing_pod(view))
 		td_say("%s: paused, but %s has not closed it yet, which can take two minutes", name,
 		       td_pause_view_closing_pod(view));
@@ -268,7 +268,8 @@ void td_command_pause(struct td_invocation *run, const struct td_arguments *argu
 	}
 	lagging = select_lagging(run);
 	if (!lagging.count)
-		td_say("No running changefeed lags by more than 10 s.");
+		td_say("No running changefeed lags by more than 10 s. To check an earlier pause, "
+		       "give its name.");
 	pause_named(run, lagging);
 	td_strv_done(&lagging);
 	td_reports_require(run);

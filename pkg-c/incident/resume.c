@@ -9,7 +9,6 @@
 #include "messages/advice.h"
 #include "messages/message.h"
 
-#define CURES "docs/operations.md#a-pause-does-not-end"
 /* Metrics are costly for TiCDC, so a resume that waits reads them less often. */
 #define CENSUS_INTERVAL_MS 2000
 
@@ -188,7 +187,8 @@ static void check_progress(const struct td_jobs *jobs, struct td_job *job)
 		td_say("%s: runs, and its checkpoint advances", name);
 	else if (td_invocation_is_late(jobs->run))
 		td_complain("%s: runs, but its checkpoint has not advanced yet. Repeat the command "
-			    "to wait longer. If the sink works, pause and resume again: " CURES,
+			    "to wait longer. If the sink works, pause and resume "
+			    "again: " TD_PAUSE_CURES,
 			    name);
 	else
 		return;
@@ -256,9 +256,6 @@ void td_command_resume(struct td_invocation *run, const struct td_arguments *arg
 	struct td_pause_record automatic;
 	struct td_jobs jobs;
 
-	if (arguments->names.count > TD_JOBS_MAX)
-		td_fail("resume takes at most %d changefeeds at a time, and has got %zu",
-			TD_JOBS_MAX, arguments->names.count);
 	warn_of_risks(run, arguments);
 	automatic = td_reports_read_open_pauses(run);
 	td_jobs_init(&jobs, run, &arguments->names);

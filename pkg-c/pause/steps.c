@@ -12,8 +12,6 @@
 #define BACKOFF_FIRST_MS 2000
 #define BACKOFF_MAX_MS 30000
 
-#define CURES "docs/operations.md#a-pause-does-not-end"
-
 struct step_facts {
 	const struct td_pause *pause;
 	const struct td_pause_view *view;
@@ -276,12 +274,12 @@ static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 		break;
 	case TD_PAUSE_CHECKPOINT_LOST:
 		set_message(pause, "TiCDC's coordinator shows no valid checkpoint. Make it resign, "
-				   "so that the next reads the stored checkpoint: " CURES);
+				   "so that the next reads the stored checkpoint: " TD_PAUSE_CURES);
 		break;
 	case TD_PAUSE_RESUME_CUT_OFF:
 	case TD_PAUSE_PAUSED_AGAIN:
 		set_message(pause, "TiCDC has left a pause or a resume half done, so both are "
-				   "repeated. If this lasts, see " CURES);
+				   "repeated. If this lasts, see " TD_PAUSE_CURES);
 		break;
 	case TD_PAUSE_RESUME_FAILED:
 		set_message(pause,

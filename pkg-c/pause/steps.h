@@ -24,6 +24,8 @@
 /* A request of a caller that has died is over after this time. */
 #define TD_PAUSE_CLAIM_MS (TD_CHANGEFEED_REQUEST_MS + 5000)
 
+#define TD_PAUSE_CURES "docs/operations.md#a-pause-does-not-end"
+
 enum td_pause_request { TD_SEND_NOTHING, TD_SEND_PAUSE, TD_SEND_RESUME };
 
 /* What the caller has just seen. */

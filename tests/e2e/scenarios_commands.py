@@ -123,6 +123,7 @@ def scenario_commands_replay_never_skips_unwritten_rows():
         cluster.sim("POST", f"/sim/changefeed/{SECOND}/resume")
         wait_for("another user's resume has worked", lambda: commands.row(SECOND)["STATE"] == "normal")
         expect(asking, "is not paused", 1, "y\n")
+        commands.refuses("replay", FIRST, SECOND, "--from", start, "--yes", says=f"{SECOND} is not paused")
         assert replays(cluster) == []
 
         # The way out outlasts a further replay, and is known in each pod.
@@ -133,6 +134,9 @@ def scenario_commands_replay_never_skips_unwritten_rows():
         elsewhere.refuses("replay", FIRST, "--from", reached + 1, "--yes", says=f"use --from {reached}")
         elsewhere.run("replay", FIRST, "--from", reached, "--yes", says="skips the rest")
         assert replays(cluster) == [start, start - MINUTE_TSO, reached], replays(cluster)
+        commands.run("pause", SECOND, THIRD)
+        commands.run("replay", SECOND, THIRD, "--from", start, "--yes")
+        assert accepted(cluster)[-2:] == [("replay", SECOND), ("replay", THIRD)], accepted(cluster)
 
 
 def scenario_commands_take_an_automatic_pause_over():

@@ -54,7 +54,7 @@ static void an_error_names_what_is_wrong(void **state)
 		{WORDS("resume"), "takes the names"},
 		{WORDS("resume", "a", "--from", TSO), "no option --from"},
 		{WORDS("replay", "a"), "--from TSO"},
-		{WORDS("replay", "a", "b", "--from", TSO), "one changefeed"},
+		{WORDS("replay", "--from", TSO), "takes the names"},
 		{WORDS("replay", "a", "--from"), "18 digits"},
 		{WORDS("replay", "a", "--from", "47154678901234567"), "18 digits"},
 		{WORDS("replay", "a", "--from", "4715467890123456789"), "18 digits"},
