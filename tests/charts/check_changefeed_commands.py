@@ -207,6 +207,13 @@ class ChangefeedCommands(Plugin):
                 plugin.communicate(answer, timeout=60)
                 self.assertEqual(plugin.returncode, code)
 
+    def test_a_script_resumes_without_a_person(self):
+        self.sidecar("ticdc-0", command=ASK)
+        for answer, code in ("", 0), ("n\n", 1):
+            plugin = self.start("resume", "a")
+            plugin.communicate(answer, timeout=60)
+            self.assertEqual(plugin.returncode, code)
+
     def test_the_user_may_think_for_long(self):
         minutes = 'echo $$ >hanging; until [ "$(cat now)" -gt 200 ] 2>/dev/null; do sleep 0.1; done'
         probe = "mv hanging paused; trap 'mv paused hanging' EXIT"

@@ -14,7 +14,8 @@ def entry(seconds_ago, at_risk, name="default/orders"):
 
 
 def replays(said):
-    return [(name, int(start)) for name, start in re.findall(r"(?m) replay (\S+) --from (\d+)$", said)]
+    commands = re.findall(r"(?m) replay (.+) --from (\d+)$", said)
+    return [(name, int(start)) for names, start in commands for name in names.split()]
 
 
 class Incidents(AtOneMoment):
@@ -42,7 +43,7 @@ class Incidents(AtOneMoment):
     def test_a_harmless_stop_of_the_same_incident_hides_no_checkpoint(self):
         self.stop(600, entry(620, False))
         self.stop(60, entry(100, True))
-        self.assertRegex(self.both_ways("explain"), f"--from {tso(620)}\n.* use {tso(100)}, ")
+        self.assertRegex(self.both_ways("explain"), f" use {tso(100)}, .*\n.* --from {tso(620)}\n")
 
     def test_a_clean_automatic_pause_needs_no_advice(self):
         pause = {"changefeeds": [{"changefeed": "default/orders", "state": "Ended", "reason": "Running"}]}

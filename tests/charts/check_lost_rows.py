@@ -180,7 +180,8 @@ class Checkpoints(AtOneMoment):
         self.report("ticdc-0", {"default/a": tso(900), "default/b": bound}, laggingChangefeedsOmitted=7)
         self.report("ticdc-1", {"default/a": tso(800), "default/late": tso(100)}, laggingChangefeedsOmitted=1)
         self.assertRegex(self.explain(), f"was cut.* ticdc-0.* 7 more.* not listed.* use {bound}, ")
-        self.assertIn(f"replay default/late --from {bound}\n", self.explain())
+        self.assertIn(f"default/late at {bound}, ", self.explain())
+        self.assertIn(f"replay default/a default/b default/late --from {tso(900)}\n", self.explain())
 
     def test_warnings_stand_in_if_the_crd_drops_the_list(self):
         old, new = tso(600), tso(60)
