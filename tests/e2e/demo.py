@@ -1,9 +1,10 @@
-"""The demo: the main job of ticdc-drain on one machine, with real sidecars on simulators, judged by the simulator's truth.
+"""The demo: the three uses of ticdc-drain on one machine, with real sidecars on simulators of TiCDC and Kubernetes.
 
     python3 tests/e2e/demo.py [native|managed|classic|undrainable]
 
-In a cluster that TiCDC can drain, a DrainRequest empties one pod. Then the three pods are deleted one after the other, as a rollout
-does; then one of a cluster that cannot be drained. Ends with "DEMO OK", or with a message and exit status 1.
+It shows a DrainRequest, a rolling restart and a node drain, and then a changefeed that is paused and resumed. With a
+family, it shows what applies to that TiCDC. The simulator's own record checks each step. The demo ends with "DEMO OK",
+or with a message and exit status 1.
 """
 
 import calendar
@@ -11,21 +12,47 @@ import collections
 import os
 import re
 import sys
+import textwrap
 import time
 
-from claims import Stop, cluster_of, holds
-from harness import DRAINS, FINAL, ROOT, wait_for
+from claims import Stop, cluster_of, followers, holds
+from harness import FINAL, PODS, ROOT, wait_for
+from scenarios_autopause import FIRST, LAG_MS, LIMIT_S, PAUSE_ON, accepted, assert_are_resumed, let_lag
 
 COLUMN = re.compile(r"- {name: (\w+), type: (\w+), jsonPath: ([^,}]+)(.*)}")
-BATCHES_SHOWN = 6
-CODES = {"native": "N1", "managed": "M", "classic": "C", "undrainable": "N0"}  # the simulator's own
-FAMILIES = {"N1": "TiCDC v8.5.8, which drains itself", "C": "the classic TiCDC", "M": "a TiCDC that only takes orders: the sidecars move",
-            "N0": "what you see with the new architecture in v8.5.4 to v8.5.6, which cannot be drained"}
+BATCHES_SHOWN = 4
+WIDTH = 110
+CHANGEFEEDS = 12
+TABLES = 120
+# These limits are generous, so that a busy machine only makes the demo slower.
+GRACE_S = 600
+TIMEOUT_S = 120
+
+# The simulator's codes for the families. FAMILY= accepts them as well as the names.
+NATIVE, MANAGED, CLASSIC, UNDRAINABLE = "N1", "M", "C", "N0"
+CODES = {"native": NATIVE, "managed": MANAGED, "classic": CLASSIC, "undrainable": UNDRAINABLE}
+TITLES = {
+    NATIVE: "TiCDC's new architecture, v8.5.8",
+    CLASSIC: "Classic TiCDC",
+    MANAGED: "The original design's TiCDC, whose work the sidecars move",
+    UNDRAINABLE: "TiCDC's new architecture in v8.5.4 to v8.5.6, which cannot be drained",
+}
+
+
+def say(text, prefix="   "):
+    print(textwrap.fill(text, WIDTH, initial_indent=prefix, subsequent_indent=" " * len(prefix),
+                        break_on_hyphens=False, break_long_words=False))
+
+
+def begin_scene(title, explanation, command):
+    print(f"\n== {title}\n")
+    say(explanation)
+    print(f"\n   $ {command}")
 
 
 def amount(truth, family):
-    """As a person counts: a maintainer is a changefeed's, a dispatcher a table's. In the classic family a changefeed is at no single capture."""
-    changefeeds = "" if family == "C" else f"{truth['maintainers']} changefeeds and "
+    """Describes a capture's work. A maintainer stands for a changefeed, and classic TiCDC has no maintainers."""
+    changefeeds = "" if family == CLASSIC else f"{truth['maintainers']} changefeeds and "
     return f"{changefeeds}{truth['dispatchers']} tables"
 
 
@@ -53,10 +80,10 @@ def show_drains(drains, option=""):
         print("   " + "   ".join(text.ljust(width) for text, width in zip(row, widths)).rstrip())
 
 
-def batches_of(cluster, capture):
-    """The moves off a capture, from the simulator's record. A batch is the moves of one kind that begin before any of them ends."""
+def batches_of(events, capture):
+    """Returns the moves off a capture. A batch is the moves of one kind that begin before any of them ends."""
     batches, running = [], set()
-    for event in cluster.judge()["timeline"]:
+    for event in events:
         if event["event"] == "move_done" and (event["work"], event["name"]) in running:
             running.clear()
         elif event["event"] == "move_start" and event["origin"] == capture:
@@ -68,9 +95,14 @@ def batches_of(cluster, capture):
     return batches
 
 
-def show_batches(cluster, batches):
+def show_batches(stop, events):
+    cluster = stop.cluster
     pods = {cluster.capture_of(pod)["id"]: pod for pod in cluster.pods}
-    print("\n   the batches, as the simulator saw them:")
+    # TiCDC lists a stopped capture for some seconds. A move to it is in vain, and is repeated with a live destination.
+    moves = [event for event in events if event.get("destination") in pods]
+    batches = batches_of(moves, stop.id)
+    assert batches, "the simulator has seen no move"
+    print("\n   The work moved in batches:")
     for batch in batches[:BATCHES_SHOWN]:
         work = "changefeeds" if batch[0]["work"] == "maintainers" else "tables"
         shares = collections.Counter(pods[move["destination"]] for move in batch)
@@ -80,76 +112,159 @@ def show_batches(cluster, batches):
         print(f"            and {sum(map(len, batches[BATCHES_SHOWN:]))} more moves")
 
 
-def request_drain(cluster, pod):
-    """Applies a DrainRequest, and shows each change of its row, and the batches."""
-    stop = Stop(cluster, pod)
-    print(f"\n== kubectl apply a DrainRequest for {pod}\n   it holds {amount(stop.before, cluster.family)}", flush=True)
-    cluster.apply("maintenance", podName=pod)
+def show_reports(stops, phase):
+    for stop in stops:
+        stop.cluster.wait_phase(stop.report, phase, timeout=TIMEOUT_S)
+    rows = [row_of(stop.cluster.drain(stop.report)) for stop in stops]
+    show_drains(rows, "".join(f" {stop.report}" for stop in stops))
+
+
+def follow(stop, phase="Drained"):
+    """Shows the messages of a terminating pod's report, checks how the pod stops, and waits for its replacement."""
+    cluster = stop.cluster
+    began = time.monotonic()
+    shown = set()
+
+    def show_once(message):
+        # Messages that differ only in their counts would fill the screen.
+        wording = re.sub(r"\d+", "", message)
+        if message and wording not in shown:
+            shown.add(wording)
+            say(message, f"   {time.monotonic() - began:5.1f} s  ")
+
+    def has_hook_ended():
+        show_once(stop.status().get("message", ""))
+        return stop.event("prestop-end")
+
+    print()
+    say(f"{stop.pod} is terminating. It has {amount(stop.before, cluster.family)}.")
+    wait_for(f"{stop.pod} may stop", has_hook_ended, TIMEOUT_S, 0.1)
+    outcome = stop.end(TIMEOUT_S)
+    show_once(outcome["message"])
+    assert outcome["phase"] == phase, outcome
+
+    left = wait_for(f"{stop.pod} stops", stop.stop, TIMEOUT_S)["truth"]
+    assert holds(left) == (phase == "Undrained"), f"{phase}, but the simulator counts {left}"
+    say(f"Checked: {stop.pod} stopped with {amount(left, cluster.family)}.")
+    cluster.wait_replaced(stop.pod, stop.uid, TIMEOUT_S)
+    wait_for(f"the new {stop.pod} is ready", lambda: cluster.is_ready(stop.pod), TIMEOUT_S)
+
+
+def busiest_follower(cluster):
+    return max(followers(cluster), key=lambda pod: cluster.truth_of(pod)["dispatchers"])
+
+
+def drain_request(cluster):
+    # The rolling restart begins with this pod, so no later drain lacks it as a destination.
+    stop = Stop(cluster, cluster.pods[-1])
+    begin_scene("Use 1: empty a pod with a DrainRequest",
+                f"{stop.pod} has {amount(stop.before, cluster.family)}. The request moves them to the other pods.",
+                "kubectl apply -f - <<EOF")
+    request = cluster.apply("maintenance", podName=stop.pod)
+    name = request["metadata"]["name"]
+    say(f"apiVersion: {request['apiVersion']}")
+    say(f"kind: {request['kind']}")
+    say(f"metadata: {{name: {name}}}")
+    say(f"spec: {{podName: {stop.pod}}}")
+    say("EOF")
     rows = []
 
     def has_ended():
-        row = row_of(cluster.drain("maintenance"))
-        if row["PHASE"] and not (rows and {**rows[-1], "AGE": row["AGE"]} == row):
+        row = row_of(cluster.drain(name))
+        is_repeated = rows and {**rows[-1], "AGE": row["AGE"]} == row
+        if row["PHASE"] and not is_repeated:
             rows.append(row)
         return row["PHASE"] in FINAL
-    wait_for("the DrainRequest ends", has_ended, 60)
+
+    wait_for("the DrainRequest ends", has_ended, TIMEOUT_S)
     show_drains(rows, " -w")
     assert rows[-1]["PHASE"] == "Drained", rows[-1]
-    assert not holds(stop.truth()), f"Drained, but the simulator counts {stop.truth()}"
-    batches = batches_of(cluster, stop.id)
-    assert batches, "the simulator has seen no move"
-    show_batches(cluster, batches)
+    assert not stop.stop(), f"the request has stopped {stop.pod}"
+    left = stop.truth()
+    assert not holds(left), f"Drained, but the simulator counts {left}"
+    print()
+    say(f"Checked: {stop.pod} still runs, with {amount(left, cluster.family)}.")
 
 
-def delete(cluster, pod, note=""):
-    """Deletes a pod, and tells what its report says until it may stop. Returns the Stop."""
-    stop = Stop(cluster, pod)
-    print(f"\n== kubectl delete pod {pod}{note}\n   it holds {amount(stop.before, cluster.family)}", flush=True)
-    began, last = time.monotonic(), ""
-    stop.delete()
-    while not stop.event("prestop-end"):
-        message = stop.status().get("message", last)
-        if message != last:
-            print(f"   {time.monotonic() - began:5.1f} s  {message}", flush=True)
-        last = message
-        time.sleep(0.1)
-    opened = stop.end(1)
-    print(f"   {time.monotonic() - began:5.1f} s  may stop: {opened['message']}")
-    truth = wait_for("it stops", stop.stop, 10)["truth"]
-    if holds(truth):
-        print(f"          by the simulator's count, TiCDC stopped with {amount(truth, cluster.family)}.", flush=True)
-    else:
-        print("          the simulator confirms: when TiCDC was stopped, it held no work any more", flush=True)
-    cluster.wait_replaced(pod, stop.uid)
-    return opened
+def rolling_restart(cluster):
+    begin_scene("Use 2: restart or upgrade all pods",
+                "The pods are replaced one by one. Each stops only when it is empty, and leaves a report.",
+                "kubectl rollout restart statefulset/ticdc")
+    stops = []
+    # A StatefulSet deletes its pods from the last to the first, each when the previous one is ready again.
+    for pod in reversed(cluster.pods):
+        stop = Stop(cluster, pod).delete()
+        follow(stop)
+        stops.append(stop)
+    show_reports(stops, "Drained")
 
 
-def run(family):
-    print(f"\n-- {FAMILIES[family]}: 3 captures (TiCDC pods), 12 changefeeds, 600 tables", flush=True)
-    with cluster_of(family, early_allowed=family == "N0", changefeeds=12, sim_args=("--move-ms", "250")) as cluster:
-        owner = cluster.ticdc_owner_pod()
-        others = [pod for pod in cluster.pods if pod != owner]
-        if family == "N0":
-            assert delete(cluster, others[0])["phase"] == "Undrained"
-        else:
-            request_drain(cluster, others[0])
-            assert delete(cluster, others[0], ", which that request has drained")["phase"] == "Drained"
-            if family == "N1":
-                print("\n   Each deleted pod is replaced. TiCDC begins its next drain about 6 s after a drained pod has gone.")
-            assert delete(cluster, others[1])["phase"] == "Drained"
-            owner = cluster.ticdc_owner_pod()
-            assert delete(cluster, owner, ", which coordinates TiCDC")["phase"] == "Drained"
-        show_drains([row_of(obj) for obj in cluster.kube("GET", DRAINS)["items"]])
+def node_drain(cluster):
+    stop = Stop(cluster, busiest_follower(cluster))
+    node = cluster.pod(stop.pod)["spec"]["nodeName"]
+    begin_scene("Use 3: drain a node",
+                "The node's pod is evicted. Its preStop hook keeps TiCDC running until the work has moved.",
+                f"kubectl drain {node} --ignore-daemonsets")
+    earlier_events = len(cluster.judge()["timeline"])
+    cluster.kube("POST", f"{PODS}/{stop.pod}/eviction", {"metadata": {"name": stop.pod}})
+    follow(stop)
+    show_batches(stop, cluster.judge()["timeline"][earlier_events:])
+
+
+def lagging_changefeed(cluster):
+    stop = Stop(cluster, busiest_follower(cluster))
+    begin_scene("A pod stops while a changefeed is stuck",
+                f"The sink of {FIRST} has hung for {LAG_MS // 1000} s. In this architecture, a restart can then lose "
+                f"rows. With the optional setting pauseLaggingSeconds={LIMIT_S}, the sidecar pauses that changefeed.",
+                f"kubectl delete pod {stop.pod}")
+    let_lag(cluster, FIRST)
+    follow(stop.delete())
+    assert_are_resumed(stop, FIRST)
+
+    events = accepted(cluster, "stop", "registered")
+    assert events[-4:] == [("pause", FIRST), ("stop", None), ("registered", None), ("resume", FIRST)], events
+    assert accepted(cluster) == [("pause", FIRST), ("resume", FIRST)], events
+    say(f"Checked: {FIRST} was paused before {stop.pod} stopped, and resumed after its replacement had joined.")
+    say("Checked: no other changefeed was paused.")
+
+
+def undrained_stop(cluster):
+    stop = Stop(cluster, busiest_follower(cluster))
+    begin_scene("A pod stops undrained",
+                "Waiting would not help, so the sidecar lets the pod stop, and reports why.",
+                f"kubectl delete pod {stop.pod}")
+    follow(stop.delete(), "Undrained")
+    show_reports([stop], "Undrained")
+
+
+USES = [drain_request, rolling_restart, node_drain]
+SCENES = {NATIVE: [*USES, lagging_changefeed], CLASSIC: USES, MANAGED: USES, UNDRAINABLE: [undrained_stop]}
+DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drain, lagging_changefeed])]
+
+
+def play(family, scenes):
+    print(f"\n#### {TITLES[family]}: 3 pods, {CHANGEFEEDS} changefeeds, {TABLES} tables")
+    with cluster_of(family, early_allowed=family == UNDRAINABLE, changefeeds=CHANGEFEEDS, tables=TABLES, grace=GRACE_S,
+                    sim_args=("--move-ms", "250"),
+                    sidecar_args=PAUSE_ON if lagging_changefeed in scenes else ()) as cluster:
+        for scene in scenes:
+            scene(cluster)
 
 
 def main():
-    families = [CODES.get(family, family) for family in sys.argv[1:]] or ["N1", "N0"]
-    if not set(families) <= set(FAMILIES):
+    families = [CODES.get(family, family) for family in sys.argv[1:]]
+    if not set(families) <= set(SCENES):
         sys.exit("FAMILY is one of native, managed, classic, undrainable")
+    plan = [(family, SCENES[family]) for family in families] or DEFAULT_PLAN
+
+    sys.stdout.reconfigure(line_buffering=True)
+    say("The sidecars and preStop hooks in this demo are real. TiCDC and Kubernetes are simulated, and the demo plays "
+        "the part of kubectl and the StatefulSet. Each \"Checked\" comes from the simulated TiCDC's own record. "
+        "A capture is the TiCDC process of one pod.", "")
     began = time.monotonic()
     try:
-        for family in families:
-            run(family)
+        for family, scenes in plan:
+            play(family, scenes)
     except (AssertionError, TimeoutError) as error:
         sys.exit(f"\nDEMO FAILED: {error}")
     print(f"\nDEMO OK ({time.monotonic() - began:.0f} s)")
