@@ -2,7 +2,7 @@
 
 .PHONY: test test-more test-seeds unit simulate fuzz fuzz-deps run-fuzz fakes e2e demo bench valgrind lint lint-deps format checks
 
-demo: all ## a live demo on simulators: make demo [FAMILY=native|managed|classic|undrainable]
+demo: all ## a DrainRequest, a rolling restart and a node drain, live on simulators: make demo [FAMILY=native|managed|classic|undrainable]
 	@/usr/bin/python3 tests/e2e/demo.py $(FAMILY)
 
 # Each word is a suite. One build serves those of test; test-more, test-seeds and e2e have their longer forms.
@@ -168,7 +168,7 @@ run-fuzz: $(FUZZ)
 	  $$f -seed=1 -runs=$(FUZZ_RUNS) -max_len=4096 -artifact_prefix=$$f. $$f.found tests/fuzz/seeds/$${f##*/} >$$f.log 2>&1 || \
 	  { cat $$f.log; exit 1; }; printf '%s: ' $${f##*/}; tail -1 $$f.log; done
 
-fakes: deps ## tests of the simulators themselves, of make deps, make same and make nightly
+fakes: deps ## tests of the simulators themselves, of make's paths, make deps, make same and make nightly
 	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release build/release/simulate build/release/simulate-controller
 	@printf '%s\n' $(FAKES) | xargs -P2 -n1 /usr/bin/python3 # they mostly wait
 
@@ -176,9 +176,11 @@ E2E_MODE := asan
 e2e: ## real binaries, built with ASan + UBSan, against the simulators: make e2e [SCENARIO=word] [KEEP=1]
 	@for mode in $(sort $(E2E_MODE) release); do $(MAKE) --no-print-directory $(ALL_CORES) MODE=$$mode all || exit; done
 	@MODE=$(E2E_MODE) /usr/bin/python3 tests/e2e/run.py $(SCENARIO)
-.PHONY: e2e-smoke
+.PHONY: e2e-smoke e2e-repeats
 e2e-smoke: ## one end-to-end scenario for each mechanism
 	@$(MAKE) --no-print-directory e2e SCENARIO=--smoke
+e2e-repeats: deps ## the unit tests and scripts in virtual time, which have replaced this target's end-to-end scenarios
+	+$(SUITES) 'unit UNIT_MODES=release' 'simulate-named SEEDS=$(SCRIPT_COUNT)'
 
 .PHONY: contract
 contract: ## what ticdc-drain assumes of TiCDC, on the simulator or on your cdc: make contract [CDC=path PD=host:port [NEWARCH=1]] [CLAIM=word] [JOBS=n]

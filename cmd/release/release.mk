@@ -21,7 +21,7 @@ dist: $(HELM_FETCH) $(if $(DOCKER),skopeo) ## build the release files in build/d
 	@sh cmd/release/dist.sh build/dist "$(HELM)" "$(URL)" "$(DOCKER)" "$(PLATFORMS)"
 
 publish: $(if $(REGISTRY),$(HELM_FETCH) skopeo) ## push the image and both charts: make publish REGISTRY=host/path [NAMES=flat] [PLATFORMS=linux/amd64] [DOCKER=podman]
-	@sh cmd/release/publish.sh build/publish "$(HELM)" "$(REGISTRY)" "$(DOCKER)" "$(PLATFORMS)" "$(DIST)" "$(NAMES)"
+	@sh cmd/release/publish.sh build/publish "$(HELM)" "$(REGISTRY)" "$(DOCKER)" "$(PLATFORMS)" "$(call expand_tilde,$(DIST))" "$(NAMES)"
 
 sign: ## sign with cosign what make publish has pushed, and the checksums of make dist: make sign [COSIGN_FLAGS="--key FILE"]
 	@[ -e build/publish/digests ] || { echo "sign: nothing is published. Run make publish first." >&2; exit 1; }
