@@ -160,15 +160,22 @@ void td_marked_pod_describe_kept(const struct td_core *core, const char *pod, in
 			    status->message);
 }
 
-/* True if the marked capture has kept responding for PATIENCE_MS since its drain, and still does.
- */
+/* True if this sidecar has drained the pod for a DrainRequest that is gone. Only the Warning can
+ * then tell the plugin that the pod is drained. */
+static bool has_lost_request(const struct td_core *core)
+{
+	return core->proof.proven_ms && !core->desired.requested;
+}
+
+/* True if the marked capture still responds, and has lost its request or has kept responding for
+ * PATIENCE_MS since its drain. */
 static bool runs_on(const struct td_core *core)
 {
 	if (core->state != TD_STATE_DRAINED || core->desired.pod_terminating)
 		return false;
 	if (core->status.liveness == TD_ALIVE || !responds(core))
 		return false;
-	return core->last.responded_ms >= core->entered_ms + PATIENCE_MS;
+	return has_lost_request(core) || core->last.responded_ms >= core->entered_ms + PATIENCE_MS;
 }
 
 void td_marked_pod_warn(const struct td_context *context, const struct td_core *core,

@@ -50,8 +50,8 @@ void td_marked_pod_describe_kept(const struct td_core *core, const char *pod, in
 				 struct td_drain_status *status);
 
 /* Records the Warning DrainedPodStillRuns if the core's own pod was left behind, or has run on for
- * a minute after its drain. *warned_ms starts at 0, and keeps the time of the last Warning.
- * The next Warning comes no sooner than a minute after *warned_ms. */
+ * a minute after its drain, or beyond its DrainRequest. *warned_ms starts at 0, and keeps the time
+ * of the last Warning. The next Warning comes no sooner than a minute after *warned_ms. */
 void td_marked_pod_warn(const struct td_context *context, const struct td_core *core,
 			int64_t *warned_ms);
 

@@ -85,11 +85,34 @@ static void a_restarted_ticdc_gets_its_own_warning(void **state)
 	peer_stop(&test.peer);
 }
 
+/* Returns the number of Warnings in the first seconds after a drain. */
+static int early_warnings(bool is_requested, int64_t proven_ms)
+{
+	struct test test = {0};
+
+	start(&test);
+	test.core.state = TD_STATE_DRAINED;
+	test.core.desired.requested = is_requested;
+	test.core.proof.proven_ms = proven_ms;
+	reconcile_for(&test, 2);
+	peer_stop(&test.peer);
+	return test.events;
+}
+
+static void only_a_deleted_request_brings_the_warning_forward(void **state)
+{
+	(void)state;
+	assert_int_equal(early_warnings(true, 1), 0);
+	assert_int_equal(early_warnings(false, 0), 0); /* an operator has drained the pod */
+	assert_int_equal(early_warnings(false, 1), 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_same_warning_is_sent_every_minute),
 		cmocka_unit_test(a_restarted_ticdc_gets_its_own_warning),
+		cmocka_unit_test(only_a_deleted_request_brings_the_warning_forward),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
