@@ -154,6 +154,16 @@ class Notes(Plugin):
                    self.path("config"), *values("sidecarTemplate.rollout=AllPods"), env={"HOME": self.folder.name})
         self.assertIn("install the system chart", done.stderr)
 
+    def test_older_sidecars_do_not_get_the_automatic_pause(self):
+        shutil.copy(f"{CHART}/templates/configmap.yaml", self.path("chart/templates"))
+        for version, value, is_refused in (("0.9.0", 30, True), ("0.12.0", 30, True), ("0.12.0", "null", False),
+                                           ("0.13.0", 30, False), ("10.1.0", 30, False)):
+            self.release["metadata"]["labels"]["helm.sh/chart"] = f"ticdc-drain-{version}"
+            done = run("helm", "template", "ticdc-drain", self.path("chart"), "-n", NAMESPACE, "--dry-run=server",
+                       "--take-ownership", "--disable-openapi-validation", "--kubeconfig", self.path("config"),
+                       *values(f"pauseLaggingSeconds={value}"), env={"HOME": self.folder.name})
+            self.assertEqual((done.returncode != 0, "Upgrade without" in done.stderr), (is_refused, is_refused), done)
+
     def test_a_kept_image(self):
         cure = "--set image.tag=,image.digest=\n"
         self.assertRegex(self.notes("image.tag=0.4.0"), f"WARNING: .* the image at ticdc-drain:0.4.0(?s:.*){cure}")
