@@ -1,5 +1,6 @@
 """The files of values in the chart's folder examples."""
 import os
+import re
 import unittest
 
 from rendering import CHART, EXAMPLES, named, parse, read, render
@@ -8,7 +9,8 @@ V1 = {"app.kubernetes.io/name": "tidb-cluster", "app.kubernetes.io/instance": "b
       "app.kubernetes.io/component": "ticdc", "app.kubernetes.io/managed-by": "tidb-operator"}
 V2 = {"pingcap.com/component": "ticdc", "pingcap.com/cluster": "basic", "pingcap.com/group": "cdc"}
 # The labels of the pods that each example is for, and their TLS Secret.
-PODS = {"rollout-statefulset.yaml": ({"app.kubernetes.io/component": "ticdc"}, None),
+PODS = {"recommended.yaml": ({"app.kubernetes.io/component": "ticdc"}, None),
+        "rollout-statefulset.yaml": ({"app.kubernetes.io/component": "ticdc"}, None),
         "rollout-tidb-operator-v1.yaml": (V1, None),
         "rollout-tidb-operator-v1-tls.yaml": (V1, "basic-ticdc-cluster-secret"),
         "rollout-tidb-operator-v2.yaml": (V2, None)}
@@ -36,6 +38,16 @@ class Examples(unittest.TestCase):
                 self.assertEqual(named(controller["env"], "TICDC_DRAIN_TEMPLATE")["value"], spec["madeWith"])
                 self.assertEqual(secrets, {objects["Secret"]["metadata"]["name"], tls_secret} - {None})
                 self.assertNotIn("fragment", parse(read(path_of(name)))[0])
+
+    def test_the_readme_shows_the_shipped_request(self):
+        shown, = re.findall(r"(?s)```yaml\n(.*?)```", read("README.md"))
+        self.assertEqual(parse(shown), parse(read("manifests", "drainrequest.yaml")))
+        self.assertNotIn("drainrequest.yaml", read("manifests", "kustomization.yaml"))
+
+    def test_the_readme_has_only_plain_commands(self):
+        commands = "".join(re.findall(r"(?s)```sh\n(.*?)```", read("README.md")))
+        self.assertIn("examples/recommended.yaml", commands)
+        self.assertNotRegex(commands, r"&&|\||\$\(|jsonpath|go-template|\b(grep|sed)\b")
 
     def test_a_released_example_starts_no_rollout_and_says_so(self):
         for name in RELEASED:

@@ -179,10 +179,10 @@ helm() {
 class PauseBlocks(Plugin):
     def setUp(self):
         super().setUp()
-        self.readme = re.findall(r"(?s)```sh\n(.*?)```", (TREE / "README.md").read_text())[-1]
+        self.script = blocks("install.md", "In a script")[-1]
         self.alone = blocks("sidecar-alone.md", "Remove")[0]
         gitops = re.search(r"(?s)    kubectl wait .*?grep -x Remove", (TREE / "docs" / "gitops.md").read_text())[0]
-        self.guarded = [self.readme, self.alone, gitops, *blocks("tasks.md", "Remove"),
+        self.guarded = [self.script, self.alone, gitops, *blocks("tasks.md", "Remove"),
                         *blocks("tasks.md", "Go back"), *blocks(PLAIN, "Roll back to a version before 0.13.0")]
 
     def paste(self, block, way=1, empty_reads=0):
@@ -221,7 +221,7 @@ class PauseBlocks(Plugin):
 
     def test_a_removal_checks_again_after_the_restarts(self):
         add_report(self.api, entry())
-        for block in self.readme, self.alone:
+        for block in self.script, self.alone:
             done = self.paste(block, empty_reads=1)
             self.assertEqual(done.returncode, 1, done)
             self.assertRegex(done.stdout, "RAN .*\nOpen pauses: default/orders\n$")

@@ -10,7 +10,7 @@ from rendering import EXAMPLES, ROOT, fragment, must, named, parse, pod_of, read
 
 TYPES = ""  # the file with the declarations; from the command line
 # Not Kubernetes's own: kubectl's, and the Prometheus operator's.
-FOREIGN = ("SidecarTemplate", "Kustomization", "PodMonitor")
+FOREIGN = ("DrainRequest", "SidecarTemplate", "Kustomization", "PodMonitor")
 
 
 class ObjectsFitTheirTypes(unittest.TestCase):

@@ -34,7 +34,7 @@ def scenario_install_guide(name):
         dry_run = guide.run(tasks["Drain by hand"][1], name, POD="ticdc-1")
         assert "DryRun" in dry_run and " native " in dry_run, dry_run
 
-        for commands in tasks["Upgrade"] + tasks["Remove"]:
+        for commands in tasks["Upgrade"] + tasks["Remove"] + tasks["Clean up"]:
             guide.run(commands, name)
         pod = json.dumps(world.pod("ticdc-1")["spec"])
         assert "ticdc-drain" not in pod, pod

@@ -38,7 +38,7 @@ def switch_off_and_on(world):
     wait_for("a new pod gets no sidecar", lambda: not injects(world), 60)
     switch_on = guide.blocks(guide.PLAIN)["Switch everything on again"][0]
     guide.run(switch_on, world.namespace, FORMER_MODE="NewPods", FORMER_LIMIT="null")
-    run(world, "tasks.md", "Change a value")
+    run(world, "tasks.md", "Change a value", 1)
     wait_for("a new pod gets the sidecar again", lambda: injects(world), 60)
 
 

@@ -1,4 +1,4 @@
-"""What `make publish` delivers: README.md's commands install it, and its image has a record of all it contains."""
+"""What `make publish` delivers: the blocks for scripts install it, and its image has a record of all it contains."""
 
 import hashlib
 import json
@@ -16,7 +16,7 @@ from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
 NEWER = "99.0.0"
-DRY_RUN, ROLLOUT, DELETION, REMOVAL = guide.all_blocks("README.md")
+DRY_RUN, ROLLOUT, DELETION, REMOVAL = guide.blocks()["In a script"]
 BUDGET, = guide.blocks()["A disruption budget"]
 
 
@@ -33,8 +33,8 @@ class OperatorWorld(World):
         return {**super().bare_statefulset(replicas), "metadata": {"name": "basic-ticdc"}}
 
 
-def run_readme(address, namespace, *blocks):
-    """Runs blocks of README.md as they are written, in one shell outside the checkout. Returns what they print."""
+def run_script(address, namespace, *blocks):
+    """Runs blocks of install.md as they are written, in one shell outside the checkout. Returns what they print."""
     # The option -e alone would overlook a failure in the middle of a chain of &&.
     commands = '[ "$?" = 0 ]\n'.join(blocks)
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, capture_output=True, text=True, timeout=400, check=False,
@@ -68,7 +68,7 @@ def wait_for_image(world, image):
 
 def expect_dry_run_changes_no_pod(world, address):
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
-    printed = run_readme(address, world.namespace, DRY_RUN)
+    printed = run_script(address, world.namespace, DRY_RUN)
     assert "Looking" in printed.split(), printed
     assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "the dry run has replaced pods"
 
@@ -92,19 +92,19 @@ def install_repeat_upgrade_drain(world):
     expect_release_asks_for_system_chart(address, world.namespace)
     expect_dry_run_changes_no_pod(world, address)
 
-    run_readme(address, world.namespace, ROLLOUT)
+    run_script(address, world.namespace, ROLLOUT)
     wait_for_image(world, f"{address}/ticdc-drain:{guide.VERSION}")
     assert {status["imageID"] for status in sidecars(world)} == {pushed_image}, sidecars(world)
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
-    run_readme(address, world.namespace, BUDGET)
+    run_script(address, world.namespace, BUDGET)
     expect_recommended_state(world)
 
     template = world.get("sidecartemplates", "ticdc-drain")["spec"]
-    run_readme(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
+    run_script(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
     assert world.get("sidecartemplates", "ticdc-drain")["spec"] == template
 
     registry.publish("readme", NEWER)
-    run_readme(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
+    run_script(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
     wait_for_image(world, f"{address}/ticdc-drain:{NEWER}")
     assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "a repetition or a new image has replaced pods"
     expect_recommended_state(world)
@@ -113,14 +113,14 @@ def install_repeat_upgrade_drain(world):
     pod = world.pod("basic-ticdc-1")
     assert world.capture(pod)["truth"]["dispatchers"] > 0
     began = time.time()
-    printed = run_readme(address, world.namespace, DELETION)
+    printed = run_script(address, world.namespace, DELETION)
     assert re.search(rf"(?m)^basic-ticdc-1-{pod['metadata']['uid'][:8]} .* Drained ", printed), printed
     world.wait_stopped(pod)
     report = world.row("kubectl delete pod", pod, began, grace=600)
     assert (report["phase"], report["reason"]) == ("Drained", "ProvenEmpty"), report
     world.wait_settled()
 
-    run_readme(address, world.namespace, REMOVAL)
+    run_script(address, world.namespace, REMOVAL)
     assert len(world.pods()) == world.count and not sidecars(world), world.pods()
     assert not world.items("sidecartemplates")
 

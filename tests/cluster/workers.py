@@ -40,6 +40,7 @@ class Worker:
 
     def start(self):
         self.folder.mkdir()
+        (self.folder / "registries").symlink_to(FOLDER / "registries")  # it trusts the same registries
         node.make_cgroup(f"{CGROUP}/{self.name}")
         command = ["unshare", "--net", "--mount", "--pid", "--uts", "--fork", "--kill-child", "--mount-proc",
                    "/usr/bin/python3", __file__, str(self.number)]

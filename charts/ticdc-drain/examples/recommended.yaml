@@ -1,0 +1,22 @@
+# Our recommendations. Add your own values to this file, and give it to each `helm upgrade` with -f.
+
+# The labels of one cluster's TiCDC pods. TiDB Operator's pods have this label.
+podSelector: app.kubernetes.io/component=ticdc
+
+# Gives each TiCDC pod the sidecar.
+# The price: the pods are drained and replaced, one at a time. That happens now, and again after a
+# change that needs new pods, such as one of the sidecar's resources.
+sidecarTemplate:
+  rollout: AllPods
+
+# In the new architecture, pauses each changefeed that lags by more than this while a pod stops,
+# which makes a loss of rows much rarer. Keep it above your usual lag. Classic TiCDC ignores it.
+# The price: that changefeed replicates nothing until the restart is over, and its resume can fail.
+# DrainRequests, the installation and the removal wait for it instead.
+# If you run 0.12.0 or older, first upgrade without this value (docs/tasks.md#upgrade).
+pauseLaggingSeconds: 30
+
+# Enable this if the pods have no disruption budget, so that node drains evict them one at a time.
+# The price: a pod with two budgets can never be evicted (docs/install.md#a-disruption-budget).
+podDisruptionBudget:
+  enabled: false
