@@ -182,6 +182,15 @@ static void report_result(const struct td_job *job, const struct td_pause_view *
 		td_say("%s: paused until you resume it", name);
 }
 
+/* A replay lags like an incident, so another user may pause it by mistake. */
+static void warn_of_replay(const struct td_job *job, const struct td_notes *notes)
+{
+	if (job->info.checkpoint_tso < td_notes_get(notes, TD_NOTE_REPLAY, &job->pause).reached_tso)
+		td_say("%s: its replay has not finished, so downstream rows keep older values "
+		       "until you resume it",
+		       job->pause.changefeed);
+}
+
 /* The notes end any resume that still waits. Without them, a later resume only waits longer. */
 static void note_pauses(const struct td_jobs *jobs)
 {
@@ -194,6 +203,7 @@ static void note_pauses(const struct td_jobs *jobs)
 			td_job_recall_pause(job, &notes, &automatic);
 		job->pause_command_wall_ms = td_invocation_wall_ms(jobs->run);
 		td_job_note_pause(job, &notes);
+		warn_of_replay(job, &notes);
 	}
 	if (!td_notes_save(&notes))
 		td_say("The pause cannot be noted in the Lease, so a resume of the last 75 s may "

@@ -98,6 +98,7 @@ static void check_pods(const struct td_jobs *jobs)
 static void describe(const struct td_jobs *jobs, uint64_t from_tso)
 {
 	int64_t from_wall_ms = (int64_t)(from_tso >> TD_TSO_LOGICAL_BITS);
+	const struct td_name_list missed = td_reports_find_risks(jobs->run, jobs->names, from_tso);
 	struct td_name_list skipping = {0};
 	struct td_name_list replaying = {0};
 	char date[TD_TIME_TEXT_MAX];
@@ -114,6 +115,10 @@ static void describe(const struct td_jobs *jobs, uint64_t from_tso)
 		       skipping.text);
 	if (!replaying.count)
 		return;
+	if (missed.count)
+		td_say("WARNING: a report has an earlier checkpoint of %s, and this replay "
+		       "restores no row from in between. To see it: kubectl ticdc-drain explain",
+		       missed.text);
 	td_say("All later changes of %s are sent again, so downstream rows go back to older values "
 	       "for a while.",
 	       replaying.text);

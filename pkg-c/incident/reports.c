@@ -6,7 +6,6 @@
 #include "base/json.h"
 #include "incident/arguments.h"
 #include "incident/console.h"
-#include "messages/message.h"
 
 #define RISK_MS ((int64_t)24 * 3600 * 1000)
 
@@ -162,34 +161,42 @@ static bool has_recent_risk(const struct td_drainrequest *drain, int64_t wall_ms
 }
 
 /* An entry without a verdict, as from an older sidecar, counts as a risk. */
-static bool may_have_lost_rows(const json_t *report, const char *changefeed)
+static bool may_have_lost_rows(const json_t *report, const char *changefeed, uint64_t before_tso)
 {
 	const json_t *entries = td_json_get_path(report, "status.laggingChangefeeds");
 	const json_t *entry = td_json_find(entries, "changefeed", changefeed);
+	int64_t tso;
 
 	/* Risks are listed first, so the last entry shows whether any may have been omitted. */
 	if (!entry && td_json_get_path(report, "status.laggingChangefeedsOmitted"))
 		entry = json_array_get(entries, json_array_size(entries) - 1);
-	return entry && !json_is_false(json_object_get(entry, "atRisk"));
+	if (!td_parse_int64(td_json_get_string(entry, "checkpointTs"), 1, INT64_MAX, &tso))
+		return false;
+	return (uint64_t)tso < before_tso && !json_is_false(json_object_get(entry, "atRisk"));
 }
 
-struct td_strv td_reports_find_risks(struct td_invocation *run, const struct td_strv *changefeeds)
+struct td_name_list td_reports_find_risks(struct td_invocation *run,
+					  const struct td_strv *changefeeds, uint64_t before_tso)
 {
 	struct td_strv reports = select_reports(run, has_recent_risk);
 	struct td_reply reply = {.run = run};
 	struct td_pause_store store = {.context = &run->context, .userdata = &reply};
 	struct td_strv risks = {0};
+	struct td_name_list names = {0};
 
 	for (size_t i = 0; i < reports.count && risks.count < changefeeds->count; i++) {
 		if (!load(&store, reports.at[i]))
 			continue;
 		for (size_t j = 0; j < changefeeds->count; j++)
-			if (may_have_lost_rows(store.object, changefeeds->at[j]))
+			if (may_have_lost_rows(store.object, changefeeds->at[j], before_tso))
 				td_names_add(&risks, changefeeds->at[j]);
 	}
 	td_pause_store_done(&store);
 	td_strv_done(&reports);
-	return risks;
+	for (size_t i = 0; i < risks.count; i++)
+		td_name_list_add(&names, risks.at[i]);
+	td_strv_done(&risks);
+	return names;
 }
 
 /* ---- resignations ---- */

@@ -4,6 +4,7 @@
 #define TD_INCIDENT_REPORTS_H
 
 #include "incident/invocation.h"
+#include "messages/message.h"
 
 /* Only checks that the pods and the reports are known. */
 void td_reports_require(const struct td_invocation *run);
@@ -19,8 +20,10 @@ bool td_reports_have_paused(const struct td_pause_record *open,
  * daemon that is just sending a request for any of them. */
 void td_reports_take_over(struct td_invocation *run, const struct td_strv *changefeeds);
 
-/* Returns those of the changefeeds that may have lost rows in a stop of the last day. */
-struct td_strv td_reports_find_risks(struct td_invocation *run, const struct td_strv *changefeeds);
+/* Names those of the changefeeds that may have lost rows from before before_tso, in a stop of the
+ * last day. */
+struct td_name_list td_reports_find_risks(struct td_invocation *run,
+					  const struct td_strv *changefeeds, uint64_t before_tso);
 
 /* True if a sidecar has reported that it makes TiCDC's coordinator resign. It cannot fail. */
 bool td_reports_show_resignation(const struct td_invocation *run);

@@ -214,12 +214,8 @@ static void await_progress(struct td_jobs *jobs)
 /* A paused changefeed holds TiDB's garbage collection, and its resume releases that. */
 static void warn_of_risks(struct td_invocation *run, const struct td_arguments *arguments)
 {
-	struct td_strv risks = td_reports_find_risks(run, &arguments->names);
-	struct td_name_list names = {0};
+	const struct td_name_list names = td_reports_find_risks(run, &arguments->names, UINT64_MAX);
 
-	for (size_t i = 0; i < risks.count; i++)
-		td_name_list_add(&names, risks.at[i]);
-	td_strv_done(&risks);
 	if (!names.count)
 		return;
 	td_say("A pod has stopped while %s lagged, so rows may be lost. A resume restores none, "

@@ -116,7 +116,7 @@ static const struct td_advice table[] = {
 		.cure = "If its state is stopped, pause it again, and then resume it"},
 	[TD_ERROR_CAUSE_GARBAGE_COLLECTED] = {
 		.fact = "TiDB's garbage collection has passed the checkpoint",
-		.cure = "Copy the tables from the upstream instead"},
+		.cure = "If that checkpoint is right, copy the tables from the upstream instead"},
 };
 /* clang-format on */
 static_assert(sizeof(table) / sizeof(table[0]) == TD_ERROR_CAUSE_COUNT, "advice for every cause");

@@ -115,7 +115,8 @@ class ChangefeedCommands(Plugin):
         self.sidecar("ticdc-0")
         names = ["default/orders", "$(touch x)", "a'; touch x; '", "*", "a b", "a\nb", "", "-n", "--yes", "\\"]
         for way in range(len(self.ways)):
-            self.assertEqual(self.called("resume", "--", *names, way=way), ["ticdc-0", "resume", "--", *names])
+            self.assertEqual(self.called("resume", "--", *names, way=way),
+                             ["ticdc-0", "resume", "--yes", "--", *names])
         self.assertFalse(self.file("x").exists())
 
     def test_options_reach_only_their_commands(self):
@@ -188,10 +189,10 @@ class ChangefeedCommands(Plugin):
 
     def test_each_hang_ends_in_time(self):
         self.sidecar("ticdc-0", command=HANG)
-        for command in "pause", "resume":
+        for command in "pause", "replay":
             self.assertIn("ticdc-0 does not respond", self.error(command, "a"))
         self.file("ticdc-0.command").write_text(f"echo false >ticdc-0.probe; {ASK}")
-        self.assertIn("ticdc-0 does not respond", self.error("resume", "a"))
+        self.assertIn("ticdc-0 does not respond", self.error("replay", "a"))
         for number in range(1, 12):
             self.sidecar(f"ticdc-{number}", probe=HANG)
         self.assertIn("no time left", self.error("changefeeds"))
@@ -207,25 +208,18 @@ class ChangefeedCommands(Plugin):
                 plugin.communicate(answer, timeout=60)
                 self.assertEqual(plugin.returncode, code)
 
-    def test_a_script_resumes_without_a_person(self):
-        self.sidecar("ticdc-0", command=ASK)
-        for answer, code in ("", 0), ("n\n", 1):
-            plugin = self.start("resume", "a")
-            plugin.communicate(answer, timeout=60)
-            self.assertEqual(plugin.returncode, code)
-
     def test_the_user_may_think_for_long(self):
         minutes = 'echo $$ >hanging; until [ "$(cat now)" -gt 200 ] 2>/dev/null; do sleep 0.1; done'
         probe = "mv hanging paused; trap 'mv paused hanging' EXIT"
         self.sidecar("ticdc-0", probe=probe, command=f"echo Think.; {minutes}; {ASK}; {HANG}")
-        plugin = self.start("resume", "a")
+        plugin = self.start("replay", "a")
         self.assertEqual([plugin.stdout.readline() for _ in range(2)], ["Think.\n", "Go on? \n"])
         self.assertIn("does not respond", plugin.communicate("y\n", timeout=60)[1])
 
     def test_ctrl_c_says_how_to_finish(self):
         self.sidecar("ticdc-0", command="echo begun; exec sleep 100")
         for way in range(len(self.ways)):
-            plugin = self.start("resume", "a", way=way)
+            plugin = self.start("replay", "a", way=way)
             plugin.stdout.readline()
             os.killpg(plugin.pid, signal.SIGINT)
             self.assertEqual(plugin.wait(60), 130)

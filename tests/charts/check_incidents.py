@@ -43,7 +43,7 @@ class Incidents(AtOneMoment):
     def test_a_harmless_stop_of_the_same_incident_hides_no_checkpoint(self):
         self.stop(600, entry(620, False))
         self.stop(60, entry(100, True))
-        self.assertRegex(self.both_ways("explain"), f" use {tso(100)}, .*\n.* --from {tso(620)}\n")
+        self.assertRegex(self.both_ways("explain"), f" use {tso(100)}, .*\n.*\n.* --from {tso(620)}\n")
 
     def test_a_clean_automatic_pause_needs_no_advice(self):
         pause = {"changefeeds": [{"changefeed": "default/orders", "state": "Ended", "reason": "Running"}]}

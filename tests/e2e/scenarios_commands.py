@@ -114,7 +114,7 @@ def scenario_commands_replay_never_skips_unwritten_rows():
         commands.refuses("replay", FIRST, "--from", start, "--yes", says="is not paused")
         commands.refuses("pause", FIRST, SECOND, "typo", says="default/typo: TiCDC has no such changefeed")
         commands.refuses("replay", FIRST, "--from", reached + 1, "--yes", says="would skip rows")
-        commands.refuses("replay", FIRST, "--from", start - 60 * MINUTE_TSO, "--yes", says="Copy the tables")
+        commands.refuses("replay", FIRST, "--from", start - 60 * MINUTE_TSO, "--yes", says="copy the tables")
         for answer in ("", "\n", "no\n", "yesterday\n"):
             commands.refuses("replay", FIRST, "--from", start, answer=answer, says="nothing was replayed")
 
@@ -129,7 +129,7 @@ def scenario_commands_replay_never_skips_unwritten_rows():
         # The way out outlasts a further replay, and is known in each pod.
         for tso in (start, start - MINUTE_TSO):
             commands.run("replay", FIRST, "--from", tso, "--yes", says=f"--from {reached}\n")
-            commands.run("pause", FIRST)
+            commands.run("pause", FIRST, says="its replay has not finished")
         elsewhere = Commands(cluster, followers(cluster)[0])
         elsewhere.refuses("replay", FIRST, "--from", reached + 1, "--yes", says=f"use --from {reached}")
         elsewhere.run("replay", FIRST, "--from", reached, "--yes", says="skips the rest")
@@ -190,6 +190,8 @@ def scenario_commands_resume_says_to_hold_garbage_collection():
         assert "resume" not in requests(cluster)
         commands.run("resume", FIRST, "--yes", says="Hold TiDB's garbage collection first")
         assert "garbage" not in commands.run("resume", SECOND)
+        commands.run("pause", FIRST)
+        commands.refuses("replay", FIRST, "--from", commands.checkpoint(FIRST), says="has an earlier checkpoint")
 
 
 def scenario_commands_cure_half_done_requests():
