@@ -138,6 +138,20 @@ class PauseRemoval(Lines):
         self.assertEqual(self.remove(), (1, [], False))
         self.assertIn("cannot tell", self.done.stderr)
 
+    def test_helms_mode_is_overridden_only_if_no_pause_is_open(self):
+        self.prepare("brought: NewPods")
+        for pod in self.ticdc_pods():
+            self.api.replace(pod)
+        self.api.made.clear()
+        orders = entry()
+        add_report(self.api, orders)
+        self.assertEqual(self.remove(), (1, [], False))
+        orders["state"] = "Ended"
+        self.pause_when_pods_stop(orders)
+        self.assertEqual(self.remove(), (1, self.BOTH_PODS, False))
+        orders["state"] = "Ended"
+        self.assertEqual(self.remove(), (0, self.BOTH_PODS, True))
+
     def expect_stops(self, situation, *replaced_at_each_stop):
         self.prepare(situation)
         orders = entry("Ended")

@@ -121,6 +121,8 @@ def follow_the_readme(name, helm):
 
         world.interrupt(REMOVE, INTERRUPTED)
         world.expect("Look", False, 1)
+        assert "To resume a removal instead" in world.paste(ON)
+        world.paste(OFF)
         assert "finish the removal" in world.paste(REMOVE)
         world.expect("Remove", False, 0)
         world.uninstall()
