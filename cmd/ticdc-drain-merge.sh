@@ -1,3 +1,4 @@
+# Generated from cmd/plugin by make assemble. DO NOT EDIT.
 # kubectl-ticdc_drain sets or uses many of the variables of this file.
 # shellcheck shell=sh disable=SC2034,SC2154
 #
@@ -7,7 +8,16 @@
 # preflight.enabled=false, and where the sidecar is merged into StatefulSets. Then this machine
 # drains and replaces the pods. It also answers `check` before there is a SidecarTemplate.
 #
-# It reads the cluster only through the functions of "The only way in" in kubectl-ticdc_drain.
+# It reads the cluster only through the functions of lib/kubectl.sh in kubectl-ticdc_drain.
+#
+# Sets no shared variable.
+
+# ---- merge/queries.sh ----
+#
+# Reads fields of objects by their JSONPath, and polls for a condition.
+#
+# Sets these shared variables: HELM_RELEASE, INJECT, INSTANCE, MADE_WITH, NATIVE, PLAIN, READY,
+# SIDECAR, TEMPLATE, TEXT, TOKEN_SECRET.
 
 # within TRIES COMMAND...: runs COMMAND once a second until it succeeds, at most TRIES times.
 within() {
@@ -68,6 +78,14 @@ PLAIN='.status.containerStatuses[?(@.name=="ticdc-drain")]'
 # A filter for the sidecar in a list of containers.
 SIDECAR='[?(@.name=="ticdc-drain")]'
 
+# ---- merge/pods.sh ----
+#
+# Lists pods, and reads their rows.
+#
+# Sets these shared variables: containers, deadline, inits, inject, is_ready, its_image,
+# its_made_with, its_revision, owner, pod, sidecar, sidecar_runs, sidecar_waits, target_value,
+# ticdc_runs, uid, volumes.
+
 # list_pods OPTION...: prints rows for each_pod. Pods that are meant to end are left out, because
 # they are not TiCDC servers.
 list_pods() {
@@ -121,6 +139,14 @@ $lines
 END
   return 1
 }
+
+# ---- merge/release.sh ----
+#
+# Reads the settings of a release, also of an older or a half-removed one.
+#
+# Sets these shared variables: account, chart_name, container, grace, helm_release, its_grace,
+# labels, made_with, merge, namespace, new_image, not_as_root, options, port, release,
+# release_owner, run_as, selector, target_field, target_name, their_containers, tls, values_prefix.
 
 # A release before 0.3 does not record whether it is part of another chart. It counts as a part if
 # its chart has another name, or if its Helm release contains other objects.
@@ -241,6 +267,14 @@ kind: Text
 ' ;; esac
   printf '%s%s\n' "$kind" "$merge"
 }
+
+# ---- merge/state.sh ----
+#
+# Finds the owners of the TiCDC pods, and whether the API server can add the sidecar.
+#
+# Sets these shared variables: all_pods, containers, could_inject, inject, is_before_1_30, labels,
+# merged, message, paused, policies, response, sets, system_cure, target_field, target_value,
+# wanted.
 
 # Finds the StatefulSets of the targeted pods ($sets), those of them with a sidecar in their
 # template ($merged), and how many TiCDC pods there should be in all ($wanted).
@@ -379,7 +413,11 @@ last_create_failure() {
 # its_drains [POD]: prints the current rows of the DrainRequests.
 its_drains() (load drainrequests && rows drain "$@")
 
-# ---- check ----
+# ---- merge/findings.sh ----
+#
+# Prints the findings of checks, and remembers whether a check has failed.
+#
+# Sets these shared variables: failed.
 
 failed=0
 ok() { [ "$command" != check ] || printf 'ok     %s\n' "$*"; }
@@ -398,361 +436,11 @@ expect() {
   if "$@" >/dev/null 2>&1; then ok "$good"; else wrong "$not_good" "$cure"; fi
 }
 
-check_release() {
-  crd_cure="install the system chart: $system_cure"
-  [ -z "$is_before_1_30" ] ||
-    crd_cure="run this in the unpacked chart or a checkout: $kubectl apply -f manifests/crd.yaml"
-  if kube get drainrequests.drain.ticdc.dev >/dev/null 2>&1; then
-    ok "DrainRequests can be read"
-  else
-    report_wrong "DrainRequests cannot be read. To see why: $kubectl get drains\
-${BREAK}If their CRD is missing, $crd_cure"
-  fi
-  if [ "$policies" ]; then
-    ok "the API server can add the sidecar to new pods"
-  elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
-    note "the system chart (ticdc-drain-system) is missing or not in use here, so the sidecar \
-can only be added by editing your StatefulSet. To avoid that, have an \
-administrator install the chart first: $system_cure"
-  fi
-  check_template_exists
-  if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
-    report_wrong "the Helm release $release is incomplete: its SidecarTemplate exists, \
-but its ConfigMap was not found. Choose one:\
-${BREAK}To restore the release (if it was uninstalled, add its former values with -f FILE): \
-$(helm_install "$helm_release")\
-${BREAK}To remove the sidecars, which drains and replaces the pods: $plugin rollout --remove"
-  fi
-}
-
-# A `helm upgrade` without the former values deletes a SidecarTemplate that Helm has created.
-check_template_exists() {
-  [ "$policies" ] && ! read_template || return 0
-  if [ "$template_source" ]; then
-    wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
-  elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
-    lookup="Look for sidecarTemplate.rollout in: helm get values $helm_release$helm_options"
-    cure="an upgrade without --reset-then-reuse-values may have dropped it. \
-To undo that whole upgrade: helm rollback $helm_release$helm_options"
-    if [ "$release_owner" ]; then
-      lookup="Look for sidecarTemplate.rollout in the values of $release_owner."
-      cure="restore it (AllPods also replaces outdated pods)."
-    fi
-    report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
-$BREAK$lookup${BREAK}If your value is missing there, \
-$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
-outdated pods: $plugin rollout"
-  fi
-}
-
-check_rights() {
-  account=${account:-$release}
-  expect "the ServiceAccount $account exists" \
-    "there is no ServiceAccount $account, which the sidecars need" \
-    "$(how_to_reapply)" \
-    kube get serviceaccount "$account"
-  if ! rights=$(document auth can-i --list --no-headers \
-    --as="system:serviceaccount:$namespace:$account" 2>/dev/null); then
-    note "the permissions of the ServiceAccount $account were not checked: \
-you may not impersonate it"
-    return
-  fi
-  lacks=''
-  while read -r what verbs; do
-    # A line of $rights has the resource, two lists of names, and the verbs.
-    for verb in $verbs; do
-      printf '%s\n' "$rights" | grep -Eq "^($what|\*\.\*|\*) .*[[ ]($verb|\*)[] ][^[]*\$" ||
-        lacks="$lacks $verb $what,"
-    done
-  done <<END
-pods get list watch
-drainrequests.drain.ticdc.dev get list watch create patch delete
-drainrequests.drain.ticdc.dev/status patch
-events create patch
-leases.coordination.k8s.io create get patch
-END
-  expect "the ServiceAccount $account has all permissions that the sidecars need" \
-    "the ServiceAccount $account lacks these permissions:${lacks%,}" \
-    "$(how_to_reapply)" [ -z "$lacks" ]
-}
-
-# A controller that does rollouts tries the token itself, so the Secret is read only without one.
-check_token() {
-  [ "$policies" ] && [ "$template_text" ] || return 0
-  if [ "$managed" ]; then
-    refusal=$(rows condition "$release|SidecarsAuthorized|False" | cut -d '|' -f 6)
-    [ -z "$refusal" ] ||
-      report_wrong "$(with_options "$refusal")${BREAK}To apply the release again: $(how_to_reapply)"
-    return
-  fi
-  token=$(of_text "$(fields "$TOKEN_SECRET")") || exit 1
-  # The query shows only whether there is a token, never the token itself.
-  case $(query 'go-template=<text>{{if .data.token}}has a token{{end}}<end>' \
-    get secret "$token" 2>&1) in
-    *'has a token'*) ok "the sidecars have a token" ;;
-    *Forbidden*) note "the sidecars' token was not checked: \
-you lack the permission to read the Secret $token" ;;
-    *) wrong "the Secret $token lacks the sidecars' token" \
-      "$(how_to_set serviceAccount.tokenSecret=true)" ;;
-  esac
-}
-
-# If two releases select a pod, it is not predictable whose sidecar the pod gets.
-check_other_releases() {
-  lines=$(list "$(fields .metadata.name '<text>.spec.podLabels')" sidecartemplates 2>/dev/null)
-  while IFS='|' read -r other labels _ && [ "$other" ]; do
-    [ "$other" != "$release" ] || continue
-    both=$(pod_names "$selector,$(as_selector "$labels")") || exit 1
-    [ -z "$both" ] || report_wrong "the release $other selects the same pods as this release, \
-such as ${both%% *}. $(how_to_select_pods)"
-  done <<END
-$lines
-END
-}
-
-# Prints the selector of the first StatefulSet with a container $container. Commas are escaped,
-# because Helm takes a bare comma as the start of the next value.
-likely_selector() {
-  list "$(fields "<names>$TEMPLATE.containers[*].name" '<text>.spec.selector.matchLabels')" \
-    statefulsets | while IFS='|' read -r names labels; do
-    if has_word "$container" "$names" && [ "$labels" ]; then
-      as_selector "$labels" | sed 's/,/\\,/g'
-    fi
-  done | head -n 1
-}
-
-pod_looks_like_ticdc() {
-  ! pod_is_meant_to_end && { has_word "$container" "$pod_containers" || pod_has_injected_sidecar; }
-}
-
-# True if the release has arrived before TiCDC, so that a selector without pods is no mistake.
-ticdc_is_absent() {
-  containers_to_come=$(rows statefulset | awk -F '|' '$2 != "0" { printf "%s ", $4 }')
-  ! has_word "$container" "$containers_to_come" &&
-    [ -z "$(pods_where "$(rows pod)" pod_looks_like_ticdc)" ]
-}
-
-# Counts the selected pods, and checks what must hold before one of them is replaced.
-check_selection() {
-  pod_count=0 bare_count=0 old_count=0 old_images=0 foreign_pods='' example=''
-  while each_pod; do
-    pod_count=$((pod_count + 1))
-    if ! has_word "$container" "$containers"; then
-      foreign_pods="$foreign_pods $pod" their_containers=$containers
-    elif [ "$target_value" = "$target_name" ] && [ -z "$deadline" ] && ! opts_out; then
-      example=$pod
-      has_sidecar || bare_count=$((bare_count + 1))
-      if is_old; then
-        old_count=$((old_count + 1))
-        [ "$owner" ] ||
-          wrong "$pod has no owner, such as a StatefulSet, so a rollout cannot replace it" \
-            "drain the pod with a DrainRequest, then delete it and create it again"
-        if has_sidecar && { [ "$its_image" != "$new_image" ] || has_current_text; }; then
-          old_images=$((old_images + 1))
-        fi
-      fi
-    fi
-  done <<END
-$all_pods
-END
-  if [ "$pod_count/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } &&
-    ticdc_is_absent; then
-    none="no pod has the labels $selector, and none has a container named $container"
-    note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
-  elif [ "$pod_count/$wanted" = 0/0 ]; then
-    likely=$(likely_selector)
-    cure=${likely:+"This namespace has a TiCDC StatefulSet whose pods have other labels. \
-To select them: $(how_to_set "podSelector=$likely")"}
-    report_wrong "no pod has the labels $selector. ${cure:-$(how_to_select_pods)}"
-  elif [ "$foreign_pods" ] && [ -z "$example" ]; then
-    wrong "no pod has a container named $container. Their containers are: $their_containers" \
-      "$(how_to_set "ticdc.containerName=${their_containers%% *}")"
-  elif [ "$foreign_pods" ]; then
-    wrong "podSelector also selects pods without a container $container:$foreign_pods" \
-      "$(how_to_set "podSelector=$(likely_selector)")"
-  elif [ "$wanted" = 1 ] || [ "$pod_count/$wanted" = 1/0 ]; then
-    wrong "there is only one TiCDC pod, and its work has nowhere to go" "$(how_to_scale_up)"
-  else
-    ok "there are $pod_count TiCDC pods"
-  fi
-}
-
-# Checks what merging the release's text would do to the StatefulSet $set. This matters only where
-# the API server does not add the sidecar itself.
-check_set() {
-  read_set
-  if has_sidecar; then
-    [ "$merge" ] || return 0
-    if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
-      -o jsonpath='{.spec.template}' 2>/dev/null); then
-      note "cannot tell whether the pod template of the StatefulSet $set matches the Helm release: \
-the test (a dry run) has failed. Check that you have the permission to patch StatefulSets"
-    elif [ "$merged_template" = "$(pod_template_of_set)" ]; then
-      ok "the pod template of $set matches the release"
-    else
-      difference=''
-      [ "$its_grace" = "$grace" ] || difference=": its grace period is $its_grace s, not $grace s"
-      report_wrong "the pod template of the StatefulSet $set does not match the Helm \
-release$difference. To update it, which drains and replaces its pods: $plugin rollout $set"
-    fi
-    [ -z "$policies" ] || note "no action is needed: the sidecar is written into the StatefulSet \
-$set, and that setup works. Optional: take the sidecar out of the StatefulSet, and let the system \
-chart add it. This drains and replaces the pods: $plugin rollout $set --unmerge"
-    [ -z "$own_strategy" ] ||
-      wrong "a rollout was interrupted, and has left $set with updateStrategy OnDelete" \
-        "$plugin rollout $set"
-    return
-  fi
-  [ -z "$manager" ] ||
-    report_wrong "the sidecar cannot be added to the StatefulSet $set directly, \
-because $manager manages that StatefulSet. Instead:$manager_cure"
-  case $(its_hook) in
-    '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
-    *) report_wrong "a rollout would replace the preStop hook of the container $container: \
-$(its_hook)${BREAK}1. Optional: to keep your command, put it and ticdc-drain's curl command into \
-the Helm value ticdc.hook. The curl command is in ticdc-drain's manifests/statefulset.yaml.\
-${BREAK}2. Required: remove your hook from the StatefulSet \
-(with RollingUpdate, that restarts the pods undrained): $kubectl edit statefulset $set" ;;
-  esac
-  expect "the TiCDC pods will run as the ServiceAccount $account" \
-    "a rollout would switch the pods from the ServiceAccount $its_account to $account, \
-so they would lose the permissions of $its_account" \
-    "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" \
-    has_word "${its_account:-default}" "default $account"
-  expect "the grace period will be $grace s" \
-    "a rollout would shorten the TiCDC pods' grace period from $its_grace s to $grace s" \
-    "$(how_to_set "terminationGracePeriodSeconds=$its_grace")" [ "$its_grace" -le "$grace" ]
-  [ "$(of_set "$TEMPLATE.securityContext.runAsUser")" != 0 ] || [ "$run_as" ] ||
-    [ "$not_as_root" != true ] ||
-    report_wrong "the pods run as root, but the sidecar is not allowed to (runAsNonRoot). \
-To run only the sidecar as another user: $(how_to_set securityContext.runAsUser=65532)"
-}
-
-# Dry-runs the next pod, so that quotas, limits and policies object before anything is drained.
-check_new_pod() {
-  [ "$example" ] && pod_named "$example" || return 0
-  if ! has_sidecar; then
-    hook=$(get "$(fields \
-      "<text>.spec.containers[?(@.name==\"$container\")].lifecycle.preStop")" \
-      pod "$pod")
-    [ -z "$hook" ] ||
-      note "the container $container has a preStop hook of its own: $hook. \
-The sidecar's hook will replace it. To keep yours, put both commands into the Helm value ticdc.hook"
-  fi
-  if dry_run_new_pod "$(addition)"; then
-    ok "a new pod would be accepted"
-  else
-    case $answer in
-      *'cannot create resource'*) note "cannot tell whether a new pod would be accepted: \
-the dry run needs the permission to create pods" ;;
-      *)
-        limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
-        values='resources.requests.\1=\2,resources.limits.\1=\2'
-        minimum=$(say "$answer" | sed -n "s/$limit_range/$values/p")
-        [ -z "$minimum" ] || minimum=$(how_to_set "$minimum")
-        wrong "a new pod would be refused: $answer" \
-          "${minimum:-change the quota or policy that this error names, or make the pods meet it}"
-        ;;
-    esac
-  fi
-}
-
-# Checks each targeted pod: its sidecar is ready or, without a sidecar, TiCDC answers.
-check_pods() {
-  while each_pod; do
-    [ "$target_value" = "$target_name" ] && has_word "$container" "$containers" &&
-      [ -z "$deadline" ] && ! opts_out || continue
-    if ! has_sidecar; then
-      # The request goes through the API server, which has no certificate that TiCDC would accept.
-      [ "$tls" ] || [ -z "$options" ] || {
-        find_ports
-        cure=" Its container declares port $its_port. If TiCDC listens there: \
-$(how_to_set "ticdc.port=$its_port")"
-        [ "$its_port" != "$asked_port" ] ||
-          cure=" First see whether it runs, and how: \
-$kubectl logs $pod -c $container${BREAK}If TiCDC uses another port: $(how_to_set ticdc.port=PORT)\
-${BREAK}If TiCDC requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
-        path=$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status
-        if response=$(kube get --raw "$path" 2>&1); then
-          ok "$pod: TiCDC answers at port $asked_port"
-        elif contains "$response" '"pods/proxy"'; then
-          wrong "$pod: cannot check whether TiCDC answers: you lack a permission" \
-            "run this command as a user who may get pods/proxy"
-        else
-          report_wrong "$pod: no TiCDC answers at port $asked_port.$cure"
-        fi
-      }
-    elif [ "$sidecar" = true ]; then
-      ok "$pod: its sidecar is ready"
-    elif [ "$sidecar_runs" ] && [ "$options" ] && find_ports &&
-      [ "$asked_port" != "$its_port" ]; then
-      wrong "$pod: its sidecar is not ready. It uses port $asked_port, \
-but TiCDC's container declares port $its_port" "$(how_to_set "ticdc.port=$its_port")"
-    elif [ "$sidecar_runs" ] && sidecar_token_is_refused "$pod"; then
-      token=$(get "$(fields "$TOKEN_SECRET")" pod "$pod")
-      report_wrong "$pod: the Kubernetes API refuses the token of its sidecar. \
-To renew the token:$(how_to_renew_token "${token:-$release-token}")"
-    else
-      state=${sidecar_waits:+does not run ($sidecar_waits; image $its_image)}
-      state=$state${sidecar_runs:+is not ready}
-      report_wrong "$pod: its sidecar ${state:-has not started}. To see why: $plugin explain $pod"
-    fi
-  done <<END
-$all_pods
-END
-  [ -z "$paused" ] ||
-    report_wrong "the Cluster $paused is paused: TiDB Operator creates no pods. \
-If the pause is no longer needed, end it: $(how_to_unpause)"
-  if [ "$pod_count" -lt "$wanted" ] && [ -z "$paused" ]; then
-    why=$(last_create_failure)
-    cure=${why:+"Kubernetes cannot create the missing pod, and retries by itself once you have \
-removed the cause. The error: $why"}
-    report_wrong "there are only $pod_count of $wanted TiCDC pods." \
-      "${cure:-"To see why a pod is missing: $kubectl get events"}"
-  fi
-
-  findings=$(
-    for_each_pod "$(targeted_pods)" check_special_pod
-    missing_hooks | prefix_messages 'WRONG  '
-  )
-  [ -z "$findings" ] || say "$findings"
-  ! has_wrong "$findings" || failed=1
-}
-# Prints the command that resumes the paused Cluster.
-how_to_unpause() {
-  say "$kubectl patch cluster.core.pingcap.com $paused --type=merge \
--p '{\"spec\":{\"paused\":false}}'"
-}
-# Sets $its_port, which TiCDC's container declares, and $asked_port, which a sidecar uses. Without
-# the value ticdc.port, a sidecar that the API server adds finds the port named ticdc.
-find_ports() {
-  ports=".spec.containers[?(@.name==\"$container\")].ports"
-  read_row "$(get "$(fields "<number>${ports}[?(@.name==\"ticdc\")].containerPort" \
-    "<number>${ports}[0].containerPort")" pod "$pod")" named_port first_port
-  its_port=${named_port:-${first_port:-8300}}
-  asked_port=${port:-8300}
-  if [ "$policies" ] && [ "$template_text" ]; then
-    case $template_text in
-      *--ticdc-address=*) ;;
-      *) asked_port=${named_port:-8300} ;;
-    esac
-  fi
-}
-
-# Checks that a new pod gets a sidecar. While a webhook is down it gets none, without any error.
-check_in_force() {
-  [ "$policies" ] && [ "$(live_text)" ] && [ "$example" ] && pod_named "$example" &&
-    dry_run_new_pod || return 0
-  case $answer in
-    *"$PHRASE_WEBHOOK_ADDS"*) ok "a new pod gets its sidecar from the webhook" ;;
-    *'"drain.ticdc.dev/made-with":'*) ok "a new pod gets its sidecar from the API server itself, \
-no webhook is needed" ;;
-    # A quota on the number of pods hides what a new pod would get.
-    *'exceeded quota'*) ;;
-    *) wrong "a new pod would get no sidecar: the chart ticdc-drain-system, which adds it, \
-is missing or does not work" "$system_cure" ;;
-  esac
-}
+# ---- merge/controller.sh ----
+#
+# Tells whether the controller runs, and whether anything can drain a pod without a sidecar.
+#
+# Sets no shared variable.
 
 # The controller has the sidecars' image and options, so a mistake in them shows in its pod first,
 # where it does no harm.
@@ -768,97 +456,33 @@ $lines
 END
 }
 
-# Checks disruption budgets, Services, drained pods that still run, and TiDB Operator's events.
-check_surroundings() {
-  # Find the budgets that allow no eviction even when all pods are healthy.
-  lines=$(query 'go-template={{range .items}}
-    {{if and .status.expectedPods (ge .status.desiredHealthy .status.expectedPods)}}
-    <name>{{.metadata.name}}
-    <text>{{range $k, $v := .spec.selector.matchLabels}}{{$k}}={{$v}},{{end}}
-      {{range .spec.selector.matchExpressions}}{{if eq .operator "DoesNotExist"}}!{{end}}{{.key}}
-        {{if .values}}{{if eq .operator "In"}} in {{else}} notin {{end}}
-          ({{range $i, $v := .values}}{{if $i}},{{end}}{{$v}}{{end}}){{end}},
-      {{end}}
-    <end>{{end}}{{end}}' get poddisruptionbudgets)
-  while IFS='|' read -r budget of_labels && [ "$budget" ]; do
-    ! has_word "$example" "$(pod_names "${of_labels%,}")" ||
-      wrong "the PodDisruptionBudget $budget never allows an eviction: kubectl drain hangs" \
-        "$kubectl patch poddisruptionbudget $budget --type=merge \
--p '{\"spec\":{\"minAvailable\":null,\"maxUnavailable\":1}}'"
-  done <<END
-$lines
-END
-  for set in $sets; do
-    service=$(of_set .spec.serviceName)
-    case $(get "$(fields .kind .spec.publishNotReadyAddresses)" \
-      service "${service:-$set}" --ignore-not-found) in
-      'Service|true') ok "the Service $service has publishNotReadyAddresses: true" ;;
-      Service*) wrong "the Service $service hides each new TiCDC pod from the other TiCDC pods \
-until it is Ready" \
-        "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
-    esac
-  done
-  findings=$(report_drained_pods "$(targeted_pods)" 'WRONG  ' 'NOTE   ')
-  [ -z "$findings" ] || say "$findings"
-  ! has_wrong "$findings" || failed=1
-  read_row "$(events reason=FailedValidation | tail -n 1)" time cluster _ why
-  [ -z "$cluster" ] ||
-    wrong "TiDB Operator does not update the TidbCluster $cluster. \
-Its event of $time: $(with_options "$why")" \
-      "correct the field that the event names: $kubectl edit tidbcluster $cluster"
+# of_preflight JSONPATH...: prints fields of the controller's Deployment.
+of_preflight() { get "$(fields "$@")" deployment "$release-preflight" --ignore-not-found; }
+has_preflight() { [ "$(of_preflight .metadata.name)" ]; }
+# True if a ready sidecar or the controller can drain a pod that has no sidecar yet.
+can_drain() {
+  printf '%s\n' "$all_pods" | grep -q '|True|true|' ||
+    [ "$(of_preflight .status.readyReplicas)" ]
+}
+# True once the controller's new pod is ready or has failed, or if there is no controller. Right
+# after `helm upgrade` its pod is still the old one, which says nothing about the new image.
+preflight_has_begun() {
+  columns=$(of_preflight .metadata.generation .status.observedGeneration .spec.replicas \
+    .status.replicas .status.updatedReplicas .status.readyReplicas) || exit 1
+  read_row "$columns" generation observed replicas existing updated_count ready
+  # While two pods exist, the one that is Ready may be the old one.
+  [ "${existing:-$updated_count}" = "$updated_count" ] || ready=''
+  [ -z "$columns" ] || {
+    [ "$generation" = "$observed" ] && [ "${replicas:+$updated_count}" = "$replicas" ] &&
+      { [ "$ready" ] || (check_preflight >/dev/null && [ "$failed" = 1 ]); }
+  }
 }
 
-old_check() {
-  read_state
-  check_release
-  check_selection
-  check_other_releases
-  check_rights
-  check_token
-  for set in $sets; do [ "$policies" ] && ! has_word "$set" "$merged" || check_set; done
-  check_new_pod
-  check_in_force
-  check_preflight
-  check_pods
-  check_surroundings
-  text_image=$new_image
-  check_image
-  check_pod_management
-  settings_findings=$(check_settings)
-  [ -z "$settings_findings" ] || say "$settings_findings"
-  if has_wrong "$settings_findings" || has_wrong "$pause_findings"; then
-    failed=1
-  fi
-  if [ "$failed" != 0 ]; then
-    say "NEXT   fix what is WRONG, and check again: $plugin check${target:+ $target}"
-  elif [ "$old_count/$managed" = 0/yes ]; then
-    say "NEXT   there is no SidecarTemplate, so new pods get no sidecar. To create it, which also \
-drains and replaces any TiCDC pod without an up-to-date sidecar: $plugin rollout"
-  elif [ "$old_count" = 0 ]; then
-    say "NEXT   $(idle_step)"
-  elif [ "$old_images" = "$old_count" ]; then
-    say "NEXT   in $old_count pods, the sidecar's image differs from the Helm release's. \
-To update them without a restart of TiCDC: $plugin upgrade${target:+ $target}"
-  elif can_drain; then
-    say "NEXT   $bare_count pods have no sidecar, and $((old_count - bare_count)) \
-have an outdated sidecar. To drain and replace them: $plugin rollout${target:+ $target}"
-    [ -z "$managed" ] ||
-      say "       If you want a preview first, which changes no TiCDC pod: \
-$(how_to_set sidecarTemplate.rollout=Look)"
-  elif has_preflight; then
-    say "NEXT   wait for the controller, which is needed to drain pods without a sidecar: \
-$kubectl rollout status deployment $release-preflight"
-  else
-    say "NEXT   a rollout needs the controller, because no TiCDC pod has a ready sidecar yet. \
-To enable the controller: \
-$(how_to_set preflight.enabled=true)"
-  fi
-  return "$failed"
-}
-
-old_status() { read_texts && show_status; }
-
-# ---- rollout ----
+# ---- merge/admission.sh ----
+#
+# Tries new pods in dry runs, and makes the API server start or stop adding the sidecar.
+#
+# Sets these shared variables: answer, live_text.
 
 # Prints a patch of a pod spec that removes all that the sidecar brought. The grace period stays,
 # because its former value is not known.
@@ -995,6 +619,104 @@ Fix this error, then run the same command again: $refused"
 Install or upgrade the system chart: $system_cure"
 }
 
+# ---- merge/drain.sh ----
+#
+# Drains a pod with a DrainRequest, and waits for the outcome.
+#
+# Sets these shared variables: message, reason, response.
+
+# Drains $pod before it is told to stop, so that neither its old grace period nor a broken sidecar
+# can leave work behind. A pod without a sidecar is drained by the sidecar of another pod. If the
+# pod is not proven empty, only --force goes on.
+drain() {
+  if [ -z "$ticdc_runs" ]; then
+    say "$pod: TiCDC does not run in it, there is nothing to drain"
+    return
+  fi
+  say "$pod is being drained"
+  kube delete drainrequest "rollout-$pod" --ignore-not-found
+  kube create --validate=false -f - <<END || exit 1
+apiVersion: drain.ticdc.dev/v1alpha1
+kind: DrainRequest
+metadata: {name: rollout-$pod}
+spec:
+  podName: $pod
+  reason: kubectl ticdc-drain rollout
+  timeoutSeconds: $grace
+  ttlSecondsAfterFinished: 604800
+END
+  if within 30 is_taken_up; then
+    await_end "rollout-$pod"
+    # The message of a Duplicate is "NAME already drains it": wait for the request NAME instead.
+    case $response in
+      *', Duplicate: '*)
+        response=${response#*: }
+        await_end "$(checked name "${response%% *}")"
+        ;;
+    esac
+  elif [ "$sidecar_runs" ] && [ "$is_ready" = True ]; then
+    kube delete drainrequest "rollout-$pod"
+    say "$pod: its sidecar has not answered the DrainRequest. Deleting the pod anyway, because \
+its preStop hook also starts a drain, and that needs no DrainRequest. \
+To see whether it worked: $plugin explain $pod${BREAK}The sidecar's log, until the pod is gone: \
+$kubectl logs $pod -c ticdc-drain"
+    return
+  elif has_preflight; then
+    response="the controller did not pick up the DrainRequest. The controller's image may be \
+too old (see $plugin check). If the Helm value image.tag pins an old image, reset that value: \
+$(how_to_follow_chart)"
+  else
+    response="no sidecar picked up the DrainRequest. The controller could drain this pod, but is \
+not installed. To install the controller before you retry: \
+$(how_to_set preflight.enabled=true)"
+  fi
+  case $response in
+    Drained*) say "$pod is empty of TiCDC work: the drain is complete" && return ;;
+  esac
+  # Withdraw the request, or the pod could be drained at an unexpected time.
+  kube delete drainrequest "rollout-$pod"
+  # The sidecar's advice is for a user who has written the request.
+  response=${response%"$PHRASE_TRY_AGAIN"}
+  response=$(replace_all "$response" "$PHRASE_LONGER_TIMEOUT" \
+    'To give it more time, raise the Helm value terminationGracePeriodSeconds')
+  case $response in
+    *": $pod $PHRASE_NOT_DRAINED"*) say "${response#*: }" ;;
+    *) say "$pod was NOT drained: $response" ;;
+  esac
+  [ "$force" ] || die "The rollout has stopped, and $pod was not replaced. \
+To retry the drain, repeat your kubectl ticdc-drain command. $SAFE_ORDER \
+Only if the pod must go undrained, which stalls its replication, add --force to that command"
+}
+
+# await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $response.
+await_end() {
+  tries=$((grace + 60))
+  until has_ended "$1"; do
+    tries=$((tries - 1))
+    [ "$tries" -gt 0 ] || break
+    [ "$((tries % 8))" != 0 ] || say "$pod: ${response%%:*}${moved:+, $moved tables}"
+    sleep 1
+  done
+}
+has_ended() {
+  response=$(get "$(fields '.status.conditions[?(@.type=="Progressing")].status' \
+    .status.tables .status.phase .status.reason '<text>.status.message')" drainrequest "$1")
+  read_row "$response" progressing moved phase reason message
+  response="$phase, $reason: $(with_options "$message")"
+  [ "$progressing" = False ]
+}
+# True once the DrainRequest for $pod has a phase.
+is_taken_up() { [ "$(get "$(fields .status.phase)" drainrequest "rollout-$pod")" ]; }
+
+# ---- merge/replace.sh ----
+#
+# Replaces the outdated pods, one at a time.
+#
+# Sets these shared variables: command, image, old_count, pod, pod_count, release_option, renewed,
+# response, revision, target, target_name, wanted.
+
+revision='' image='' changed=0 renewed=''
+
 # True if the pod that was last read differs from what a new pod would be.
 is_old() {
   if [ "$revision" ]; then
@@ -1129,112 +851,12 @@ Fix this error, then run the same command again: $response" ;;
   ! has_sidecar || kube delete drainrequest "rollout-$pod" --ignore-not-found
 }
 
-# Drains $pod before it is told to stop, so that neither its old grace period nor a broken sidecar
-# can leave work behind. A pod without a sidecar is drained by the sidecar of another pod. If the
-# pod is not proven empty, only --force goes on.
-drain() {
-  if [ -z "$ticdc_runs" ]; then
-    say "$pod: TiCDC does not run in it, there is nothing to drain"
-    return
-  fi
-  say "$pod is being drained"
-  kube delete drainrequest "rollout-$pod" --ignore-not-found
-  kube create --validate=false -f - <<END || exit 1
-apiVersion: drain.ticdc.dev/v1alpha1
-kind: DrainRequest
-metadata: {name: rollout-$pod}
-spec:
-  podName: $pod
-  reason: kubectl ticdc-drain rollout
-  timeoutSeconds: $grace
-  ttlSecondsAfterFinished: 604800
-END
-  if within 30 is_taken_up; then
-    await_end "rollout-$pod"
-    # The message of a Duplicate is "NAME already drains it": wait for the request NAME instead.
-    case $response in
-      *', Duplicate: '*)
-        response=${response#*: }
-        await_end "$(checked name "${response%% *}")"
-        ;;
-    esac
-  elif [ "$sidecar_runs" ] && [ "$is_ready" = True ]; then
-    kube delete drainrequest "rollout-$pod"
-    say "$pod: its sidecar has not answered the DrainRequest. Deleting the pod anyway, because \
-its preStop hook also starts a drain, and that needs no DrainRequest. \
-To see whether it worked: $plugin explain $pod${BREAK}The sidecar's log, until the pod is gone: \
-$kubectl logs $pod -c ticdc-drain"
-    return
-  elif has_preflight; then
-    response="the controller did not pick up the DrainRequest. The controller's image may be \
-too old (see $plugin check). If the Helm value image.tag pins an old image, reset that value: \
-$(how_to_follow_chart)"
-  else
-    response="no sidecar picked up the DrainRequest. The controller could drain this pod, but is \
-not installed. To install the controller before you retry: \
-$(how_to_set preflight.enabled=true)"
-  fi
-  case $response in
-    Drained*) say "$pod is empty of TiCDC work: the drain is complete" && return ;;
-  esac
-  # Withdraw the request, or the pod could be drained at an unexpected time.
-  kube delete drainrequest "rollout-$pod"
-  # The sidecar's advice is for a user who has written the request.
-  response=${response%"$PHRASE_TRY_AGAIN"}
-  response=$(replace_all "$response" "$PHRASE_LONGER_TIMEOUT" \
-    'To give it more time, raise the Helm value terminationGracePeriodSeconds')
-  case $response in
-    *": $pod $PHRASE_NOT_DRAINED"*) say "${response#*: }" ;;
-    *) say "$pod was NOT drained: $response" ;;
-  esac
-  [ "$force" ] || die "The rollout has stopped, and $pod was not replaced. \
-To retry the drain, repeat your kubectl ticdc-drain command. $SAFE_ORDER \
-Only if the pod must go undrained, which stalls its replication, add --force to that command"
-}
-
-# await_end DRAINREQUEST: waits for the request to end, and leaves its outcome in $response.
-await_end() {
-  tries=$((grace + 60))
-  until has_ended "$1"; do
-    tries=$((tries - 1))
-    [ "$tries" -gt 0 ] || break
-    [ "$((tries % 8))" != 0 ] || say "$pod: ${response%%:*}${moved:+, $moved tables}"
-    sleep 1
-  done
-}
-has_ended() {
-  response=$(get "$(fields '.status.conditions[?(@.type=="Progressing")].status' \
-    .status.tables .status.phase .status.reason '<text>.status.message')" drainrequest "$1")
-  read_row "$response" progressing moved phase reason message
-  response="$phase, $reason: $(with_options "$message")"
-  [ "$progressing" = False ]
-}
-# True once the DrainRequest for $pod has a phase.
-is_taken_up() { [ "$(get "$(fields .status.phase)" drainrequest "rollout-$pod")" ]; }
-
-# of_preflight JSONPATH...: prints fields of the controller's Deployment.
-of_preflight() { get "$(fields "$@")" deployment "$release-preflight" --ignore-not-found; }
-has_preflight() { [ "$(of_preflight .metadata.name)" ]; }
-# True if a ready sidecar or the controller can drain a pod that has no sidecar yet.
-can_drain() {
-  printf '%s\n' "$all_pods" | grep -q '|True|true|' ||
-    [ "$(of_preflight .status.readyReplicas)" ]
-}
-# True once the controller's new pod is ready or has failed, or if there is no controller. Right
-# after `helm upgrade` its pod is still the old one, which says nothing about the new image.
-preflight_has_begun() {
-  columns=$(of_preflight .metadata.generation .status.observedGeneration .spec.replicas \
-    .status.replicas .status.updatedReplicas .status.readyReplicas) || exit 1
-  read_row "$columns" generation observed replicas existing updated_count ready
-  # While two pods exist, the one that is Ready may be the old one.
-  [ "${existing:-$updated_count}" = "$updated_count" ] || ready=''
-  [ -z "$columns" ] || {
-    [ "$generation" = "$observed" ] && [ "${replicas:+$updated_count}" = "$replicas" ] &&
-      { [ "$ready" ] || (check_preflight >/dev/null && [ "$failed" = 1 ]); }
-  }
-}
-
-# ---- rollout where the text is merged ----
+# ---- merge/statefulset.sh ----
+#
+# Merges the sidecar into a StatefulSet or takes it out, and checks what a merge would do.
+#
+# Sets these shared variables: containers, inits, its_grace, manager, own_strategy, revision,
+# volumes.
 
 # The annotation that keeps a StatefulSet's own update strategy while its pods are replaced.
 OWN_STRATEGY=drain.ticdc.dev/update-strategy
@@ -1373,6 +995,484 @@ is_observed() {
     [ "${versions%|*}" = "${versions#*|}" ]
 }
 
+# Checks what merging the release's text would do to the StatefulSet $set. This matters only where
+# the API server does not add the sidecar itself.
+check_set() {
+  read_set
+  if has_sidecar; then
+    [ "$merge" ] || return 0
+    if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
+      -o jsonpath='{.spec.template}' 2>/dev/null); then
+      note "cannot tell whether the pod template of the StatefulSet $set matches the Helm release: \
+the test (a dry run) has failed. Check that you have the permission to patch StatefulSets"
+    elif [ "$merged_template" = "$(pod_template_of_set)" ]; then
+      ok "the pod template of $set matches the release"
+    else
+      difference=''
+      [ "$its_grace" = "$grace" ] || difference=": its grace period is $its_grace s, not $grace s"
+      report_wrong "the pod template of the StatefulSet $set does not match the Helm \
+release$difference. To update it, which drains and replaces its pods: $plugin rollout $set"
+    fi
+    [ -z "$policies" ] || note "no action is needed: the sidecar is written into the StatefulSet \
+$set, and that setup works. Optional: take the sidecar out of the StatefulSet, and let the system \
+chart add it. This drains and replaces the pods: $plugin rollout $set --unmerge"
+    [ -z "$own_strategy" ] ||
+      wrong "a rollout was interrupted, and has left $set with updateStrategy OnDelete" \
+        "$plugin rollout $set"
+    return
+  fi
+  [ -z "$manager" ] ||
+    report_wrong "the sidecar cannot be added to the StatefulSet $set directly, \
+because $manager manages that StatefulSet. Instead:$manager_cure"
+  case $(its_hook) in
+    '' | *localhost:*/stop*) ok "the container $container has no preStop hook of its own" ;;
+    *) report_wrong "a rollout would replace the preStop hook of the container $container: \
+$(its_hook)${BREAK}1. Optional: to keep your command, put it and ticdc-drain's curl command into \
+the Helm value ticdc.hook. The curl command is in ticdc-drain's manifests/statefulset.yaml.\
+${BREAK}2. Required: remove your hook from the StatefulSet \
+(with RollingUpdate, that restarts the pods undrained): $kubectl edit statefulset $set" ;;
+  esac
+  expect "the TiCDC pods will run as the ServiceAccount $account" \
+    "a rollout would switch the pods from the ServiceAccount $its_account to $account, \
+so they would lose the permissions of $its_account" \
+    "$(how_to_set "serviceAccount.create=false,serviceAccount.name=$its_account")" \
+    has_word "${its_account:-default}" "default $account"
+  expect "the grace period will be $grace s" \
+    "a rollout would shorten the TiCDC pods' grace period from $its_grace s to $grace s" \
+    "$(how_to_set "terminationGracePeriodSeconds=$its_grace")" [ "$its_grace" -le "$grace" ]
+  [ "$(of_set "$TEMPLATE.securityContext.runAsUser")" != 0 ] || [ "$run_as" ] ||
+    [ "$not_as_root" != true ] ||
+    report_wrong "the pods run as root, but the sidecar is not allowed to (runAsNonRoot). \
+To run only the sidecar as another user: $(how_to_set securityContext.runAsUser=65532)"
+}
+
+# ---- merge/check_release.sh ----
+#
+# Checks the release: its objects, its permissions, its token, and its overlap with other releases.
+#
+# Sets these shared variables: account, labels.
+
+check_release() {
+  crd_cure="install the system chart: $system_cure"
+  [ -z "$is_before_1_30" ] ||
+    crd_cure="run this in the unpacked chart or a checkout: $kubectl apply -f manifests/crd.yaml"
+  if kube get drainrequests.drain.ticdc.dev >/dev/null 2>&1; then
+    ok "DrainRequests can be read"
+  else
+    report_wrong "DrainRequests cannot be read. To see why: $kubectl get drains\
+${BREAK}If their CRD is missing, $crd_cure"
+  fi
+  if [ "$policies" ]; then
+    ok "the API server can add the sidecar to new pods"
+  elif [ "$could_inject" ] && [ -z "$is_before_1_30" ]; then
+    note "the system chart (ticdc-drain-system) is missing or not in use here, so the sidecar \
+can only be added by editing your StatefulSet. To avoid that, have an \
+administrator install the chart first: $system_cure"
+  fi
+  check_template_exists
+  if [ -z "$template_text$merge" ] && [ "$made_with" ]; then
+    report_wrong "the Helm release $release is incomplete: its SidecarTemplate exists, \
+but its ConfigMap was not found. Choose one:\
+${BREAK}To restore the release (if it was uninstalled, add its former values with -f FILE): \
+$(helm_install "$helm_release")\
+${BREAK}To remove the sidecars, which drains and replaces the pods: $plugin rollout --remove"
+  fi
+}
+
+# A `helm upgrade` without the former values deletes a SidecarTemplate that Helm has created.
+check_template_exists() {
+  [ "$policies" ] && ! read_template || return 0
+  if [ "$template_source" ]; then
+    wrong "the SidecarTemplate was deleted, so new pods get no sidecar" "$(how_to_reapply)"
+  elif [ "$(pods_where "$(rows pod)" pod_has_injected_sidecar)" ]; then
+    lookup="Look for sidecarTemplate.rollout in: helm get values $helm_release$helm_options"
+    cure="an upgrade without --reset-then-reuse-values may have dropped it. \
+To undo that whole upgrade: helm rollback $helm_release$helm_options"
+    if [ "$release_owner" ]; then
+      lookup="Look for sidecarTemplate.rollout in the values of $release_owner."
+      cure="restore it (AllPods also replaces outdated pods)."
+    fi
+    report_wrong "the SidecarTemplate is gone: pods have sidecars, but new pods get none.\
+$BREAK$lookup${BREAK}If your value is missing there, \
+$cure${BREAK}Otherwise create the SidecarTemplate again, which also drains and replaces \
+outdated pods: $plugin rollout"
+  fi
+}
+
+check_rights() {
+  account=${account:-$release}
+  expect "the ServiceAccount $account exists" \
+    "there is no ServiceAccount $account, which the sidecars need" \
+    "$(how_to_reapply)" \
+    kube get serviceaccount "$account"
+  if ! rights=$(document auth can-i --list --no-headers \
+    --as="system:serviceaccount:$namespace:$account" 2>/dev/null); then
+    note "the permissions of the ServiceAccount $account were not checked: \
+you may not impersonate it"
+    return
+  fi
+  lacks=''
+  while read -r what verbs; do
+    # A line of $rights has the resource, two lists of names, and the verbs.
+    for verb in $verbs; do
+      printf '%s\n' "$rights" | grep -Eq "^($what|\*\.\*|\*) .*[[ ]($verb|\*)[] ][^[]*\$" ||
+        lacks="$lacks $verb $what,"
+    done
+  done <<END
+pods get list watch
+drainrequests.drain.ticdc.dev get list watch create patch delete
+drainrequests.drain.ticdc.dev/status patch
+events create patch
+leases.coordination.k8s.io create get patch
+END
+  expect "the ServiceAccount $account has all permissions that the sidecars need" \
+    "the ServiceAccount $account lacks these permissions:${lacks%,}" \
+    "$(how_to_reapply)" [ -z "$lacks" ]
+}
+
+# A controller that does rollouts tries the token itself, so the Secret is read only without one.
+check_token() {
+  [ "$policies" ] && [ "$template_text" ] || return 0
+  if [ "$managed" ]; then
+    refusal=$(rows condition "$release|SidecarsAuthorized|False" | cut -d '|' -f 6)
+    [ -z "$refusal" ] ||
+      report_wrong "$(with_options "$refusal")${BREAK}To apply the release again: $(how_to_reapply)"
+    return
+  fi
+  token=$(of_text "$(fields "$TOKEN_SECRET")") || exit 1
+  # The query shows only whether there is a token, never the token itself.
+  case $(query 'go-template=<text>{{if .data.token}}has a token{{end}}<end>' \
+    get secret "$token" 2>&1) in
+    *'has a token'*) ok "the sidecars have a token" ;;
+    *Forbidden*) note "the sidecars' token was not checked: \
+you lack the permission to read the Secret $token" ;;
+    *) wrong "the Secret $token lacks the sidecars' token" \
+      "$(how_to_set serviceAccount.tokenSecret=true)" ;;
+  esac
+}
+
+# If two releases select a pod, it is not predictable whose sidecar the pod gets.
+check_other_releases() {
+  lines=$(list "$(fields .metadata.name '<text>.spec.podLabels')" sidecartemplates 2>/dev/null)
+  while IFS='|' read -r other labels _ && [ "$other" ]; do
+    [ "$other" != "$release" ] || continue
+    both=$(pod_names "$selector,$(as_selector "$labels")") || exit 1
+    [ -z "$both" ] || report_wrong "the release $other selects the same pods as this release, \
+such as ${both%% *}. $(how_to_select_pods)"
+  done <<END
+$lines
+END
+}
+
+# ---- merge/check_pods.sh ----
+#
+# Checks the selected pods, and the pods that would replace them.
+#
+# Sets these shared variables: bare_count, example, failed, findings, labels, old_count, old_images,
+# pod_count, response, their_containers.
+
+# Prints the selector of the first StatefulSet with a container $container. Commas are escaped,
+# because Helm takes a bare comma as the start of the next value.
+likely_selector() {
+  list "$(fields "<names>$TEMPLATE.containers[*].name" '<text>.spec.selector.matchLabels')" \
+    statefulsets | while IFS='|' read -r names labels; do
+    if has_word "$container" "$names" && [ "$labels" ]; then
+      as_selector "$labels" | sed 's/,/\\,/g'
+    fi
+  done | head -n 1
+}
+
+pod_looks_like_ticdc() {
+  ! pod_is_meant_to_end && { has_word "$container" "$pod_containers" || pod_has_injected_sidecar; }
+}
+
+# True if the release has arrived before TiCDC, so that a selector without pods is no mistake.
+ticdc_is_absent() {
+  containers_to_come=$(rows statefulset | awk -F '|' '$2 != "0" { printf "%s ", $4 }')
+  ! has_word "$container" "$containers_to_come" &&
+    [ -z "$(pods_where "$(rows pod)" pod_looks_like_ticdc)" ]
+}
+
+# Counts the selected pods, and checks what must hold before one of them is replaced.
+check_selection() {
+  pod_count=0 bare_count=0 old_count=0 old_images=0 foreign_pods='' example=''
+  while each_pod; do
+    pod_count=$((pod_count + 1))
+    if ! has_word "$container" "$containers"; then
+      foreign_pods="$foreign_pods $pod" their_containers=$containers
+    elif [ "$target_value" = "$target_name" ] && [ -z "$deadline" ] && ! opts_out; then
+      example=$pod
+      has_sidecar || bare_count=$((bare_count + 1))
+      if is_old; then
+        old_count=$((old_count + 1))
+        [ "$owner" ] ||
+          wrong "$pod has no owner, such as a StatefulSet, so a rollout cannot replace it" \
+            "drain the pod with a DrainRequest, then delete it and create it again"
+        if has_sidecar && { [ "$its_image" != "$new_image" ] || has_current_text; }; then
+          old_images=$((old_images + 1))
+        fi
+      fi
+    fi
+  done <<END
+$all_pods
+END
+  if [ "$pod_count/$wanted" = 0/0 ] && { [ "$policies" ] || [ "$command" = check ]; } &&
+    ticdc_is_absent; then
+    none="no pod has the labels $selector, and none has a container named $container"
+    note "there are no TiCDC pods yet: $none. If TiCDC runs already, this is the wrong namespace"
+  elif [ "$pod_count/$wanted" = 0/0 ]; then
+    likely=$(likely_selector)
+    cure=${likely:+"This namespace has a TiCDC StatefulSet whose pods have other labels. \
+To select them: $(how_to_set "podSelector=$likely")"}
+    report_wrong "no pod has the labels $selector. ${cure:-$(how_to_select_pods)}"
+  elif [ "$foreign_pods" ] && [ -z "$example" ]; then
+    wrong "no pod has a container named $container. Their containers are: $their_containers" \
+      "$(how_to_set "ticdc.containerName=${their_containers%% *}")"
+  elif [ "$foreign_pods" ]; then
+    wrong "podSelector also selects pods without a container $container:$foreign_pods" \
+      "$(how_to_set "podSelector=$(likely_selector)")"
+  elif [ "$wanted" = 1 ] || [ "$pod_count/$wanted" = 1/0 ]; then
+    wrong "there is only one TiCDC pod, and its work has nowhere to go" "$(how_to_scale_up)"
+  else
+    ok "there are $pod_count TiCDC pods"
+  fi
+}
+
+# Dry-runs the next pod, so that quotas, limits and policies object before anything is drained.
+check_new_pod() {
+  [ "$example" ] && pod_named "$example" || return 0
+  if ! has_sidecar; then
+    hook=$(get "$(fields \
+      "<text>.spec.containers[?(@.name==\"$container\")].lifecycle.preStop")" \
+      pod "$pod")
+    [ -z "$hook" ] ||
+      note "the container $container has a preStop hook of its own: $hook. \
+The sidecar's hook will replace it. To keep yours, put both commands into the Helm value ticdc.hook"
+  fi
+  if dry_run_new_pod "$(addition)"; then
+    ok "a new pod would be accepted"
+  else
+    case $answer in
+      *'cannot create resource'*) note "cannot tell whether a new pod would be accepted: \
+the dry run needs the permission to create pods" ;;
+      *)
+        limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
+        values='resources.requests.\1=\2,resources.limits.\1=\2'
+        minimum=$(say "$answer" | sed -n "s/$limit_range/$values/p")
+        [ -z "$minimum" ] || minimum=$(how_to_set "$minimum")
+        wrong "a new pod would be refused: $answer" \
+          "${minimum:-change the quota or policy that this error names, or make the pods meet it}"
+        ;;
+    esac
+  fi
+}
+
+# Checks each targeted pod: its sidecar is ready or, without a sidecar, TiCDC answers.
+check_pods() {
+  while each_pod; do
+    [ "$target_value" = "$target_name" ] && has_word "$container" "$containers" &&
+      [ -z "$deadline" ] && ! opts_out || continue
+    if ! has_sidecar; then
+      # The request goes through the API server, which has no certificate that TiCDC would accept.
+      [ "$tls" ] || [ -z "$options" ] || {
+        find_ports
+        cure=" Its container declares port $its_port. If TiCDC listens there: \
+$(how_to_set "ticdc.port=$its_port")"
+        [ "$its_port" != "$asked_port" ] ||
+          cure=" First see whether it runs, and how: \
+$kubectl logs $pod -c $container${BREAK}If TiCDC uses another port: $(how_to_set ticdc.port=PORT)\
+${BREAK}If TiCDC requires TLS: $(how_to_set ticdc.tls.secretName=SECRET)"
+        path=$api_root/api/v1/namespaces/$namespace/pods/$pod:$asked_port/proxy/status
+        if response=$(kube get --raw "$path" 2>&1); then
+          ok "$pod: TiCDC answers at port $asked_port"
+        elif contains "$response" '"pods/proxy"'; then
+          wrong "$pod: cannot check whether TiCDC answers: you lack a permission" \
+            "run this command as a user who may get pods/proxy"
+        else
+          report_wrong "$pod: no TiCDC answers at port $asked_port.$cure"
+        fi
+      }
+    elif [ "$sidecar" = true ]; then
+      ok "$pod: its sidecar is ready"
+    elif [ "$sidecar_runs" ] && [ "$options" ] && find_ports &&
+      [ "$asked_port" != "$its_port" ]; then
+      wrong "$pod: its sidecar is not ready. It uses port $asked_port, \
+but TiCDC's container declares port $its_port" "$(how_to_set "ticdc.port=$its_port")"
+    elif [ "$sidecar_runs" ] && sidecar_token_is_refused "$pod"; then
+      token=$(get "$(fields "$TOKEN_SECRET")" pod "$pod")
+      report_wrong "$pod: the Kubernetes API refuses the token of its sidecar. \
+To renew the token:$(how_to_renew_token "${token:-$release-token}")"
+    else
+      state=${sidecar_waits:+does not run ($sidecar_waits; image $its_image)}
+      state=$state${sidecar_runs:+is not ready}
+      report_wrong "$pod: its sidecar ${state:-has not started}. To see why: $plugin explain $pod"
+    fi
+  done <<END
+$all_pods
+END
+  [ -z "$paused" ] ||
+    report_wrong "the Cluster $paused is paused: TiDB Operator creates no pods. \
+If the pause is no longer needed, end it: $(how_to_unpause)"
+  if [ "$pod_count" -lt "$wanted" ] && [ -z "$paused" ]; then
+    why=$(last_create_failure)
+    cure=${why:+"Kubernetes cannot create the missing pod, and retries by itself once you have \
+removed the cause. The error: $why"}
+    report_wrong "there are only $pod_count of $wanted TiCDC pods." \
+      "${cure:-"To see why a pod is missing: $kubectl get events"}"
+  fi
+
+  findings=$(
+    for_each_pod "$(targeted_pods)" check_special_pod
+    missing_hooks | prefix_messages 'WRONG  '
+  )
+  [ -z "$findings" ] || say "$findings"
+  ! has_wrong "$findings" || failed=1
+}
+# Prints the command that resumes the paused Cluster.
+how_to_unpause() {
+  say "$kubectl patch cluster.core.pingcap.com $paused --type=merge \
+-p '{\"spec\":{\"paused\":false}}'"
+}
+# Sets $its_port, which TiCDC's container declares, and $asked_port, which a sidecar uses. Without
+# the value ticdc.port, a sidecar that the API server adds finds the port named ticdc.
+find_ports() {
+  ports=".spec.containers[?(@.name==\"$container\")].ports"
+  read_row "$(get "$(fields "<number>${ports}[?(@.name==\"ticdc\")].containerPort" \
+    "<number>${ports}[0].containerPort")" pod "$pod")" named_port first_port
+  its_port=${named_port:-${first_port:-8300}}
+  asked_port=${port:-8300}
+  if [ "$policies" ] && [ "$template_text" ]; then
+    case $template_text in
+      *--ticdc-address=*) ;;
+      *) asked_port=${named_port:-8300} ;;
+    esac
+  fi
+}
+
+# Checks that a new pod gets a sidecar. While a webhook is down it gets none, without any error.
+check_in_force() {
+  [ "$policies" ] && [ "$(live_text)" ] && [ "$example" ] && pod_named "$example" &&
+    dry_run_new_pod || return 0
+  case $answer in
+    *"$PHRASE_WEBHOOK_ADDS"*) ok "a new pod gets its sidecar from the webhook" ;;
+    *'"drain.ticdc.dev/made-with":'*) ok "a new pod gets its sidecar from the API server itself, \
+no webhook is needed" ;;
+    # A quota on the number of pods hides what a new pod would get.
+    *'exceeded quota'*) ;;
+    *) wrong "a new pod would get no sidecar: the chart ticdc-drain-system, which adds it, \
+is missing or does not work" "$system_cure" ;;
+  esac
+}
+
+# ---- merge/check.sh ----
+#
+# Carries out the command check where the controller does not do the checks.
+#
+# Sets these shared variables: failed, findings, set, text_image.
+
+# Checks disruption budgets, Services, drained pods that still run, and TiDB Operator's events.
+check_surroundings() {
+  # Find the budgets that allow no eviction even when all pods are healthy.
+  lines=$(query 'go-template={{range .items}}
+    {{if and .status.expectedPods (ge .status.desiredHealthy .status.expectedPods)}}
+    <name>{{.metadata.name}}
+    <text>{{range $k, $v := .spec.selector.matchLabels}}{{$k}}={{$v}},{{end}}
+      {{range .spec.selector.matchExpressions}}{{if eq .operator "DoesNotExist"}}!{{end}}{{.key}}
+        {{if .values}}{{if eq .operator "In"}} in {{else}} notin {{end}}
+          ({{range $i, $v := .values}}{{if $i}},{{end}}{{$v}}{{end}}){{end}},
+      {{end}}
+    <end>{{end}}{{end}}' get poddisruptionbudgets)
+  while IFS='|' read -r budget of_labels && [ "$budget" ]; do
+    ! has_word "$example" "$(pod_names "${of_labels%,}")" ||
+      wrong "the PodDisruptionBudget $budget never allows an eviction: kubectl drain hangs" \
+        "$kubectl patch poddisruptionbudget $budget --type=merge \
+-p '{\"spec\":{\"minAvailable\":null,\"maxUnavailable\":1}}'"
+  done <<END
+$lines
+END
+  for set in $sets; do
+    service=$(of_set .spec.serviceName)
+    case $(get "$(fields .kind .spec.publishNotReadyAddresses)" \
+      service "${service:-$set}" --ignore-not-found) in
+      'Service|true') ok "the Service $service has publishNotReadyAddresses: true" ;;
+      Service*) wrong "the Service $service hides each new TiCDC pod from the other TiCDC pods \
+until it is Ready" \
+        "$kubectl patch service $service -p '{\"spec\":{\"publishNotReadyAddresses\":true}}'" ;;
+    esac
+  done
+  findings=$(report_drained_pods "$(targeted_pods)" 'WRONG  ' 'NOTE   ')
+  [ -z "$findings" ] || say "$findings"
+  ! has_wrong "$findings" || failed=1
+  read_row "$(events reason=FailedValidation | tail -n 1)" time cluster _ why
+  [ -z "$cluster" ] ||
+    wrong "TiDB Operator does not update the TidbCluster $cluster. \
+Its event of $time: $(with_options "$why")" \
+      "correct the field that the event names: $kubectl edit tidbcluster $cluster"
+}
+
+old_check() {
+  read_state
+  check_release
+  check_selection
+  check_other_releases
+  check_rights
+  check_token
+  for set in $sets; do [ "$policies" ] && ! has_word "$set" "$merged" || check_set; done
+  check_new_pod
+  check_in_force
+  check_preflight
+  check_pods
+  check_surroundings
+  text_image=$new_image
+  check_image
+  check_pod_management
+  settings_findings=$(check_settings)
+  [ -z "$settings_findings" ] || say "$settings_findings"
+  if has_wrong "$settings_findings" || has_wrong "$pause_findings"; then
+    failed=1
+  fi
+  if [ "$failed" != 0 ]; then
+    say "NEXT   fix what is WRONG, and check again: $plugin check${target:+ $target}"
+  elif [ "$old_count/$managed" = 0/yes ]; then
+    say "NEXT   there is no SidecarTemplate, so new pods get no sidecar. To create it, which also \
+drains and replaces any TiCDC pod without an up-to-date sidecar: $plugin rollout"
+  elif [ "$old_count" = 0 ]; then
+    say "NEXT   $(idle_step)"
+  elif [ "$old_images" = "$old_count" ]; then
+    say "NEXT   in $old_count pods, the sidecar's image differs from the Helm release's. \
+To update them without a restart of TiCDC: $plugin upgrade${target:+ $target}"
+  elif can_drain; then
+    say "NEXT   $bare_count pods have no sidecar, and $((old_count - bare_count)) \
+have an outdated sidecar. To drain and replace them: $plugin rollout${target:+ $target}"
+    [ -z "$managed" ] ||
+      say "       If you want a preview first, which changes no TiCDC pod: \
+$(how_to_set sidecarTemplate.rollout=Look)"
+  elif has_preflight; then
+    say "NEXT   wait for the controller, which is needed to drain pods without a sidecar: \
+$kubectl rollout status deployment $release-preflight"
+  else
+    say "NEXT   a rollout needs the controller, because no TiCDC pod has a ready sidecar yet. \
+To enable the controller: \
+$(how_to_set preflight.enabled=true)"
+  fi
+  return "$failed"
+}
+
+# ---- merge/status.sh ----
+#
+# Carries out the command status where the release's ConfigMap is missing, or has no
+# SidecarTemplate.
+#
+# Sets no shared variable.
+
+old_status() { read_texts && show_status; }
+
+# ---- merge/rollout.sh ----
+#
+# Carries out the command rollout from this machine. The command upgrade shares its first steps.
+#
+# Sets these shared variables: added_patch, set.
+
 # The first steps of each command that changes pods.
 begin_change() {
   read_state
@@ -1472,7 +1572,11 @@ END
   say_removed
 }
 
-# ---- upgrade ----
+# ---- merge/upgrade.sh ----
+#
+# Carries out the command upgrade from this machine.
+#
+# Sets these shared variables: image, live_text, renewed, set.
 
 # Puts the release's image into the running pods: a container whose image changes restarts alone.
 # Other changes wait for a rollout. The SidecarTemplate is updated last, because until then it shows
@@ -1587,5 +1691,3 @@ has_no_active_drain() {
   drains=$(its_drains "$pod") && ! say "$drains" | grep -q -e '|Pending|' -e '|Draining|'
 }
 has_restarted() { pod_named "$pod" && [ "$sidecar_runs" ] && [ "$sidecar_runs" != "$started" ]; }
-
-revision='' image='' changed=0 renewed=''

@@ -193,6 +193,7 @@ charts: $(SIDECAR) fetch-clients ## the Helm charts, manifests/ and the kubectl 
 	@/usr/bin/python3 tests/charts/check.py $(CACHE) $(SIDECAR) $(CHECKS)
 .PHONY: plugin
 plugin: $(SIDECAR) fetch-clients ## the kubectl plugin's longer tests: rollouts, checks, older releases, merged and hostile text
+	@sh cmd/release/assemble.sh --check
 	@$(NEED) busybox
 	@/usr/bin/python3 tests/charts/check.py $(CACHE) $(SIDECAR) --slow
 	@/usr/bin/python3 tests/charts/check_merge.py $(CACHE)
@@ -317,6 +318,7 @@ SOURCES   := $(wildcard $(C_FOLDERS:%=%/*.c))
 HEADERS   := $(wildcard $(C_FOLDERS:%=%/*.h))
 LINTED_C  := $(filter-out $(file <tests/lint/older_c),$(SOURCES))
 NEWER_PYTHON   = $(filter-out $(file <tests/lint/older_python),$(shell find tests -name '*.py'))
+PLUGIN_SHELL  := $(wildcard cmd/plugin/*.sh cmd/plugin/*/*.sh) cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
 LINT_PACKAGES := clang-format clang-tidy cppcheck shellcheck shfmt flake8 valgrind
 
 checks: $(LIBS) ## the core is pure, its questions change nothing, layers point down, no circles of calls, no uncalled functions, no two types share a name
@@ -332,10 +334,11 @@ lint-deps:
 
 lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, shfmt, flake8, and whether the mutations still fit
 	@$(MAKE) --no-print-directory -j$$(nproc) checks
-	$(Q)/usr/bin/python3 tests/lint/width.py $(wildcard cmd/*/*.[ch] pkg-c/*/*.[ch] pkg-c/*/*/*.[ch]) cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
+	$(Q)/usr/bin/python3 tests/lint/width.py $(wildcard cmd/*/*.[ch] pkg-c/*/*.[ch] pkg-c/*/*/*.[ch] cmd/plugin/awk/*.awk) $(PLUGIN_SHELL)
 	$(Q)clang-format --dry-run --Werror $(SOURCES) $(HEADERS)
-	$(Q)shellcheck --severity=warning --exclude=SC3013 cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh .ci/run $(wildcard charts/*/files/*.sh cmd/*/*.sh tests/*.sh tests/*/*.sh)
-	$(Q)shfmt -p -i 2 -ci -d cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh cmd/trial/trial.sh
+	$(Q)shellcheck --severity=warning --exclude=SC3013 .ci/run $(sort $(PLUGIN_SHELL) $(wildcard charts/*/files/*.sh cmd/*/*.sh tests/*.sh tests/*/*.sh))
+	$(Q)shfmt -p -i 2 -ci -d $(PLUGIN_SHELL) cmd/release/assemble.sh cmd/trial/trial.sh
+	$(Q)/usr/bin/python3 tests/lint/shared_variables.py
 	$(Q)/usr/bin/flake8 --select=E9,F,W6 tests
 	$(Q)/usr/bin/python3 tests/lint/citations.py
 	$(Q)/usr/bin/python3 tests/lint/sleeps.py $(wildcard tests/e2e/*.py)

@@ -15,7 +15,11 @@ override HELM := $(CACHE)/bin/helm
 HELM_FETCH    := helm
 endif
 
-.PHONY: dist publish sign check-tag github-release lint-workflows helm skopeo
+.PHONY: assemble dist publish sign check-tag github-release lint-workflows helm skopeo
+
+# No target depends on this one: a test must see a stale script, and make install must not change one.
+assemble: ## write the kubectl plugin's two scripts, after a change in cmd/plugin
+	@sh cmd/release/assemble.sh
 
 dist: $(HELM_FETCH) $(if $(DOCKER),skopeo) ## build the release files in build/dist: make dist [URL=download address] [DOCKER=podman; DOCKER= for no image]
 	@sh cmd/release/dist.sh build/dist "$(HELM)" "$(URL)" "$(DOCKER)" "$(PLATFORMS)"

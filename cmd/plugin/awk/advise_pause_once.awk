@@ -1,0 +1,26 @@
+# Adds the command $pause to the first sentence that names the safe order. Of the later such
+# sentences, it drops $own and each repeated one.
+
+BEGIN { SENTENCE = "[A-Z][^.]*[(]?docs/operations[.]md#the-safe-order[)]?([.] ?|$)" }
+{
+  line = ""
+  for (rest = $0; match(rest, SENTENCE); rest = substr(rest, RSTART + RLENGTH)) {
+    line = line substr(rest, 1, RSTART - 1)
+    sentence = substr(rest, RSTART, RLENGTH)
+    sub(/[.]? ?$/, ".", sentence)
+    if (!mentions++ || !(sentence in seen || sentence == ENVIRON["own"]))
+      line = line sentence " "
+    seen[sentence] = 1
+  }
+  line = line rest
+  sub(/ $/, "", line)
+  # The command must end a line, and precede any command that stops a pod.
+  if (mentions && !has_command++) {
+    if (rest == "")
+      line = line " To pause all that lag: " ENVIRON["pause"]
+    else
+      print "The command for the pause in the next line: " ENVIRON["pause"]
+  }
+  if (line != "")
+    print line
+}

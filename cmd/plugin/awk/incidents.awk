@@ -1,0 +1,259 @@
+# Groups the stops of pods into incidents, and says how to replay each. It needs unix_time.awk.
+#
+# It reads the rows of REPORT_QUERY and RISK_QUERY, after a row other|POD for each pod of another
+# TiCDC cluster. It prints rows of these kinds for the cluster whose pods have $labels:
+#
+#   line|KEY|LINE       the text, in the order of its keys. The LINE "ADVICE" stands for the advice
+#   selector|SELECTOR   for each selector of the reports that have counted
+#
+# An incident is a series of stops with lagging changefeeds. Within it, a repair needs the oldest
+# checkpoint of a changefeed, because the checkpoint in TiCDC can jump past unwritten rows.
+# A TSO has more digits than a number in awk, so it stays text.
+
+BEGIN {
+  FS = "|"
+  MAX_DIGITS = 20
+  TSOS_PER_SECOND = 1000 * 262144
+  ENTRY = "[A-Za-z0-9_-]+/[A-Za-z0-9_-]+ at [0-9]+"
+
+  # A longer gap ends an incident, because garbage collection may have passed its checkpoints.
+  MAX_GAP_SECONDS = 600
+
+  # The command replay takes at most this many names.
+  MAX_REPLAYED = 100
+
+  # Of several verdicts, the highest holds.
+  SAFE = 1
+  UNKNOWN = 2
+  AT_RISK = 3
+  WORDS[SAFE] = "not at risk"
+  WORDS[UNKNOWN] = "RISK UNKNOWN"
+  WORDS[AT_RISK] = "AT RISK"
+}
+
+function is_tso(text) {
+  return text ~ /^[1-9][0-9]*$/ && length(text) <= MAX_DIGITS
+}
+
+function padded(tso) {
+  return substr("T00000000000000000000", 1, 1 + MAX_DIGITS - length(tso)) tso
+}
+
+function with_age(tso,    seconds) {
+  seconds = ENVIRON["now"] - tso / TSOS_PER_SECOND
+  if (seconds < 0)
+    return tso ", later than the time on this machine"
+  if (seconds < 120)
+    return sprintf("%s, %d s old", tso, seconds)
+  if (seconds < 3600)
+    return sprintf("%s, %d min old", tso, seconds / 60)
+  if (seconds < 86400)
+    return sprintf("%s, %d h %d min old", tso, seconds / 3600, seconds % 3600 / 60)
+  return sprintf("%s, %d d %d h old", tso, seconds / 86400, seconds % 86400 / 3600)
+}
+
+# Only a requirement KEY=VALUE excludes a report: to hide a checkpoint is worse than to show it.
+function selects_cluster(selector,    requirements, i) {
+  for (i = split(selector, requirements, ","); i > 0 && ENVIRON["labels"] != ""; i--)
+    if (requirements[i] ~ /^[^=! ]+=[^= ]+$/ &&
+        !index(" " ENVIRON["labels"] " ", " " requirements[i] " "))
+      return 0
+  return 1
+}
+
+# True if the TSO is older than the other, or if there is no other.
+function is_older(tso, other) {
+  return other == "" || padded(tso) < padded(other)
+}
+
+function higher(a, b) {
+  return a > b ? a : b
+}
+
+# A stop is known by the UID of its pod. This keeps stops[] in the order of their beginnings.
+function insert_stop(stop,    i) {
+  for (i = ++stop_count; i > 1 && began[stops[i - 1]] > began[stop]; i--)
+    stops[i] = stops[i - 1]
+  stops[i] = stop
+}
+
+function add_entry(stop, name, tso, verdict) {
+  if (!(stop in entries))
+    insert_stop(stop)
+  entries[stop] = entries[stop] " " name " " tso " " verdict
+}
+
+$1 == "other" { is_other_pod[$2] = 1 }
+
+$1 == "report" {
+  selector = $3
+  stop = $4
+  pod[stop] = $2
+  began[stop] = $5
+  ended[stop] = $6
+  omitted[stop] = $7 + 0
+  is_ours[stop] = selects_cluster(selector)
+}
+
+# The last entry of a cut list bounds the verdicts and the checkpoints of those that it omits.
+$1 == "checkpoint" && is_ours[stop] && is_tso($3) {
+  last_tso[stop] = $3
+  last_verdict[stop] = $4 == "true" ? AT_RISK : $4 == "false" ? SAFE : UNKNOWN
+  add_entry(stop, $2, $3, last_verdict[stop])
+  selectors[selector] = 1
+}
+
+# The Warning has the verdict of an older sidecar. With an older CRD, it also has the only list.
+$1 == "risk" && ($3 in is_ours ? is_ours[$3] : !($2 in is_other_pod)) {
+  stop = $3
+  if (!(stop in pod)) {
+    pod[stop] = $2
+    began[stop] = $4
+  }
+  tso = ""
+  for (rest = $5; match(rest, ENTRY); rest = substr(rest, RSTART + RLENGTH)) {
+    split(substr(rest, RSTART, RLENGTH), words, " ")
+    if (is_tso(words[3])) {
+      tso = words[3]
+      add_entry(stop, words[1], tso, AT_RISK)
+    }
+  }
+  # A number in the rest of that sentence counts the changefeeds that it omits.
+  sub(/[.].*/, "", rest)
+  if (tso == "") {
+    print "line|0|The Warning RowsAtRisk of " $2 " at " $4 " names no checkpoint."
+    advice_key = "00"
+  } else if (!(stop in last_tso) && match(rest, /[0-9]+/)) {
+    omitted[stop] = substr(rest, RSTART, RLENGTH) + 0
+    last_tso[stop] = tso
+    last_verdict[stop] = AT_RISK
+  }
+}
+
+# Of several stops with the same checkpoint, the first counts.
+function record(stop, name, tso, verdict) {
+  if (is_older(tso, oldest[name])) {
+    oldest[name] = tso
+    oldest_stop[name] = stop
+  }
+  if (verdict != SAFE && is_older(tso, oldest_unsafe[name]))
+    oldest_unsafe[name] = tso
+  verdicts[name] = higher(verdicts[name], verdict)
+  worst = higher(worst, verdict)
+}
+
+function record_entries(stop,    words, i) {
+  for (i = split(entries[stop], words, " "); i > 0; i -= 3)
+    record(stop, words[i - 2], words[i - 1], words[i] + 0)
+}
+
+# A changefeed of another stop may be among those that this stop omits.
+function record_omitted(stop,    name) {
+  if (!omitted[stop] || last_verdict[stop] < UNKNOWN)
+    return
+  for (name in oldest)
+    if (!index(entries[stop], " " name " "))
+      record(stop, name, last_tso[stop], UNKNOWN)
+  if (cut_stop == "" || is_older(last_tso[stop], last_tso[cut_stop]))
+    cut_stop = stop
+}
+
+function print_line(key, line) {
+  print "line|" incident_key key "|" line
+}
+
+function replay(name, tso) {
+  return "    " ENVIRON["plugin"] " replay " name " --from " tso
+}
+
+# This keeps replayed[] sorted.
+function add_to_replay(name,    i) {
+  for (i = ++replayed_count; i > 1 && replayed[i - 1] > name; i--)
+    replayed[i] = replayed[i - 1]
+  replayed[i] = name
+  if (is_older(oldest[name], replay_tso))
+    replay_tso = oldest[name]
+}
+
+# The oldest checkpoint serves all changefeeds, so one command repairs the incident.
+function print_replays(    i, names) {
+  if (replayed_count == 1)
+    print_line("CR", "  If its data differs, replay " replayed[1] ":")
+  if (replayed_count > 1)
+    print_line("CR", "  Replay those whose data differs, from the oldest of their checkpoints:")
+  for (i = 1; i <= replayed_count; i++) {
+    names = names " " replayed[i]
+    if (i % MAX_REPLAYED == 0 || i == replayed_count) {
+      print_line("CR" replayed[i], replay(substr(names, 2), replay_tso))
+      names = ""
+    }
+  }
+}
+
+function print_changefeed(name,    key, stop) {
+  key = "C" (AT_RISK - verdicts[name]) padded(oldest[name]) name " "
+  stop = oldest_stop[name]
+  print_line(key 1, "  " name " at " with_age(oldest[name]) ", from the stop of " pod[stop] \
+    " at " began[stop] ": " WORDS[verdicts[name]])
+  if (verdicts[name] == SAFE)
+    return
+  if (name ~ /^default\//)
+    add_to_replay(name)
+  else
+    print_line(key 2, "    It is not in the keyspace default, so this checkpoint can be too late.")
+  if (is_older(oldest[name], oldest_unsafe[name]))
+    print_line(key 3, "    It was not at risk in that stop. If garbage collection has passed" \
+      " that checkpoint, use " with_age(oldest_unsafe[name]) ".")
+  if (name in was_unsafe)
+    print_line(key 4, "    This replay does not repair its earlier incident below.")
+  was_unsafe[name] = 1
+}
+
+function print_incident(first, last,    i, name, pods) {
+  split("", oldest)
+  split("", oldest_unsafe)
+  split("", verdicts)
+  worst = SAFE
+  cut_stop = ""
+  replayed_count = 0
+  replay_tso = ""
+  for (i = first; i <= last; i++) {
+    record_entries(stops[i])
+    if (!index(pods " ", " " pod[stops[i]] " "))
+      pods = pods " " pod[stops[i]]
+  }
+  for (i = first; i <= last; i++)
+    record_omitted(stops[i])
+
+  incident_key = sprintf("%09d", stop_count - last)
+  print_line("A", "Incident " (first == last ? "at " : "from " began[stops[first]] " to ") \
+    began[stops[last]] " (" substr(pods, 2) "): " WORDS[worst])
+  for (name in oldest)
+    print_changefeed(name)
+  print_replays()
+  if (cut_stop != "") {
+    print_line("D", "  A list was cut: the stop of " pod[cut_stop] " omits at least " \
+      omitted[cut_stop] " more. Treat each changefeed that is not listed as " \
+      WORDS[last_verdict[cut_stop]] ", and use " with_age(last_tso[cut_stop]) ".")
+    print_line("E", replay("NAME", last_tso[cut_stop]))
+  }
+  if (worst != SAFE)
+    advice_key = incident_key "B"
+}
+
+END {
+  first = 1
+  for (i = 1; i <= stop_count; i++) {
+    last_time = higher(last_time, higher(began[stops[i]], ended[stops[i]]))
+    gap_seconds = unix_time(began[stops[i + 1]]) - unix_time(last_time)
+    if (i == stop_count || gap_seconds > MAX_GAP_SECONDS) {
+      print_incident(first, i)
+      first = i + 1
+    }
+  }
+  if (advice_key != "")
+    print "line|" advice_key "|ADVICE"
+  for (selector in selectors)
+    if (selector != "")
+      print "selector|" selector
+}

@@ -1,0 +1,22 @@
+# This awk program switches the settings off or on, and keeps all other lines as they are. It fails
+# unless each setting is NAME: VALUE on a line of its own.
+# The variable position is off or on, and mark begins the comment that keeps the former limit.
+
+/^(---|[.][.][.]|[{][}])[ \t\r]*$/ { next }
+!/^[ \t\r]*(#.*)?$/ && !/^[a-z-]+:([ \t\r].*)?$/ { exit 1 }
+{ lines[++count] = $0 }
+index($0, mark) == 1 { former = count }
+END {
+  for (i = 1; i <= count; i++) {
+    if (lines[i] ~ /^max-drain-seconds:/) {
+      if (position == "off" && lines[i] ~ /^[^#]*[1-9]/)
+        print mark lines[i]
+    } else if (index(lines[i], mark) != 1) {
+      print lines[i]
+    } else if (position == "on" && i == former) {
+      print substr(lines[i], length(mark) + 1)
+    }
+  }
+  if (position == "off")
+    print "max-drain-seconds: 0"
+}

@@ -1,0 +1,272 @@
+# The command check lists what is wrong, how to fix it, and the next step.
+#
+# Sets these shared variables: findings, pause_findings.
+
+# The exit code is 1 if something is wrong, or could not be checked. The last line says the same.
+run_check() {
+  if (check_everything); then
+    say "PASSED no problem was found"
+  else
+    say "FAILED see the problems above"
+    return 1
+  fi
+}
+
+check_everything() {
+  load_namespace
+  report_rows_at_risk | prefix_messages 'NOTE   '
+  pause_findings=$(report_pauses 'WRONG  ' 'NOTE   ')
+  [ -z "$pause_findings" ] || say "$pause_findings"
+  choose_release || hand_over
+  findings=$(doubts | prefix_messages 'WRONG  ')
+
+  # Without a SidecarTemplate the controller checks nothing.
+  if is_managed && read_template; then
+    find_targeted_pods
+    findings=$(check_status "$findings")
+  elif [ -z "$findings" ]; then
+    check_dry_runs
+    hand_over
+  fi
+  if [ -n "$findings" ]; then
+    say "$findings" | drop_repeated_commands
+  fi
+  if has_wrong "$findings" || has_wrong "$pause_findings"; then
+    say "NEXT   fix what is WRONG, and check again: $plugin check${target:+ $target}"
+    return 1
+  fi
+  say "NEXT   $(next_step)"
+}
+
+# Drops a line after a BREAK if an earlier line ends with its helm command. Numbered steps stay.
+drop_repeated_commands() {
+  awk '{ command = match($0, /: helm /) ? substr($0, RSTART) : "" }
+    command == "" || !seen[command]++ || !/^ +[A-Z]/'
+}
+
+# check_status DOUBTS: prints DOUBTS and the other findings. An old status shows nothing as ok.
+check_status() {
+  if [ -n "$1" ]; then
+    say "$1"
+    check_conditions | grep -v '^ok '
+  else
+    check_conditions
+  fi
+  check_dry_runs
+  check_mode
+  check_mode_of_release
+  check_image
+  check_settings
+  check_pod_management
+  check_system_chart
+  check_lost_sidecars
+  for_each_pod "$ticdc_pods" check_pod
+  report_drained_pods "$ticdc_pods" 'WRONG  ' 'NOTE   '
+  missing_hooks | prefix_messages 'WRONG  '
+}
+
+# Prints CHANGEFEED|MESSAGE if the pod's last dry run has the condition AwaitsChangefeed. The
+# controller repeats such a dry run every 30 s. A user's stays, so it counts only for two minutes.
+print_dry_runs_warning() {
+  read_drain "$(rows dryrun "$pod_name" | sort -t '|' -k 3 |
+    awk -F '|' -v uid="$pod_uid" '$9 == "DryRun" && ($2 == uid || $2 == "")' | tail -n 1)" || return
+  changefeed=$(rows wait "$drain_name" | cut -d '|' -f 2 | head -n 1)
+  if [ -n "$changefeed" ] && ! has_passed "$drain_completed" 120; then
+    say "$changefeed|$drain_message"
+  fi
+}
+
+# Names each changefeed that would hold a drain, unless the condition Drainable does.
+check_dry_runs() (
+  [ -n "$(rows wait)" ] || return 0
+  named=$(rows condition "$release|Drainable" | tr ',.' '  ')
+  warnings=$(for_each_pod "$(targeted_pods)" print_dry_runs_warning)
+  say "$warnings" | grep . | while IFS='|' read -r changefeed message; do
+    has_word "$changefeed" "$named" && continue
+    named="$named $changefeed"
+    say "NOTE   $PHRASE_WOULD_WAIT for changefeed $changefeed." \
+      "The dry run says: $(with_options "$message")"
+  done
+)
+
+# Without a TiCDC pod the controller makes no dry run, so only its ClusterRole shows that chart.
+check_system_chart() {
+  [ -z "$ticdc_pods" ] || return 0
+  if contains "$(kube get clusterrole ticdc-drain-rollout -o name 2>&1)" '(Forbidden)'; then
+    say "NOTE   cannot tell whether the system chart (ticdc-drain-system) is installed: there is" \
+      "no TiCDC pod to test with, and you lack permission to read the chart's ClusterRole." \
+      "Check again when a TiCDC pod exists"
+  fi
+}
+
+# Reports a fall back to Look, unless the controller does: older controllers lack that condition.
+check_mode() {
+  [ "$template_mode" = Look ] || return 0
+  [ -z "$(rows condition "$release|NewPodsProtected|False")" ] || return 0
+  protected_pods=$(pods_where "$(rows pod)" pod_has_injected_sidecar)
+  if [ -n "$protected_pods" ]; then
+    say "WRONG  the rollout mode is Look, so new pods get no sidecar (Look is only a preview)." \
+      "These pods lose their sidecar when they are replaced:" \
+      "$(names_of "$protected_pods")${BREAK}To add sidecars again, which may also drain and" \
+      "replace outdated pods: $(how_to_inject_again)"
+  fi
+}
+
+# Helm may leave a SidecarTemplate as it is, if another client has created or changed it.
+check_mode_of_release() {
+  [ -n "$text_mode" ] && [ "$text_mode" != "$template_mode" ] || return 0
+  cure="${BREAK}1. Delete the SidecarTemplate. No pod restarts, but new pods get no sidecar until"
+  cure="$cure step 2: $kubectl delete sidecartemplate $release"
+  cure="$cure${BREAK}2. Create it again: $(how_to_reapply)"
+  if [ -n "$template_source" ]; then
+    cure=" $(how_to_restore_mode)"
+  fi
+  case $text_mode in
+    AllPods | Remove) effect=', which drains and replaces pods as needed' ;;
+    *) effect='' ;;
+  esac
+  say "NOTE   the rollout mode in force is $template_mode, although the Helm value" \
+    "sidecarTemplate.rollout is $text_mode. If that is intended, leave it." \
+    "To switch to $text_mode$effect:$cure"
+}
+
+# True if the release's image has a version below the chart's as its tag. Any other tag, and a
+# digest, is the user's own choice.
+image_is_kept() {
+  say "${text_image##*:} $chart_version" | awk -F '[. ]' '
+    /^v?[0-9]+[.][0-9]+[.][0-9]+ [0-9]+[.][0-9]+[.][0-9]+/ {
+      sub(/^v/, "")
+      for (i = 1; i < 3 && $i + 0 == $(i + 3) + 0; i++)
+        continue
+      is_older = $i + 0 < $(i + 3) + 0
+    }
+    END { exit !is_older }'
+}
+
+check_image() {
+  if image_is_kept; then
+    say "NOTE   the chart is $chart_version, but the value ${values_prefix}image.tag keeps the" \
+      "image at $text_image. To use the chart's version: $(how_to_follow_chart)"
+  fi
+}
+
+check_pod_management() (
+  statefulsets=$(selected_statefulsets | awk -F '|' '$2 != "0"')
+  is_one_line "$statefulsets" || return 0
+  read_row "$statefulsets" set_name replicas _ _ policy
+  if [ "$replicas/$policy" = 2/OrderedReady ]; then
+    say "NOTE   the StatefulSet $set_name has two pods and podManagementPolicy OrderedReady. If" \
+      "its first pod is evicted while the second is drained, nothing replicates until the first" \
+      "is back. To change that without a restart, see docs/tasks.md#make-a-statefulset-parallel"
+  fi
+)
+
+# True if admission leaves the pod out for its TLS, which only the pods of TiDB Operator show.
+pod_tls_differs() {
+  has_word app.kubernetes.io/managed-by=tidb-operator "$pod_labels" ||
+    has_word pingcap.com/managed-by=tidb-operator "$pod_labels" || return 1
+  if has_word "$container" "$pod_tls_containers"; then
+    [ -z "$template_uses_tls" ]
+  else
+    [ -n "$template_uses_tls" ]
+  fi
+}
+
+# True if the pod stays without a sidecar, although it was created after injection began.
+pod_has_lost_sidecar() {
+  if pod_has_sidecar || pod_opts_out || pod_tls_differs || pod_is_terminating; then
+    return 1
+  fi
+  has_word "$container" "$pod_containers" && is_later "$pod_created" "$template_injecting_since"
+}
+
+check_lost_sidecars() {
+  has_word "$template_mode" 'NewPods AllPods' && [ -n "$template_injecting_since" ] || return 0
+  lost_pods=$(pods_where "$ticdc_pods" pod_has_lost_sidecar)
+  [ -n "$lost_pods" ] || return 0
+
+  cure='To drain and replace all outdated pods, one at a time:'
+  if [ -n "$template_only" ] && [ -n "$template_source" ]; then
+    cure="$cure $(how_to_override sidecarTemplate.rollout=AllPods,sidecarTemplate.rolloutOnly=)"
+  elif [ -n "$template_only" ] || [ "$template_mode" = NewPods ]; then
+    cure="$cure $(how_to_roll_out)"
+  else
+    cure="The rollout replaces them, unless it is blocked: $kubectl get sidecartemplates"
+  fi
+  say "WRONG  these pods were created without the sidecar that the SidecarTemplate asks for, so" \
+    "they would stop undrained: $(names_of "$lost_pods")${BREAK}$cure"
+}
+
+check_pod() {
+  if ! pod_is_terminating && ! pod_is_ready; then
+    say "WRONG  $pod_name is not Ready. To see why: $plugin explain $pod_name"
+  fi
+  check_special_pod
+}
+
+# Reports a pod that opts out or is terminating.
+check_special_pod() {
+  if pod_opts_out; then
+    report_opt_out
+  fi
+  pod_is_terminating || return 0
+
+  read_current_drain
+  details="For details: $plugin explain $pod_name"
+  if pod_node_is_lost; then
+    say "WRONG  $pod_name is stuck terminating: its node $pod_node is not Ready. $details"
+  elif pod_outlives_its_drain; then
+    say "WRONG  $pod_name is drained, but is stuck terminating. $details"
+  elif drain_has_moved_nothing && has_passed "$drain_started" 60; then
+    say "WRONG  $pod_name is terminating, and no work has moved since $drain_started. $details"
+  else
+    say "NOTE   $pod_name is terminating${drain_summary:+ ($drain_summary)}. $details"
+  fi
+}
+
+report_opt_out() {
+  say "NOTE   $pod_name opts out of the sidecar (drain.ticdc.dev/inject: \"false\")," \
+    "so a rollout leaves this pod alone"
+}
+
+next_step() {
+  if [ "$template_reason" = WaitingForRelease ]; then
+    with_options "$template_message"
+  elif has_word "$template_reason" 'WaitingForPod Draining Replacing NewImage'; then
+    say "wait for the rollout: $(with_options "$template_message")"
+  elif [ "$template_reason" = Complete ] || has_word "$template_mode" 'AllPods Remove'; then
+    idle_step
+  elif [ "$template_reason" = Checking ]; then
+    say "the controller has not finished its checks. Check again: $plugin check${target:+ $target}"
+  elif is_waiting_for_ticdc && [ "$template_mode" = Look ]; then
+    say "there are no TiCDC pods in the namespace $namespace. If TiCDC runs in another namespace," \
+      "install the release there. If it will run here, give its future pods the sidecar:" \
+      "$(how_to_roll_out)"
+  elif is_waiting_for_ticdc; then
+    idle_step
+  else
+    if contains "$findings" "$PHRASE_WOULD_WAIT"; then
+      printf %s "first see to the changefeed in the NOTE. "
+    fi
+    say "$template_updated of $template_pods pods have the current sidecar." \
+      "To roll it out, which drains and replaces pods as needed: $(how_to_roll_out)"
+  fi
+}
+
+# The next step if the release needs no change.
+idle_step() {
+  if [ -n "$(pods_where "$(targeted_pods)" pod_is_terminating)" ]; then
+    say "wait for the pods that are terminating. To watch their drains: $kubectl get drains -w"
+  elif [ -n "$(rows pause)" ]; then
+    say "make sure that the open pauses end. To see them again: $plugin status"
+  elif image_is_kept; then
+    say "a Helm value pins the ticdc-drain image. To use the chart's version:" \
+      "$(how_to_follow_chart)"
+  elif [ -z "$(selected_pods)" ]; then
+    say "there are no TiCDC pods here. If TiCDC is suspended, or you deploy it here later, there" \
+      "is nothing to do. If TiCDC runs elsewhere, $namespace is the wrong namespace: install the" \
+      "release there"
+  else
+    say "there is nothing to do. To watch drains: $kubectl get drains -w"
+  fi
+}

@@ -1,0 +1,98 @@
+# Turns the SidecarTemplate's conditions into findings of the command check.
+#
+# Sets these shared variables: message, reason.
+
+# Prints a line for each condition of the SidecarTemplate, but no message twice. Stalled comes
+# last, because it may quote the message of another condition, or repeat its reason NoPods.
+check_conditions() {
+  conditions=$(rows condition "$release" | cut -d '|' -f 2- | sort)
+  reported='|'
+  {
+    say "$conditions" | grep -v -e '^Ready|' -e '^Stalled|' -e '^$'
+    say "$conditions" | grep '^Stalled|True|'
+  } | while IFS='|' read -r type status reason fix message; do
+    if [ "$type" = Stalled ]; then
+      message=${message#"$PHRASE_DRAINS_OFF"} # check_settings reports that
+      if [ "$template_reason" != WaitingForRelease ] && ! repeats_a_condition; then
+        report_failed_condition
+      fi
+    elif [ "$status" = True ] && message_has_warning; then
+      say "NOTE   $(describe_condition)"
+    elif [ "$status" = True ]; then
+      say "ok     $(describe_condition)"
+    elif [ "$reason" = NoPods ] && is_waiting_for_ticdc; then
+      say "NOTE   there are no TiCDC pods yet: $(with_options "$message")"
+    elif budget_waits_for_a_pod; then
+      say "NOTE   a PodDisruptionBudget has refused a trial eviction. That is expected while a" \
+        "TiCDC pod is missing, terminating or not Ready"
+    elif [ "$status" = False ]; then
+      report_failed_condition
+    else
+      say "NOTE   $(describe_condition)"
+    fi
+  done
+}
+
+message_has_warning() {
+  contains "$message" "$PHRASE_WRONG_ROWS" || contains "$message" "$PHRASE_WOULD_WAIT"
+}
+
+# True if the release has arrived before TiCDC. With a wrong selector the state would be Stalled.
+is_waiting_for_ticdc() {
+  [ "$template_reason" = NoPods ] && [ "$template_state" = Ready ]
+}
+
+# True if the condition is a budget's refusal, and a pod was away at that time or is away now.
+# Controllers before 0.9.0 advise loosening the budget even then.
+budget_waits_for_a_pod() {
+  contains "$message" "$PHRASE_BUDGET_FORBIDS" || return 1
+  contains "$message" "$PHRASE_SEVERAL_BUDGETS" && return 1
+  contains "$message" "$PHRASE_REFUSAL_EXPECTED" && return
+  [ -n "$(pods_where "$(selected_pods)" pod_is_unavailable)" ] && return
+  [ "$(selected_pods | grep -c .)" -lt "${template_pods:-0}" ]
+}
+
+pod_is_unavailable() {
+  pod_is_terminating || ! pod_is_ready
+}
+
+# is_reported MESSAGE: messages that differ only in their error have the same cure.
+is_reported() {
+  contains "$reported" "|${1%%"$PHRASE_THE_ERROR"*}|"
+}
+
+repeats_a_condition() {
+  if [ "$template_reason" = NoPods ]; then
+    [ -n "$(rows condition "$release|PodsFound|False|NoPods")" ]
+  else
+    is_reported "${message#*: }"
+  fi
+}
+
+report_failed_condition() {
+  if ! is_reported "$message"; then
+    say "WRONG  $(describe_condition)"
+    reported="$reported${message%%"$PHRASE_THE_ERROR"*}|"
+  fi
+}
+
+describe_condition() {
+  if [ -z "$fix" ] && [ "$status" = False ] && [ "$reason" = NoPods ]; then
+    fix=podSelector=TICDC_POD_LABEL=VALUE
+  fi
+  if [ -n "$fix" ] && contains "$message" "$PHRASE_RUN_HELM"; then
+    say "$(with_options "$(without_helm_command "$message")")" \
+      "For this release: $(how_to_set "$fix" --set-string)"
+    return
+  fi
+  printf %s "$(with_options "${message:-$type}")"
+  if contains "$fix" TICDC_POD_LABEL; then
+    printf %s "${BREAK}To see the labels: $kubectl get pods --show-labels"
+    printf %s "${BREAK}$(how_to_select_pods)"
+  elif [ "$reason" = Look ] && [ -n "$fix" ]; then
+    printf %s ". To fix it: $(how_to_inject_again)"
+  elif [ -n "$fix" ]; then
+    printf %s ". To fix it: $(how_to_set "$fix")"
+  fi
+  commands_for_message
+}

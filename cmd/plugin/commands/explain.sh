@@ -1,0 +1,314 @@
+# The command explain says why a pod waits, or why it stopped undrained, and what to do.
+#
+# Sets these shared variables: drain_message, drain_phase, pod_name, waiting.
+
+run_explain() {
+  load_namespace
+  report_pauses
+  choose_release
+  if [ -n "$target_name" ]; then
+    {
+      explain_pod
+      explain_incidents
+    } | advise_pause_once
+  elif ! explain_incidents | advise_pause_once | grep .; then
+    [ -n "$(rows drain)" ] ||
+      die "This namespace has no DrainRequests, and so no checkpoints. Check -n."
+    die "No report has the checkpoint of a lagging changefeed." \
+      "Name the pod to explain: $plugin explain POD"
+  fi
+}
+
+ADVISE_PAUSE_ONCE=$(cat awk/advise_pause_once.awk)
+
+# Each step of an explanation, and each message that it quotes, can have the safe order. This filter
+# adds the command to its first mention. It then drops SAFE_ORDER, and any repeated sentence.
+advise_pause_once() {
+  own=$SAFE_ORDER pause="$plugin pause --lagging" awk "$ADVISE_PAUSE_ONCE"
+}
+
+explain_pod() {
+  last_event=''
+  if ! read_pod "$(rows pod "$target_name")"; then
+    explain_missing_pod
+    return
+  elif pod_has_ended && ! pod_is_meant_to_end; then
+    explain_ended_pod
+    return
+  fi
+  find_ticdc_container
+
+  if ! pod_is_ready || pod_is_terminating; then
+    if pod_node_is_lost; then
+      explain_lost_node
+      return
+    fi
+  fi
+
+  explain_state
+  explain_containers
+  explain_drain
+  if ! message_advises_restart; then
+    report_drained_pods "$(rows pod "$pod_name")"
+  fi
+  explain_missing_hook
+  if pod_is_terminating && [ -n "$sidecar_state" ]; then
+    explain_way_out
+  fi
+}
+
+explain_missing_pod() {
+  pod_name=$target_name
+  statefulset=${pod_name%-*}
+  last_event=$(events "reason=FailedCreate,involvedObject.name=$statefulset" | tail -n 1)
+  last_event=$(with_options "${last_event##*|}")
+  if [ -n "$last_event" ]; then
+    say "$pod_name does not exist now. Its owner $statefulset cannot create it: $last_event"
+    say "Remove the cause of that error. Kubernetes then retries by itself."
+  else
+    say "$pod_name does not exist now"
+  fi
+  explain_drain
+}
+
+explain_ended_pod() {
+  say "$pod_name has ended ($pod_phase${pod_reason:+, $pod_reason}), and does not start" \
+    "again${pod_message:+: $(with_options "$pod_message")}"
+  explain_drain
+  say "Only its record is left. To remove that: $kubectl delete pod $pod_name"
+}
+
+# Offers nothing that needs the node's kubelet: no logs, no exec, and no shorter grace period.
+explain_lost_node() {
+  say "$pod_name is on the node $pod_node, which is not Ready." \
+    "So the pod cannot terminate, and is not replaced."
+  if read_current_drain && [ -n "$drain_phase" ]; then
+    say "DrainRequest $drain_name: $drain_summary (the last report, which may be out of date)"
+  fi
+  say "If the node comes back, no action is needed."
+  say "ONLY if the machine is powered off, a cluster administrator can taint the node." \
+    "That deletes ALL pods on it:" \
+    "$kubectl taint node $pod_node node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+  say "Remove that taint before the node returns."
+}
+
+explain_state() {
+  if pod_is_terminating; then
+    say "$pod_name is terminating. If it still runs at $pod_deadline, the kubelet kills it."
+  elif pod_is_ready; then
+    say "$pod_name is Ready, and is not terminating."
+  else
+    say "$pod_name is not Ready."
+  fi
+
+  if pod_has_sidecar; then
+    return
+  elif pod_is_meant_to_end; then
+    say "$pod_name gets no sidecar, because its restartPolicy is $pod_restart_policy, not Always."
+  elif pod_opts_out; then
+    say "$pod_name opts out of the sidecar (drain.ticdc.dev/inject: \"false\")," \
+      "so it will not be drained when it stops."
+  elif pod_is_ready && ! pod_is_terminating; then
+    say "$pod_name has no sidecar, so it will stop undrained unless a DrainRequest drains it" \
+      "first. To see why the sidecar is missing: $plugin check"
+  fi
+}
+
+explain_containers() {
+  waiting=$(waiting_containers)
+  for container_state in $waiting; do
+    waiting_name=${container_state%%=*}
+    case $container_state in
+      ticdc-drain=*Image*)
+        cure="TiCDC still runs. See the image and the error with $kubectl describe pod $pod_name."
+        cure="$cure If the Helm value image.tag is wrong:"
+        cure="$cure${BREAK}1. Reset it: $(how_to_follow_chart)"
+        cure="$cure${BREAK}2. Restart the sidecars with the right image: $plugin upgrade"
+        ;;
+      *=*Image*)
+        cure="Fix the image, then $kubectl delete pod $pod_name"
+        ;;
+      *)
+        cure="${BREAK}Its events: $kubectl describe pod $pod_name"
+        cure="To see why:$cure${BREAK}Its log: $kubectl logs $pod_name -c $waiting_name --previous"
+        ;;
+    esac
+    say "container $waiting_name does not run: ${container_state#*=}. $cure"
+  done
+
+  [ -z "$waiting" ] || return 0
+  if ! pod_is_ready || pod_is_terminating; then
+    explain_last_event
+  fi
+}
+
+# Shows what the sidecar or the kubelet said last. An event from before Killing no longer applies.
+explain_last_event() {
+  pod_events=$(events "involvedObject.uid=$pod_uid")
+  last_event=$(say "$pod_events" |
+    awk -F '|' '$3 ~ /^(NotReady|CatchingUp|Failed[A-Za-z]*|Killing)$/' |
+    tail -n 1 |
+    awk -F '|' '$3 != "Killing" { print $4 }')
+
+  if [ -n "$last_event" ]; then
+    say "The last event of $pod_name: $(with_options "$last_event")"
+  elif [ -z "$sidecar_state" ]; then
+    return
+  elif sidecar_token_is_refused "$pod_name"; then
+    say "The Kubernetes API refuses the token of the sidecar in $pod_name." \
+      "To renew the token:$(how_to_renew_token "${token_secret:-NAME}")"
+  elif ! pod_is_terminating; then
+    say "The sidecar's log: $kubectl logs $pod_name -c ticdc-drain"
+  fi
+}
+
+# Shows the pod's current drain, or else how an earlier pod of its name ended.
+explain_drain() {
+  if read_current_drain; then
+    if [ "$drain_helped" = True ] && [ -z "$drain_completed" ]; then
+      say "The sidecar of $pod_name cannot drain its pod, so another pod's sidecar does the drain."
+    fi
+    say "DrainRequest $(describe_drain)"
+  elif read_last_drain "$pod_name"; then
+    say "The last drain of a pod named $pod_name:${BREAK}DrainRequest $(describe_drain)"
+    drain_phase='' # what follows is about this pod
+    drain_message=''
+  fi
+
+  if drain_has_moved_nothing && drain_has_just_begun; then
+    say "The drain began less than a minute ago, at $drain_started. Wait, and repeat this command."
+  elif drain_has_moved_nothing; then
+    say "The drain may be stuck." \
+      "No work has moved since the drain began${drain_started:+ at $drain_started}."
+  fi
+  if [ "$drain_phase" = Draining ] || message_points_to_ticdc_log; then
+    offer_ticdc_log
+  fi
+}
+
+# The sidecar's message has the cure. This only adds the command for a step that it names.
+message_points_to_ticdc_log() {
+  case "$last_event $drain_message" in
+    *"$PHRASE_TICDC_LOG"* | *"$PHRASE_ITS_LOG"* | *"$OLD_PHRASE_NO_TICDC"*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
+# True if the message that explain_drain has shown already says how to restart the pod.
+message_advises_restart() {
+  case $drain_message in
+    *"$PHRASE_TO_RESTART"*"$PHRASE_DELETE_POD$pod_name") return 0 ;;
+    *"$PHRASE_TO_RESTART"*"$PHRASE_DELETE_POD$pod_name; "*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
+# A newer DrainRequest hides the report that names the hook, and an older hook may be fixed by now.
+explain_missing_hook() {
+  if [ -z "$drain_missing_hook" ]; then
+    missing_hooks "$pod_name"
+  elif report_has_checksum && [ -n "$(missing_hooks "$pod_name")" ]; then
+    say "$pod_name has that same image and hook, so its hook would fail again."
+  fi
+}
+
+describe_drain() {
+  if [ -n "$drain_summary" ]; then
+    printf %s "$drain_name ($drain_summary)"
+  else
+    printf %s "$drain_name: no sidecar has started it yet. If this lasts: $plugin check"
+  fi
+  if [ -n "$drain_message" ]; then
+    printf %s ": $(with_options "$drain_message")"
+  fi
+}
+
+offer_ticdc_log() {
+  [ -n "$pod_uid" ] || return 0 # the pod does not exist
+  say "TiCDC's log: $kubectl logs $pod_name -c $container"
+}
+
+explain_way_out() {
+  # While the sidecar does not run, TiCDC's preStop hook may wait although the pod is drained.
+  if pod_sidecar_is_down && has_word "$container" "$pod_running"; then
+    say "The sidecar of $pod_name does not run. TiCDC's preStop hook waits for up to a minute," \
+      "and then the pod stops by itself, drained or not. $SAFE_ORDER" \
+      "Only if you cannot wait, end the hook: $(how_to_end_hook)"
+  elif [ -n "$waiting" ]; then
+    offer_to_stop_undrained
+  elif ! has_word "$container" "$pod_running" && [ "$drain_phase" = Drained ]; then
+    say "TiCDC has ended.${pod_running:+ The pod waits for these containers: $pod_running.}" \
+      "No action is needed: the pod stops at the latest when its grace period is over."
+  elif exit_timer_runs; then
+    say "The drain of $pod_name is over. If TiCDC does not exit, the exit timer aborts it" \
+      "$(exit_timer_seconds) s after SIGTERM. If the pod stays after that, explain it again."
+  elif contains "$pod_events" '|TiCDCStillRunning|' || pod_outlives_its_drain; then
+    explain_lingering_pod
+  elif [ "$drain_phase" = Drained ] && [ "$drain_helped" = True ]; then
+    # The containers' states of a terminating pod can be out of date.
+    say "$pod_name is drained (by another pod's sidecar), and stops by itself: TiCDC's preStop" \
+      "hook waits for up to a minute, because its own sidecar does not release it." \
+      "Only if you cannot wait, kill the hook's curl: $(how_to_end_hook)"
+  elif [ "$drain_phase" = Drained ]; then
+    say "$pod_name is drained, and will stop when TiCDC has shut down. There is nothing to do."
+  elif pod_was_let_go_undrained; then
+    offer_to_abort_ticdc
+  else
+    offer_to_stop_undrained
+  fi
+}
+
+# A failed request, or a report that a helper has closed, does not show that the hook has returned.
+pod_was_let_go() {
+  [ "$drain_kind" = report ] && [ "$drain_helped" != True ] && [ -n "$drain_completed" ]
+}
+
+pod_was_let_go_undrained() {
+  pod_was_let_go && [ "$drain_phase" = Undrained ]
+}
+
+# True if the sidecar has armed the exit timer, and that is not overdue. The kubelet gets ten more
+# seconds to remove the pod.
+exit_timer_runs() {
+  pod_has_exit_timer && pod_was_let_go && [ -z "$drain_missing_hook" ] || return 1
+  ! has_passed "$drain_completed" "$(($(exit_timer_seconds) + 10))"
+}
+
+offer_to_stop_undrained() {
+  # The kubelet waits for TiCDC's preStop hook, a curl, even after --force. A running sidecar
+  # releases the hook when the grace period changes.
+  say "$SAFE_ORDER"
+  say "To let the pod stop now, undrained: $kubectl delete pod $pod_name --grace-period=5"
+  say "If the pod is still there ten seconds later, explain it again." \
+    "Only if its sidecar is not running, end TiCDC's preStop hook: $(how_to_end_hook)"
+}
+
+# A kubelet that has begun to stop a pod does not kill it sooner for a shorter grace period.
+offer_to_abort_ticdc() {
+  say "If TiCDC does not exit, the tables that it still has can stall, and a shorter grace period" \
+    "does not help. $SAFE_ORDER To abort TiCDC: $(how_to_abort_ticdc)"
+}
+
+# The kubelet lists all containers of a terminating pod as running until the last one has ended.
+# Only the event can tell whether TiCDC still runs, because its author has asked TiCDC.
+explain_lingering_pod() {
+  cause=$(say "$pod_events" | awk -F '|' '$3 == "TiCDCStillRunning" { print $4 }')
+  others=$(say "$pod_running" | tr ' ' '\n' | grep -vxF -e "$container" -e ticdc-drain |
+    paste -s -d ' ' -)
+  if [ -n "$cause" ]; then
+    say "The event TiCDCStillRunning: $(with_options "$cause")"
+  else
+    say "The drain of $pod_name is over, but the pod has not stopped" \
+      "within ${pod_former_grace:-30} s."
+    say "The usual cause: SIGTERM does not reach TiCDC, because a shell does not pass it on." \
+      "If the container $container has a start script, make that script start TiCDC with exec."
+    if [ -n "$others" ]; then
+      say "It is also possible that one of these containers ignores SIGTERM: $others"
+    fi
+  fi
+  offer_to_abort_ticdc
+  say "The kubelet kills the pod at $pod_deadline, or later if its grace period was shortened." \
+    "Only if you cannot fix the cause, lower the grace period, so that future pods are" \
+    "killed sooner (a drain must still fit into it):" \
+    "$(how_to_set terminationGracePeriodSeconds=SECONDS)"
+}

@@ -1,0 +1,135 @@
+# Follows the controller's progress for the commands rollout and upgrade, and decides what to do
+# when there is none.
+#
+# Sets no shared variable.
+
+# follow_rollout MODE: prints the progress until the rollout is done, or needs help. A single odd
+# observation ends nothing, because Ctrl-C may reach kubectl before it reaches this shell.
+follow_rollout() {
+  farewell="The rollout continues in the cluster. To watch it, run the same command again"
+  stall="The rollout makes no progress: fix the problem above. The rollout then resumes by itself."
+  stall="$stall To watch it, run the same command again."
+  if [ "$1" = Look ]; then
+    farewell="You interrupted this command before the rollout began. No pod was changed."
+    farewell="$farewell To start the rollout, run the same command again"
+    stall="The rollout has not started, and no pod was changed."
+    stall="$stall Fix the problem above, then run the same command again."
+  fi
+  trap 'say "$farewell." >&2; exit 130' INT TERM
+
+  last_position=''
+  forced_at=''
+  while true; do
+    sleep 5
+    now=$(date +%s)
+    observe_rollout "$1"
+    say "$progress"
+    if [ "$rollout_state" = Ready ]; then
+      return
+    fi
+    if [ -n "$force" ] && [ "$rollout_state/$template_reason" = Stalled/NotDrained ]; then
+      delete_undrained_pod
+    fi
+
+    position="$template_updated $template_reason $template_pod $patience"
+    if [ "$position" != "$last_position" ]; then
+      last_position=$position
+      last_change=$now
+    elif [ "$((now - last_change))" -ge "$patience" ]; then
+      give_up_following
+    fi
+  done
+}
+
+# observe_rollout MODE: sets progress, a line for the user; patience, the seconds that may pass
+# without a change; and rollout_state: Ready, Stalled, Running, or Unattended if no controller acts.
+observe_rollout() {
+  rollout_state=Running
+  patience=60
+  if ! load pods,drainrequests,sidecartemplates; then
+    progress="The API server does not answer, so this command retries. The error: $load_errors"
+    return
+  fi
+  if ! read_template; then
+    progress="The SidecarTemplate $release was deleted: new pods get no sidecar."
+    progress="$progress For the fix: $plugin check"
+    patience=5
+    return
+  fi
+  if [ "$template_mode" != "$1" ]; then
+    die "This command has stopped: the SidecarTemplate's rollout mode did not stay $1," \
+      "and is now $template_mode.${BREAK}To see which tool has set the mode:" \
+      "$kubectl get sidecartemplate $release -o yaml --show-managed-fields${BREAK}If another" \
+      "user or tool has changed the mode, ask why before you retry.${BREAK}If nothing has" \
+      "changed the mode, the system chart is too old to store $1. Upgrade that chart:" \
+      "$(helm_install_system)"
+  fi
+
+  problem=$(controller_problem)
+  if status_is_current && [ "$template_state" = Ready ]; then
+    observe_status
+  elif [ -n "$problem" ]; then
+    progress="the controller $problem"
+    patience=120 # a controller is back that soon after the loss of its node
+    if [ "$1" = Remove ]; then
+      rollout_state=Unattended # a broken image must not keep its own sidecars in the pods
+    fi
+  elif status_is_current; then
+    observe_status
+  else
+    progress="Waiting for the controller to read the changed SidecarTemplate"
+    patience=120
+    rollout_state=Unattended # its image may be of a release without rollouts
+  fi
+}
+
+status_is_current() {
+  [ "$template_generation" = "$template_observed" ] && [ "$template_reason" != WaitingForRelease ]
+}
+
+observe_status() {
+  rollout_state=${template_state:-Running}
+  patience=1200
+  if [ "$rollout_state" = Stalled ]; then
+    patience=30 # the controller sees a fix that soon
+  fi
+  progress="$template_updated of $template_pods pods are done"
+  if read_pod "$(rows pod "$template_pod")" && read_current_drain && [ -z "$drain_completed" ]; then
+    progress="$progress${drain_summary:+ (current drain: $drain_summary)}"
+  fi
+  progress="$progress: $(with_options "$template_message")"
+}
+
+# The status can be forged, so the pod that it names must be among those of the command line.
+delete_undrained_pod() {
+  [ "$forced_at" != "$progress" ] || return 0
+  read_pod "$(rows pod "$template_pod")" && pod_is_selected && pod_is_targeted || return 0
+  say "Deleting $pod_name undrained, because of --force"
+  if kube delete pod "$pod_name" --wait=false; then
+    forced_at=$progress
+  fi
+}
+
+give_up_following() {
+  if [ "$rollout_state" = Unattended ]; then
+    continue_without_controller
+  elif [ -n "$force" ] && [ "$rollout_state/$template_reason" = Stalled/Refused ]; then
+    continue_without_controller
+  elif [ -z "$force" ] && has_word "$template_reason" 'NotDrained Refused'; then
+    die "$stall $SAFE_ORDER \
+To continue without a fix, add --force, which may delete pods undrained."
+  else
+    die "$stall"
+  fi
+}
+
+continue_without_controller() {
+  if [ "$command" = upgrade ]; then
+    say "The controller makes no progress, so this command takes over and restarts the sidecars." \
+      "TiCDC keeps running. Wait for this command to finish."
+  else
+    say "The controller makes no progress, so this command takes over." \
+      "It drains and replaces the pods. Wait for it to finish."
+  fi
+  hand_over
+}

@@ -1,0 +1,96 @@
+# Tells whether the controller does the rollouts, and what keeps it from working.
+#
+# Sets these shared variables: managed, message, waiting.
+
+# True if the controller does the rollouts. It needs SidecarTemplates, and leaves StatefulSets
+# alone that have the sidecar merged in.
+is_managed() {
+  [ -z "$unmerge" ] || return 1
+  [ -n "$(rows controller "$release-preflight")" ] || return 1
+  uses_sidecartemplates || return 1
+  managed=yes
+}
+
+# True if SidecarTemplates can be read, and no StatefulSet of the release has the sidecar merged in.
+uses_sidecartemplates() {
+  contains "$loaded_kinds" sidecartemplates || return 1
+  ! contains "$load_errors" 'Forbidden): sidecartemplates' || return 1
+  ! selected_statefulsets | cut -d '|' -f 4 | tr ' ' '\n' | grep -qx ticdc-drain
+}
+
+# During an upgrade, and after the loss of a node, there are several controller pods. A pod that is
+# terminating or has ended does not count.
+pod_is_controller() {
+  case $pod_name in
+    "$release-preflight-"*) ! pod_is_terminating && ! pod_has_ended ;;
+    *) return 1 ;;
+  esac
+}
+
+# Prints what keeps the controller from working, as the rest of a sentence that begins with "the
+# controller". A new pod that cannot start is reported, although the old pod is still Ready.
+controller_problem() (
+  controller_pods=$(pods_where "$(rows pod)" pod_is_controller)
+  read_row "$(rows controller "$release-preflight")" _ _ _ _ _ _ wanted_replicas _
+  if [ "$wanted_replicas" = 0 ]; then
+    say "is scaled to 0. To start it: $kubectl scale deployment $release-preflight --replicas=1"
+  elif [ -z "$controller_pods" ]; then
+    say "has no pod. To see why: $kubectl describe deployment $release-preflight"
+  elif for_each_pod "$controller_pods" print_start_problem | grep .; then
+    return
+  elif [ -z "$(pods_where "$controller_pods" pod_is_ready)" ]; then
+    read_pod "$(say "$controller_pods" | head -n 1)"
+    if pod_was_marked_with_its_node; then
+      say "is on the node $pod_node, which is not Ready." \
+        "To see what to do: $plugin explain $pod_name"
+    elif sidecar_token_is_refused "$pod_name"; then
+      say "has a token that the API server refuses. Restart it: $(how_to_restart_controller)"
+    else
+      say "is not Ready. To see why: $kubectl describe pod $pod_name"
+    fi
+  fi
+)
+
+print_start_problem() {
+  waiting=$(waiting_containers | head -n 1)
+  cure="To see why: $kubectl describe pod $pod_name"
+  if contains "$waiting" Image; then
+    cure="$cure${BREAK}If the Helm value image.tag is wrong, reset it: $(how_to_follow_chart)"
+  fi
+  if [ -n "$waiting" ]; then
+    say "does not run ($waiting). $cure"
+  elif [ -z "$pod_states$pod_node" ]; then
+    say "does not run (it has no node). $cure"
+  fi
+}
+
+# Like controller_problem, for a controller that runs and has not observed the current spec.
+controller_silence() (
+  [ "$template_generation" != "$template_observed" ] || return 0
+  cause="The controller's image may be older than the chart"
+  cause="$cause (see $kubectl get deployment $release-preflight -o wide)."
+  cause="$cause If so, clear the Helm values image.tag and image.digest."
+  cause="$cause Otherwise see its log: $kubectl logs deployment/$release-preflight"
+  events reason=RolloutNotPossible | {
+    while IFS='|' read -r _ object _ message; do
+      case $object in
+        "$release-preflight-"*)
+          # The commands replace the sentences that describe them.
+          report=$(say "$message" | sed "s/ $PHRASE_INSTALL_SYSTEM .* $PHRASE_GITOPS\.//")
+          cause="It reports: $(with_options "$report")$(commands_for_message)"
+          ;;
+      esac
+    done
+    say "has not processed the SidecarTemplate. $cause"
+  }
+)
+
+# True if the controller's Deployment has a Ready pod of its current spec, and no other pod.
+controller_is_current() (
+  read_row "$(rows controller "$release-preflight")" _ generation observed replicas updated ready _
+  [ "$generation" = "$observed" ] && [ "$replicas" = "$updated" ] && [ "$ready" = 1 ]
+)
+
+how_to_restart_controller() {
+  say "$kubectl rollout restart deployment $release-preflight"
+}

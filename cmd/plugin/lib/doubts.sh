@@ -1,0 +1,70 @@
+# Tells whether the SidecarTemplate's status can be believed.
+#
+# A controller's pod is Ready only while it keeps the status true. It needs minutes to notice that
+# an object is gone, and older controllers never do. So the plugin looks for those objects itself.
+#
+# Sets these shared variables: namespace_option.
+
+# is_missing KIND NAME: false also if the caller may not read the object.
+is_missing() {
+  contains "$(kube get "$1" "$2" -o name 2>&1)" '(NotFound)'
+}
+
+may_have_webhook() (
+  namespace_option=ticdc-drain
+  ! is_missing deployment ticdc-drain-system
+)
+
+# True if the release has come with a controller that does rollouts.
+expects_controller() {
+  [ -n "$text_mode" ] || kube get serviceaccount "$release.ticdc-drain-rollout" -o name 2>/dev/null
+}
+
+# Prints a line for each deleted object that the controller or the sidecars need, with the cure.
+missing_objects() (
+  read_row "$(rows controller "$release-preflight")" deployment _ _ _ _ _ _ account
+  if [ -z "$deployment" ] && expects_controller && is_missing deployment "$release-preflight"; then
+    say "the controller's Deployment $release-preflight is gone. To restore it: $(how_to_reapply)"
+  fi
+  [ -n "$account" ] || return 0
+
+  for resource in drainrequests sidecartemplates; do
+    if ! contains "$loaded_kinds" "$resource"; then
+      say "the CRD $resource.drain.ticdc.dev is missing. To restore it:${BREAK}1." \
+        "Install the system chart: $(helm_install_system)${BREAK}2." \
+        "Apply the Helm release again: $(how_to_reapply)"
+      return
+    fi
+  done
+  if is_missing clusterrole ticdc-drain-rollout; then
+    say "the system chart's ClusterRole ticdc-drain-rollout is gone. To restore it:" \
+      "$(helm_install_system)"
+  fi
+  rbac=rbac.authorization.k8s.io
+  needed="serviceaccounts/$account rolebindings.$rbac/$account"
+  needed="$needed rolebindings.$rbac/$account-as-sidecar rolebindings.$rbac/$release"
+  needed="$needed roles.$rbac/$release"
+  # A merged sidecar does not use the Secret that the text names.
+  if read_template; then
+    needed="$needed ${token_secret:+secrets/$token_secret}"
+  fi
+  errors=$(kube get $needed -o name 2>&1)
+  for object in $needed; do
+    contains "$errors" " ${object%/*} \"${object#*/}\" not found" || continue
+    cure=" $(how_to_reapply)"
+    if [ "$object" = "serviceaccounts/$account" ]; then
+      # The controller's token was that of the old account.
+      cure="${BREAK}1. Apply the Helm release again:$cure"
+      cure="$cure${BREAK}2. Restart the controller: $(how_to_restart_controller)"
+    fi
+    say "the Helm release's ${object%%s[./]*} ${object#*/} is gone. To restore it:$cure"
+  done
+)
+
+# Prints each reason not to believe the SidecarTemplate's status, with the cure.
+doubts() (
+  missing_objects | grep . && return
+  read_template && [ -n "$(rows controller "$release-preflight")" ] || return 0
+  problem=$(controller_problem)
+  say "${problem:-$(controller_silence)}" | prefix_messages 'the controller '
+)

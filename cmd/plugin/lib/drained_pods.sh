@@ -1,0 +1,100 @@
+# Reports each pod that still runs after its drain.
+#
+# TiCDC gives such a pod no work until it restarts. The pod's DrainRequest says so, but may be
+# deleted. The Warning DrainedPodStillRuns says so then, or after a minute, and its sidecar renews
+# it. Both outlast a restart of TiCDC, so they count only if they are no older than its container.
+#
+# Sets these shared variables: WARNING_QUERY, request.
+
+WARNING_QUERY='go-template=
+{{range .items}}<name>{{.involvedObject.uid}}<name>{{.lastTimestamp}}<end>{{end}}'
+
+# report_drained_pods ROWS [PREFIX NOTE_PREFIX]: prints a line for each pod that stays drained.
+report_drained_pods() (
+  staying_pods=$(pods_where "$1" pod_stays)
+  [ -n "$staying_pods" ] || return 0
+  selection=reason=DrainedPodStillRuns
+  if ! warnings=$(query "$WARNING_QUERY" get events --field-selector "$selection" 2>&1); then
+    say "${3:-}a drained pod may be missing here, because Events cannot be read:" \
+      "$(say "$warnings" | grep -v '|' | head -n 1)"
+  fi
+  for_each_pod "$staying_pods" print_if_drained | prefix_messages "${2:-}"
+)
+
+pod_stays() {
+  ! pod_is_terminating && has_word "$container" "$pod_running"
+}
+
+read_ticdc_start() {
+  ticdc_start=$(say "$pod_starts" | tr ' ' '\n' | awk -F = -v name="$container" '
+    $1 == name { print $2 }')
+}
+
+print_if_drained() {
+  read_ticdc_start
+  pod_is_kept && return
+  stuck_pod_is_left_to_controller && return
+  request=$(requests_about_process | awk -F '|' '
+    $5 == "request" && $9 == "Drained" && $10 == "ProvenEmpty" { print $4; exit }')
+  effect='gets no work until it restarts.'
+  # A finished request would go on saying Drained, and never drain the new pod.
+  finished=${request:-$(requests_about_process | awk -F '|' '
+    $5 == "request" && $9 == "Undrained" { name = $4 }
+    END { print name }')}
+  deletion="$kubectl delete pod $pod_name${finished:+; $kubectl delete drain $finished}"
+  stuck_changefeed=$(requests_about_process | awk -F '|' '$6 != "" { print $6; exit }')
+
+  if [ -n "$request" ]; then
+    say "$pod_name was drained by the request $request, and $effect To restart it: $deletion"
+  elif [ -n "$stuck_changefeed" ]; then
+    say "$pod_name has a stuck maintainer, so changefeed $stuck_changefeed may stall until the" \
+      "pod restarts. $SAFE_ORDER To restart it: $deletion"
+  elif ! pod_has_warning "$ticdc_start" && ! request_has_left_pod_behind; then
+    return
+  elif [ "$sidecar_state" = true ]; then
+    say "$pod_name still runs after a drain, and may hold work. $SAFE_ORDER" \
+      "The pod $effect To restart it: $deletion"
+  else
+    # The pod may still hold work, and no hook would wait for it.
+    say "$pod_name still runs after a drain, and $effect" \
+      "Once a new DrainRequest shows it as Drained: $deletion"
+  fi
+}
+
+# Prints the rows of the pod's DrainRequests, but for those last written before $ticdc_start.
+requests_about_process() {
+  rows drain "$pod_name|$pod_uid" | awk -F '|' -v start="$ticdc_start" '$15 == "" || $15 >= start'
+}
+
+# True if an open request with restartAfterSeconds keeps the pod. Like the sidecar's Warning, this
+# gives the controller a minute for the restart. A sidecar of 0.7.0 writes no keptSince.
+pod_is_kept() (
+  kept_row=$(requests_about_process | awk -F '|' '
+    $5 == "request" && $9 == "Drained" && $12 == "" && $17 != "" {
+      print ($16 == "" ? $15 : $16) "|" $17
+      exit
+    }')
+  read_row "$kept_row" kept_since seconds
+  [ -n "$kept_since" ] && ! has_passed "$kept_since" "$((seconds + 60))"
+)
+
+# True for a minute after a rollout's request, or a request with restartAfterSeconds, has found a
+# stuck maintainer. The controller restarts that pod, so a deletion could hit its replacement.
+stuck_pod_is_left_to_controller() (
+  ended=$(requests_about_process | awk -F '|' '
+    $6 != "" && ($5 != "request" || $17 != "") { print $12; exit }')
+  [ -n "$ended" ] && ! has_passed "$ended" 60
+)
+
+# pod_has_warning TIME: true if $warnings has an Event of the pod that is no older than TIME.
+pod_has_warning() {
+  say "$warnings" | awk -F '|' -v uid="$pod_uid" -v start="$1" '
+    $1 == uid && $2 >= start { found = 1 }
+    END { exit !found }'
+}
+
+# True if a request has given up a drain that TiCDC had begun. Only its message tells that from a
+# request that has given up before: see td_marked_pod_append_own_advice() in the sidecar.
+request_has_left_pod_behind() {
+  contains "$(requests_about_process)" "$PHRASE_CANNOT_CANCEL"
+}

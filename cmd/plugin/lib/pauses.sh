@@ -1,0 +1,60 @@
+# Reports the changefeeds that a terminating pod has paused.
+#
+# A pause is open until its report says Ended. All reports of the namespace count, because a pause
+# can outlast its pod, its release, and the selector that would tell whose it is.
+#
+# Sets no shared variable.
+
+PAUSE_RUNBOOK=docs/operations.md#ticdcchangefeedleftpaused
+
+# The alert TicdcChangefeedLeftPaused has the same limit.
+RESUME_OVERDUE_SECONDS=300
+
+# report_pauses [OVERDUE_PREFIX NOTE_PREFIX]: prints the open pauses, and then each report that has
+# left lagging changefeeds running.
+report_pauses() (
+  report_open_pauses "${1:-}" "${2:-}"
+  rows unpaused | while IFS='|' read -r report created message; do
+    say "${2:-}lagging changefeeds were NOT paused in the stop at $created (report $report):" \
+      "$(with_options "$message")"
+  done
+)
+
+# report_open_pauses [OVERDUE_PREFIX NOTE_PREFIX]: prints nothing only if no pause is open.
+report_open_pauses() (
+  if contains "$load_errors" 'Forbidden): drainrequests'; then
+    say "${2:-}cannot tell whether a pause is open, because you may not list DrainRequests"
+  fi
+  rows pause | while IFS='|' read -r report changefeed state reason since due message; do
+    line="changefeed $changefeed has had an open pause since $since"
+    line="$line ($state${reason:+, $reason}, report $report)."
+    if [ -z "$due" ]; then
+      line="${2:-}$line A sidecar or the controller resumes it after the restart."
+    elif has_passed "$due" "$RESUME_OVERDUE_SECONDS"; then
+      line="${1:-}$line Its resume is OVERDUE: it was due at $due ($PAUSE_RUNBOOK)."
+    else
+      line="${2:-}$line Its resume has been due since $due."
+    fi
+    say "$line${message:+${BREAK}The report says: $(with_options "$message")}"
+  done
+)
+
+# Like report_open_pauses, but reads the reports again. With pods in its list, load accepts a
+# cluster that lacks the CRD.
+report_current_pauses() (
+  if load pods,drainrequests; then
+    report_open_pauses
+  else
+    say "cannot tell whether a pause is open: $load_errors"
+  fi
+)
+
+# Ends a removal while a pause may be open. With --force, it only warns.
+require_no_open_pause() {
+  open_pauses=$(report_current_pauses)
+  [ -n "$open_pauses" ] || return 0
+  say "$open_pauses" >&2
+  say "Nothing resumes a changefeed once the sidecars and the controller are gone, so do not" \
+    "uninstall the release while a pause is open ($PAUSE_RUNBOOK)." >&2
+  [ -n "$force" ] || die "This command has stopped. Run it again when no pause is open."
+}

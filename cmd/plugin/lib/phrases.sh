@@ -1,0 +1,50 @@
+# All phrases that the plugin searches for in the program's messages. Released versions send them,
+# so they must stay. tests/charts/check_phrases.py finds each in the C files named above it.
+#
+# Sets these shared variables: OLD_PHRASE_NO_TICDC, PHRASE_*.
+
+# In advice.c, drain_result.c, outcome.c:
+PHRASE_TICDC_LOG="TiCDC's log"
+# In advice.c, readiness.c:
+PHRASE_ITS_LOG='see its log'
+# In conditions.c:
+PHRASE_BUDGET_FORBIDS='a PodDisruptionBudget forbids the eviction'
+PHRASE_REFUSAL_EXPECTED='That is expected while'
+PHRASE_SEVERAL_BUDGETS='Keep only one'
+# In conditions.c, controller.c:
+PHRASE_REAPPLY='pply the release again'
+PHRASE_THEN_REAPPLY='Then apply the release again'
+# In conditions.c, dry_run.c:
+PHRASE_THE_ERROR='. The error: '
+# In conditions.c, pod_trial.c:
+PHRASE_UPGRADE_SYSTEM='pgrade the system chart'
+# In controller.c:
+PHRASE_GITOPS='GitOps tool)'
+# In controller.c, pod_trial.c:
+PHRASE_INSTALL_SYSTEM='Install the system chart'
+# In drain_result.c:
+PHRASE_DELETE_POD='delete pod '
+PHRASE_TO_RESTART='To restart it: kubectl '
+PHRASE_TRY_AGAIN='. To try again, create a new DrainRequest'
+# In drain_result.c, outcome.c:
+PHRASE_NOT_DRAINED='was NOT drained'
+# In dry_run.c:
+PHRASE_WRONG_ROWS='risk wrong rows'
+# In helm_command.c:
+PHRASE_RUN_HELM=' Run: helm '
+# In marked_pod.c:
+PHRASE_CANNOT_CANCEL='TiCDC cannot cancel the drain'
+# In missing_values.c:
+PHRASE_COMMAND_BELOW='The command below'
+# In outcome.c:
+PHRASE_LONGER_TIMEOUT='Create a new DrainRequest with a longer timeoutSeconds'
+# In plan_text.c:
+PHRASE_WOULD_WAIT='a DrainRequest or a rollout would wait'
+# In pod_trial.c:
+PHRASE_WEBHOOK_PODS="its webhook's pods"
+# In review.c:
+PHRASE_WEBHOOK_ADDS='the webhook adds the sidecar'
+# In status.c:
+PHRASE_DRAINS_OFF='drains are off (maxDrainSeconds=0); '
+# Only up to 0.5.0, whose message names no log:
+OLD_PHRASE_NO_TICDC='no TiCDC in this pod'

@@ -1,0 +1,107 @@
+# Reads the sidecars' settings, and checks that the sidecars accept them.
+#
+# Sets these shared variables: DRAINS_OFF, FORMER_LIMIT_MARK, warnings.
+
+DRAINS_OFF='switched off (maxDrainSeconds=0), so a deleted pod stops with its work.'
+
+FORMER_LIMIT_MARK='# before the switch: '
+
+# Prints the sidecars' settings, as a document. The sidecar alone needs no such ConfigMap.
+read_settings() {
+  document get configmap "$release" --ignore-not-found -o 'jsonpath={.data.settings\.yaml}'
+}
+
+# Prints each value of max-drain-seconds in the settings on stdin.
+print_limits() {
+  sed 's/#.*//' | tr -d "\"' \t\r{}" | tr , '\n' | sed -n 's/^max-drain-seconds://p'
+}
+
+# True if the settings on stdin set the limit to 0. With a second limit, the file is refused.
+limit_is_zero() {
+  print_limits | awk '{ limits = limits ":" $0 } END { exit limits !~ /^:0+$/ }'
+}
+
+drains_are_off() {
+  [ -n "$release" ] && read_settings | limit_is_zero
+}
+
+# Prints the seconds of the pod's exit timer: see td_exit_within_ms() in the sidecar.
+exit_timer_seconds() (
+  reserve=$(read_settings 2>/dev/null |
+    sed -n 's/^shutdown-reserve-seconds:[^0-9#]*\([0-9]*\).*/\1/p' | tail -n 1)
+  reserve=$(checked number "$reserve")
+  printf '%s\n' "$pod_former_grace" "${reserve:-30}" 2 | sort -n | tail -n 1
+)
+
+# Prints the limit that the emergency switch has kept as a comment, if any.
+former_limit() {
+  read_settings |
+    sed -n "s/^${FORMER_LIMIT_MARK}max-drain-seconds:[^1-9#]*\([0-9]*\).*/\1/p" | tail -n 1
+}
+
+how_to_switch_drains_on() (
+  limit=$(former_limit)
+  how_to_store_limit "${limit:-null}"
+)
+
+# how_to_store_limit LIMIT: Helm may restore its own rollout mode, so the command also sets the mode
+# in force.
+how_to_store_limit() (
+  settings=maxDrainSeconds=$1
+  read_template || template_mode=Look
+  if [ -n "$text_mode" ] && [ "$template_mode" != "$text_mode" ]; then
+    settings="$settings,sidecarTemplate.rollout=$template_mode"
+  fi
+  how_to_override "$settings"
+)
+
+# Prints POD|refused if the pod's sidecar refuses its settings, or POD|unread if its metric is out
+# of reach. An Event expires, and outlasts a correction, so it only stands in for that metric.
+print_settings_problem() (
+  pod_has_sidecar && ! pod_is_terminating || return 0
+  read_row "$(rows endpoint "$pod_name")" _ scheme port _
+  metrics=''
+  if [ -n "$port" ]; then
+    path=$api_root/api/v1/namespaces/$namespace/pods/$scheme:$pod_name:$port/proxy/metrics
+    metrics=$(document get --raw "$path" --request-timeout=3s 2>/dev/null </dev/null)
+  fi
+  case $(say "$metrics" | grep '^ticdc_drain_settings_ok ') in
+    *' 1') ;;
+    *' 0') say "$pod_name|refused" ;;
+    *)
+      if pod_has_warning "$settings_changed"; then
+        say "$pod_name|refused"
+      elif [ -n "$port" ]; then
+        say "$pod_name|unread"
+      fi
+      ;;
+  esac
+)
+
+check_settings() (
+  [ -n "$release" ] || return 0
+  if drains_are_off; then
+    say "WRONG  the drains are $DRAINS_OFF${BREAK}To switch them on (the value is your limit, or" \
+      "null for none): $(how_to_switch_drains_on)"
+  fi
+  check_settings_are_accepted
+)
+
+check_settings_are_accepted() (
+  find_api_root
+  selection=reason=WrongSettings
+  warnings=$(query "$WARNING_QUERY" get events --field-selector "$selection" 2>/dev/null)
+  settings_changed=$(rows writer "$release" | cut -d '|' -f 4 | sort | tail -n 1)
+  problems=$(for_each_pod "$(targeted_pods)" print_settings_problem)
+  unread_pods=$(say "$problems" | grep '|unread$')
+  if [ -n "$unread_pods" ]; then
+    say "NOTE   cannot tell whether the sidecars of these pods accept their settings, because" \
+      "that metric could not be read through pods/proxy: $(names_of "$unread_pods")"
+  fi
+  refusing_pods=$(say "$problems" | grep '|refused$')
+  [ -n "$refusing_pods" ] || return 0
+  say "WRONG  the sidecars of these pods refuse their settings:" \
+    "$(names_of "$refusing_pods")${BREAK}Correct the Helm value, or the edit of the ConfigMap" \
+    "$release, that the line settings_refused names:" \
+    "$kubectl logs ${refusing_pods%%|*} -c ticdc-drain"
+)

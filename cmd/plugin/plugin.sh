@@ -1,0 +1,95 @@
+#!/bin/sh
+# Shows which TiCDC pods have the drain sidecar, why a pod waits, and what is wrong.
+# Starts and follows rollouts, and switches the drains off in an emergency.
+# Pauses changefeeds, and replays them after a loss of rows.
+#
+# Usage: kubectl ticdc-drain COMMAND [PODS] [-n NAMESPACE] [--context NAME] [--kubeconfig FILE]
+#                            [--release NAME]
+#
+#   check               list what is wrong, before or after the installation, and how to fix it
+#   status              show rows at risk, open pauses, the rollout's state, and each pod's sidecar
+#                       and last drain
+#   explain POD         say why the pod waits, or why it stopped undrained, and what to do
+#   explain [POD]       show each incident in which changefeeds lagged, and how to replay them
+#   rollout             follow the rollout that adds the sidecar, in which each pod is drained, then
+#                       replaced. If no Helm value sets the rollout's mode, also start it
+#   upgrade             restart the sidecars with the release's image. TiCDC does not restart
+#   rollout --remove    remove the sidecar from the pods. Each pod is drained, then replaced
+#   rollout --unmerge   remove a merged sidecar from the StatefulSets. The API server then adds it
+#           --force     continue despite a failed check, an open pause, or an undrained pod
+#   off                 switch the drains off, and stop a rollout. No pod restarts
+#   on                  switch the drains on, with their former limit. No rollout resumes
+#   abort POD           end a TiCDC that still runs after its pod's preStop hook has returned
+#
+#   changefeeds         list each changefeed's state and lag, and the pod that holds it back
+#   pause NAME...       pause changefeeds. An automatic pause then no longer ends by itself
+#   pause --lagging     pause each changefeed that lags by more than 10 s
+#   resume NAME...      resume changefeeds. If rows are at risk, it warns, and asks in a terminal
+#   replay NAME... --from TSO
+#                       resume paused changefeeds from an earlier checkpoint. It asks first
+#           --yes       do not ask
+#           --pod POD   use the TiCDC cluster of this pod, if the namespace has several
+#
+#   check-logs FOLDER   find new tables whose replication began late, in the logs of all TiCDC pods.
+#                       It needs no cluster, and reads plain, CRI, JSON-wrapped and gzip logs
+#           --since TSO check the tables created since then, instead of since the logs begin
+#   --version           show the plugin's version
+#
+# If a changefeed is stalled or backlogged, follow docs/operations.md#the-safe-order before you
+# delete or abort a pod. Otherwise TiCDC's new architecture can lose rows.
+#
+# With Flux or Argo CD, suspend the release's sync before "off". Otherwise they can undo it at once.
+#
+# PODS is the name of a StatefulSet, tidbcluster/NAME or ticdcgroup/NAME. The default is all TiCDC
+# pods of the Helm release.
+
+# The controller does the work: this script writes the desired mode into the SidecarTemplate, and
+# shows the status that the controller reports there. Where there is no controller, or the sidecar
+# is merged into StatefulSets, it hands over to ticdc-drain-merge.sh in the same folder.
+#
+# Both files need kubectl 1.20 or later, a POSIX shell, and POSIX utilities such as awk and sed.
+#
+# Sets these shared variables: PLUGIN_VERSION.
+#
+# shellcheck disable=SC1090 # ticdc-drain-merge.sh is found at run time
+# shellcheck disable=SC2034 # ticdc-drain-merge.sh uses some of the variables
+# shellcheck disable=SC2154 # read_row assigns variables
+
+set -u
+set -f            # unquoted lists are split into words, and never expanded to file names
+export KUBERC=off # a user's defaults could make kubectl ask before each delete
+
+PLUGIN_VERSION=0.13.0
+
+. ./lib/phrases.sh
+. ./lib/text.sh
+. ./lib/time.sh
+. ./lib/kubectl.sh
+. ./lib/scratch.sh
+. ./lib/objects.sh
+. ./lib/pods.sh
+. ./lib/drains.sh
+. ./lib/drained_pods.sh
+. ./lib/missing_hooks.sh
+. ./lib/pauses.sh
+. ./lib/incidents.sh
+. ./lib/release.sh
+. ./lib/advice.sh
+. ./lib/controller.sh
+. ./lib/doubts.sh
+. ./lib/settings.sh
+. ./lib/hand_over.sh
+. ./lib/arguments.sh
+. ./commands/status.sh
+. ./commands/explain.sh
+. ./commands/check.sh
+. ./commands/check_conditions.sh
+. ./commands/rollout.sh
+. ./commands/rollout_progress.sh
+. ./commands/off_on.sh
+. ./commands/abort.sh
+. ./commands/changefeeds.sh
+. ./commands/check_logs.sh
+. ./main.sh
+
+main "$@"

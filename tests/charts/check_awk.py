@@ -1,0 +1,132 @@
+"""The programs in cmd/plugin/awk, without the shell and kubectl.
+
+Each case runs with each awk that is installed: original-awk is macOS's."""
+import datetime
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from rendering import ROOT
+
+FOLDER = pathlib.Path(ROOT, "cmd/plugin/awk")
+AWKS = [awk for awk in (["mawk"], ["gawk"], ["original-awk"], ["busybox", "awk"]) if shutil.which(awk[0])] or [["awk"]]
+# As numbers in awk, this TSO and the next are equal.
+TSO = 471500000000000000
+
+
+def source(name):
+    return (FOLDER / f"{name}.awk").read_text("utf-8")
+
+
+class AwkPrograms(unittest.TestCase):
+    maxDiff = None
+
+    def awk(self, program, lines, *options, code=0, order=list, **environment):
+        """Returns the lines of the output, on which all awks must agree."""
+        outputs = []
+        for awk in AWKS:
+            done = subprocess.run([*awk, *options, program], input="".join(f"{line}\n" for line in lines),
+                                  env={"PATH": os.environ["PATH"], "LC_ALL": "C", **environment},
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual((done.returncode, done.stderr), (code, ""), awk)
+            outputs.append(order(done.stdout.splitlines()))
+            self.assertEqual(outputs[-1], outputs[0], awk)
+        return outputs[0]
+
+    def test_each_program_has_a_test(self):
+        for path in FOLDER.glob("*.awk"):
+            self.assertTrue(any(name.startswith(f"test_{path.stem}") for name in dir(self)), path)
+
+    def test_unix_time(self):
+        program = source("unix_time") + "{ print unix_time($0) }"
+        times = ["1970-01-01T00:00:00Z", "2000-03-01T00:00:00Z", "2027-12-31T23:59:59Z", "2028-02-29T08:09:01Z"]
+        expected = [f"{datetime.datetime.fromisoformat(time).timestamp():.0f}" for time in times]
+        self.assertEqual(self.awk(program, times), expected)
+        self.assertEqual(self.awk(program, ["", "INVALID", "2027-01-02"]), ["", "", ""])
+
+    def test_decoder(self):
+        rows = {
+            "<name>ticdc-0@@<number>30@@<name><no value>": "ticdc-0|30|",
+            "<name>--all@@<name>two words@@<names>a=b -c": "INVALID|INVALID|a=b INVALID",
+            "<number>08@@<number>1+1@@<number>1234567890123456": "||",
+            "<text>a|b\nc<end>": "a?b c<end>",
+            "<text>Run kubectl -n other get pods": "Run kubectl -n other get pods",
+            "<text>Run kubectl -n other delete pod a --all; b": "Run kubectl delete pod a _-all, b",
+            "<text>Run kubectl cordon $NODE": "Run [unverified command:] cordon _NODE",
+        }
+        lines = [f"@@{row}@@<end>" for row in rows] + ["@@<name>cut@@<name>off"]
+        self.assertEqual(self.awk(source("decoder"), lines, boundary="@@"), list(rows.values()))
+
+    def test_advise_pause_once(self):
+        own, other = (f"{verb} (docs/operations.md#the-safe-order)." for verb in ("Pause", "Wait"))
+        for lines, expected in (
+            (["It is Ready."], ["It is Ready."]),
+            ([own, f"{own} Stop it.", other, other], [f"{own} To pause all that lag: PAUSE", "Stop it.", other]),
+            ([f"{other} Stop it.", own], ["The command for the pause in the next line: PAUSE", f"{other} Stop it."]),
+        ):
+            self.assertEqual(self.awk(source("advise_pause_once"), lines, own=own, pause="PAUSE"), expected)
+
+    def switch(self, position, lines, code=0):
+        return self.awk(source("switch_settings"), lines, "-v", f"position={position}", "-v", "mark=# was ", code=code)
+
+    def test_switch_settings_keeps_the_former_limit(self):
+        on = ["# mine", "max-drain-seconds: 90", "cluster: a"]
+        off = ["# mine", "# was max-drain-seconds: 90", "cluster: a", "max-drain-seconds: 0"]
+        self.assertEqual(self.switch("off", on), off)
+        self.assertEqual(self.switch("on", off), on)
+
+    def test_switch_settings_needs_a_line_for_each_setting(self):
+        self.assertEqual(self.switch("off", ["---", "{}"]), ["max-drain-seconds: 0"])
+        self.switch("off", ["{cluster: a}"], code=1)
+
+    def rank(self, rows, **environment):
+        return self.awk(source("rank_programs"), rows, order=sorted, **environment)
+
+    def test_rank_programs_puts_the_safest_pod_first(self):
+        rows = ["a|map||db|program running lost", "b|map||db|program running terminating",
+                "c|map|--preflight |release|program running", "d|map||db|program unready", "e|map||db|program running",
+                "bare|||db|", "webhook||--webhook |system|program running"]
+        self.assertEqual(self.rank(rows),
+                         ["1|e|1|running", "2|d|1|down", "3|c|1|running", "4|b|1|running", "5|a|1|running"])
+        self.assertEqual(self.rank(rows, preferred="a")[0], "0|a|1|running")
+        self.assertEqual(self.rank(rows, release="release"), self.rank(rows))
+        self.assertEqual(self.rank(rows, release="other"), [])
+
+    def incidents(self, *stops):
+        """Each stop is the time of day, and the checkpoint of one changefeed with its atRisk."""
+        rows = [f"report|ticdc-0|app=a|uid-{time}|2027-01-02T{time}Z||\ncheckpoint|default/a|{tso}|{at_risk}"
+                for time, tso, at_risk in stops]
+        lines = self.awk(source("unix_time") + source("incidents"), rows, order=sorted, labels="app=a", now="0")
+        verdicts = [line.rpartition(": ")[2] for line in lines if "|Incident " in line]
+        replays = [int(line.split()[-1]) for line in lines if " --from " in line]
+        return verdicts, replays
+
+    def test_incidents_replay_from_the_oldest_checkpoint(self):
+        stops = ("03:00:00", TSO + 1, "true"), ("03:10:00", TSO, "false")
+        self.assertEqual(self.incidents(*stops), (["AT RISK"], [TSO]))
+
+    def test_incidents_end_after_ten_minutes(self):
+        stops = ("03:00:00", TSO, "false"), ("03:10:01", TSO + 1, "")
+        self.assertEqual(self.incidents(*stops), (["RISK UNKNOWN", "not at risk"], [TSO + 1]))
+
+    def check_logs(self, start, code, last_line="@@ end"):
+        prefix = "[2027/01/02 03:04:05.678 +00:00] [INFO] [file.go:1]"
+        lines = [
+            "@@ file ticdc-0.log",
+            f'{prefix} ["add new table"] [commitTs={TSO}] [changefeed=a] [table=7]',
+            f'{prefix} ["new dispatcher created"] [changefeedID=default/a] [tableSpan="tableID: 7,"] [startTs={start}]',
+            last_line,
+        ]
+        with tempfile.NamedTemporaryFile() as spool:
+            return self.awk(source("check_logs"), lines, code=code, boundary="@@", max_bytes="1000", spool=spool.name)
+
+    def test_check_logs_finds_a_late_start(self):
+        self.assertEqual(self.check_logs(TSO, code=0), ["40 of 1 new tables began late."])
+        self.assertEqual(self.check_logs(TSO + 1, code=1)[0],
+                         f"1default/a: table 7 was created at {TSO}, but replicated from {TSO + 1}")
+
+    def test_check_logs_fails_if_its_input_is_cut_off(self):
+        self.assertIn("INCOMPLETE", self.check_logs(TSO, code=1, last_line="")[-1])
