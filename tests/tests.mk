@@ -8,7 +8,7 @@ demo: all ## a DrainRequest, a rolling restart and a node drain, live on simulat
 # Each word is a suite. One build serves those of test; test-more, test-seeds and e2e have their longer forms.
 SUITES = @MAKE='$(MAKE)' /usr/bin/python3 tests/run.py
 # The seeds of simulate-named take turns through its scripts, so this many seeds run each script once.
-SCRIPT_COUNT = $(shell grep -c '^\s*\.name = "' tests/world/mixes/named.c)
+SCRIPT_COUNT = $(shell cat tests/world/scripts/*.c | grep -c '^\s*\.name = "')
 # Every third seed of simulate-restarts takes the next of its scripts.
 RESTART_SEEDS = $(shell expr 3 \* $$(grep -c '^\s*{"' tests/world/mixes/restarts.c))
 test: CHECKS = --smoke
@@ -108,6 +108,7 @@ $(BUILD)/simulate-large-twins: $(TWINS:%=$(BUILD)/large/%) $(WORLD:$(BUILD)/%=$(
 $(filter-out %-moves %-twins,$(MIXES:%=$(BUILD)/simulate-%)): $(BUILD)/simulate-%: $(BUILD)/tests/world/mixes/%.o $(WORLD)
 $(BUILD)/simulate-twins: $(TWINS:%=$(BUILD)/%) $(WORLD)
 $(BUILD)/simulate-grid: $(GRID:%=$(BUILD)/%)
+$(BUILD)/simulate-named: $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/world/scripts/*.c))
 $(MIXES:%=$(BUILD)/simulate-%): $(CHECKED_CORE) $(LIBS)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(LDFLAGS) $(WRAP_CORE) -Wl,--wrap=td_json_parse,--wrap=td_reflector_init,--wrap=td_open_pauses_find $(filter %.o,$^) $(LIBS) $(LDLIBS) -o $@

@@ -1,0 +1,67 @@
+/* Scripts in which a maintainer cannot close, or only seems to be stuck. */
+#include "scripts.h"
+
+const struct life scripts_stuck_maintainers[] = {
+	{
+		.name = "a terminating pod with a stuck maintainer is let go",
+		.shows = "gate: opened for a stuck maintainer",
+		.traits = {.has_merged_sidecars = true, .ddls = 1, .stuck_maintainers = 1, .ddl_ms = SECONDS(12)},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 1, AT(40)}},
+	},
+	{
+		.name = "other tables' DDLs hide no stuck maintainer",
+		.shows = "gate: opened for a stuck maintainer",
+		.traits = {.has_merged_sidecars = true, .ddls = 1, .stuck_maintainers = 1, .alter_ms = SECONDS(2)},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 1, AT(40)}},
+	},
+	{
+		.name = "endless DDLs hide no stuck maintainer whose table 0 has stopped",
+		.shows = "gate: opened for a stuck maintainer",
+		.traits = {.has_merged_sidecars = true,
+			   .ddls = 1,
+			   .stuck_maintainers = 1,
+			   .hangs_stop_table_0 = true,
+			   .alter_ms = ALTER_PERIOD_MS},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 1, AT(40)}},
+	},
+	{
+		.name = "an advancing checkpoint hides no stuck maintainer",
+		.shows = "gate: opened for a stuck maintainer",
+		.traits = {.has_merged_sidecars = true, .ddls = 1, .stuck_maintainers = 1, .has_creeping_checkpoints = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 1, AT(40)}},
+	},
+	{
+		.name = "a long DDL is no stuck maintainer",
+		.shows = "report: Drained, by the pod's own sidecar",
+		.traits = {.has_merged_sidecars = true, .ddls = 1, .ddl_ms = SECONDS(55)},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 1, AT(40)}},
+	},
+	{
+		.name = "a blocked sink is no stuck maintainer",
+		.shows = "gate: opened because the pod's own tables had stalled",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_SINK_BLOCKED, 0, AT(30), .span_ms = SECONDS(150)}, {INCIDENT_DELETION, 1, AT(40)}},
+	},
+	{
+		.name = "a rollout restarts a pod with a stuck maintainer",
+		.shows = "judge: a pod was evicted for its stuck maintainer",
+		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION}, .ddls = 2, .stuck_maintainers = 2},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+	},
+	{
+		.name = "a sidecar that sees the stuck maintainer first leaves the pod to the rollout",
+		.shows = "judge: a pod was evicted for its stuck maintainer",
+		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION}, .ddls = 1, .stuck_maintainers = 1},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_CONTROLLER_DIES, MOMENT_DRAIN_BEGUN, FOR(10), AT_ONCE}},
+	},
+	{0},
+};
