@@ -27,7 +27,7 @@ enum fault_kind {
 	FAULT_PAUSE,	/* a machine stands still, but for TiCDC's leases */
 	FAULT_ASLEEP,	/* classic: the coordinator does nothing */
 	FAULT_FENCE,	/* a process says Stopping without a drain, and ends soon; classic: a script drains it */
-	FAULT_MISCOUNT, /* its metrics count a maintainer too much (E) */
+	FAULT_MISCOUNT, /* its metrics count a maintainer too much */
 	FAULT_LOSS,	/* nodes die, or processes crash and stay down: see begin_loss */
 	FAULT_WATCH,	/* a sidecar's watch of the pods is silent; half of the time its lists fail, too */
 	FAULT_COUNT

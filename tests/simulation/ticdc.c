@@ -105,7 +105,7 @@ static void leave(struct ticdc *t, struct piece *piece)
 	piece->at = piece->to = NOBODY;
 }
 
-/* The least loaded other one. A table may land on a capture that was drained and stays (E). */
+/* The least loaded other one. A table may land on a capture that was drained and stays. */
 static int destination(const struct ticdc *t, int piece)
 {
 	int best = NOBODY, least = 0;
@@ -365,23 +365,23 @@ static void go_on_draining(struct ticdc *t)
 	capture->advance_ms = NEVER;
 }
 
-/* The table of 6.4; in brackets its rows. */
+/* Responds to a drain call as the new architecture does, and begins the drain if it can. */
 static enum drain_verdict drain_native(struct ticdc *t, int capture, int *ret_left)
 {
 	bool old = false;
 
 	if (capture == t->coordinator)
-		return REFUSED; /* 3 */
+		return REFUSED;
 	if (!t->captures[capture].listed)
-		return UNKNOWN_CAPTURE; /* 7 */
+		return UNKNOWN_CAPTURE;
 	*ret_left = 1;
 	if ((t->target != NOBODY && t->target != capture) || t->now_ms < t->clear_ms || !is_coordinated(t))
-		return ACCEPTED; /* 8, 9, 10 */
+		return ACCEPTED;
 	if (t->target == NOBODY) {
 		for (int c = 0; c < t->capture_count; c++)
 			old = old || (t->captures[c].listed && t->captures[c].is_old);
 		if (old) {
-			*ret_left = 0; /* 12 */
+			*ret_left = 0;
 			return ACCEPTED;
 		}
 		begin_drain(t, capture);
@@ -390,7 +390,7 @@ static enum drain_verdict drain_native(struct ticdc *t, int capture, int *ret_le
 	}
 	*ret_left = count_left(t, capture);
 	if (*ret_left == 0 && t->captures[capture].liveness < 2)
-		*ret_left = 1; /* 15 */
+		*ret_left = 1;
 	return ACCEPTED;
 }
 

@@ -1,4 +1,4 @@
-"""ticdc-sim: a simulated TiCDC cluster, written from an analysis of its source, whose sections the numbers in brackets are. It
+"""ticdc-sim: a simulated TiCDC cluster, written from TiCDC's source. tests/contract compares it with a real TiCDC. It
 shares no code and no reading with the product.
 
 `python3 -m ticdc_sim cluster` is the central process: the belief and the truth of every capture, all timing, and a control API.

@@ -1,4 +1,4 @@
-"""What the endpoints of family C answer that differ from the new architecture (sections 1 to 3, 5, 6.1, 8)."""
+"""What the endpoints of family C answer that differ from the new architecture."""
 
 import json
 

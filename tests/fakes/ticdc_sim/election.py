@@ -1,4 +1,4 @@
-"""The etcd election: a queue of keys, oldest first, and the coordinator object of the capture whose key is at the head (section 7).
+"""The etcd election: a queue of keys, oldest first, and the coordinator object of the capture whose key is at the head.
 
 Claims: resign deletes the key and the process queues again at the end; a draining process does not queue, and if it wins it resigns at
 once; a dead process keeps its key until its lease ends; bootstrap needs an answer of every registered process. Fault: one that lost

@@ -1,6 +1,6 @@
 """What each endpoint answers once the request is at the process that must answer it. Called without the lock; each takes it.
 
-Claims: codes, order of checks and bodies of sections 2 to 4, 6.3, 6.4, 7, 8, 12. The handlers get (cluster, capture, request).
+Claims: the status codes, the order of the checks, and the bodies. The handlers get (cluster, capture, request).
 """
 
 import json
@@ -236,7 +236,7 @@ def dispatcher_count(cluster, capture, request, changefeed_id):
 
 
 def move_table(cluster, capture, request, changefeed_id):
-    """Section 4.4, in a version that knows `wait` and adopts a move that is already running."""
+    """Moves a table, as in a version that knows `wait` and adopts a move that is already running."""
     table_id, wait = _integer(request, "tableID"), _wait(request)
     with cluster.lock:
         cluster.judge.event("move_request", changefeed=changefeed_id, table=table_id, mode=_mode(request), waits=wait,

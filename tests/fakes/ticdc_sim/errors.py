@@ -1,4 +1,4 @@
-"""TiCDC's error body: two strings, indented; the HTTP code follows from the error code (section 2.4)."""
+"""TiCDC's error body: two strings, indented; the HTTP code follows from the error code."""
 
 import json
 

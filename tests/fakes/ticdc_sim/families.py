@@ -14,7 +14,7 @@ class Family:
     native_drain: bool
     moves_maintainers: bool
     balances: bool
-    exit_code: int  # after SIGTERM (section 10)
+    exit_code: int  # after SIGTERM
     classic: bool = False
     maintainer_balance_ms: int = 60000  # up to v8.5.7; later, debug.scheduler.check-balance-interval
     maintainer_balance_batch: int = 10000  # up to v8.5.7; later, debug.scheduler.max-task-concurrency

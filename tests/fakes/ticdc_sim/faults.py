@@ -11,7 +11,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "captures_empty": set(),
     "not_ready": set(),  # this and the next four: family C only
     "scheduler_error": set(),  # the drain call answers 503, as text
-    "owner_does_not_tick": set(),  # 6.2: an owner that is elected meanwhile knows no changefeed
+    "owner_does_not_tick": set(),  # an owner that is elected meanwhile knows no changefeed
     "replica_linger": {"ms"},  # capture: where a table that leaves is slow to close
     "sink_fails": {"changefeeds"},  # they are in warning and keep their tables; their checkpoints stand still
     "duplicate_address": set(),  # capture: the one with a twin

@@ -43,7 +43,7 @@ def at_once(cluster, fault):
 
 
 def _lose(cluster, capture, how):
-    """Its work stops now, its lease ends later, and no kubelet restarts it (section 10)."""
+    """Its work stops now, its lease ends later, and no kubelet restarts it."""
     if how not in LOSSES:
         raise ValueError(f"lose needs a how out of {', '.join(LOSSES)}")
     capture.silent = how != "refuse"
@@ -62,7 +62,7 @@ def _deadlock(cluster, capture):
 
 def _pause_etcd(cluster, ms):
     """Meanwhile no process registers, is elected, or finds the coordinator. A lease that cannot be renewed is over after 10 s; its process notices
-    up to 4 s later, or when etcd is back (F)."""
+    up to 4 s later, or when etcd is back."""
     cluster.judge.event("etcd_pause", ms=ms)
     cluster.etcd_back_ms = cluster.now() + ms
     ttl_ms = cluster.durations.ttl_ms
@@ -71,7 +71,7 @@ def _pause_etcd(cluster, ms):
 
 
 def _lose_lease(cluster, capture):
-    """The process closes its tables, answers for up to a second more, and ends (F). The classic one goes on under another id."""
+    """The process closes its tables, answers for up to a second more, and ends. The classic one goes on under another id."""
     if not capture.up:
         return
     if cluster.family.classic:
@@ -95,7 +95,7 @@ def _exit(capture):
 
 
 def _fence(cluster, capture):
-    """The etcd session was lost: liveness goes to 2 with the work still there (section 11)."""
+    """The etcd session was lost: liveness goes to 2 with the work still there."""
     for liveness in range(capture.liveness + 1, 3):
         cluster.set_liveness(capture, liveness)
 
@@ -128,7 +128,7 @@ def step(cluster, now):
 
 
 def _back_off(cluster):
-    """Its sink met an error: it stops like a paused changefeed, until it is tried again (3.3, E)."""
+    """Its sink met an error: it stops like a paused changefeed, until it is tried again."""
     fault = cluster.faults.find("backoff") or {}
     for changefeed in cluster.changefeeds.values():
         named = changefeed.id in fault.get("changefeeds", ())

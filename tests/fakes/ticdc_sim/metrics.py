@@ -1,4 +1,4 @@
-"""/metrics: the truth about one process, in Prometheus text (section 9), with the traps of the versions simulated.
+"""/metrics: the truth about one process, in Prometheus text, with the traps of the versions simulated.
 
 Claims: vector series appear with their first use and stay at 0; the broker gauge is recomputed every 5 s; managers stay on drained nodes;
 ticdc_event_service_dispatcher_count drifts negative, because triggers are decremented and never incremented. The histograms are noise.

@@ -1,4 +1,4 @@
-"""N1's drain: one session in the coordinator's memory, its answers row by row (section 6.4), and what it does in the background.
+"""N1's drain: one session in the coordinator's memory, its responses, and what it does in the background.
 
 Claims: the decisions of the drain call; epoch; changefeeds tracked at the start only; draining, then stopping; acknowledged destinations;
 the clear phase; the memory of the completed target; nothing survives a change of coordinator. Leaves out PD errors.

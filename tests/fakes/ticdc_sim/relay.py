@@ -1,8 +1,8 @@
 """The cdc container of a pod: it holds the listening socket and relays each connection to the central process, byte for byte.
 
 Claims: the socket lives and dies with this process. SIGTERM closes it at once and then waits for the central process, which says when to
-exit and with which code (section 10); a second signal forces. With a certificate the port speaks TLS and nothing else, its files are read
-again for each connection, and with a client CA it asks for the client's certificate (section 8). It knows nothing of TiCDC itself.
+exit and with which code; a second signal forces. With a certificate the port speaks TLS and nothing else, its files are read
+again for each connection, and with a client CA it asks for the client's certificate. It knows nothing of TiCDC itself.
 """
 
 import json

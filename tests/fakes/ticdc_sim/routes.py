@@ -1,4 +1,4 @@
-"""The way of a request through the captures: faults, route table, owner forwarding (2.2, 2.3), maintainer routing with the Host trap (4.1).
+"""The way of a request through the captures: faults, route table, owner forwarding, maintainer routing with the Host trap.
 
 Claims: no capture opens a connection to another one here; a forward is a call, which fails and counts as the connection would. A route is answered
 by the process itself ("self"), by the coordinator ("owner") or by the maintainer's process ("maintainer").
@@ -15,7 +15,7 @@ from .errors import ApiError, BindError
 _FORWARDS_MAX = 2
 _LOOPBACK = ("127.0.0.1", "localhost", "[::1]")
 _HANDSHAKE_MS = 10000  # Go's limit, which a port without room lets pass
-_DIAL_SECONDS = 30  # a forward has no timeout of its own (2.2); any wait beyond a client's patience looks the same
+_DIAL_SECONDS = 30  # a forward has no timeout of its own; any wait beyond a client's patience looks the same
 
 
 @dataclass(frozen=True)

@@ -11,7 +11,7 @@ from . import incidents
 
 
 def place_maintainers(cluster):
-    """Every 500 ms. Frozen in N1 while a draining node is seen and no session is known (6.4, failover)."""
+    """Every 500 ms. Frozen in N1 while a draining node is seen and no session is known, as after a failover."""
     coordinator = cluster.coordinator()
     if not coordinator or not coordinator.bootstrapped:
         return

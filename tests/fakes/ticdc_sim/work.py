@@ -63,7 +63,7 @@ class Changefeed:
         self.drain_limit = None  # (epoch, {mode: concurrent moves})
 
     def running(self):
-        """One in warning waits for a retry, and holds nothing anywhere (E)."""
+        """One in warning waits for a retry, and holds nothing anywhere."""
         return self.state == "normal"
 
     def lose_maintainer(self):
