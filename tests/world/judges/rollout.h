@@ -42,6 +42,7 @@ struct pod_record {
 	bool has_been_ready;
 	bool was_outdated; /* at any time */
 	bool has_met_obstacle;
+	bool was_evicted_empty;
 	bool was_deleted; /* past a budget */
 	struct span unreported, unfinished, headless, drifted;
 };

@@ -158,6 +158,7 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	if (!is_for_stall || !tables)
 		judge_proof(pod, request);
 	replica_of(pod)->is_last_pod_evicted = true;
+	record_of(pod)->was_evicted_empty = tables == 0;
 	if (!is_equal(text_at(options, "preconditions.uid"), pod->uid))
 		sim_fail("rule 1: the eviction of %s names no uid, so it could hit the next pod", pod->name);
 	if (tables > 0)

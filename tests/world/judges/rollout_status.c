@@ -64,6 +64,14 @@ static bool has_started_without_api_server(const struct pod *controller)
 	return is_recent(served_ms, WATCH_RECOVERY_MS) && controller->created_ms > served_ms - OUTAGE_MS;
 }
 
+/* True if the pod with this uid was empty at its eviction, and a stale watch may have hidden that. */
+static bool may_have_missed_drain_end(const char *uid)
+{
+	const struct pod *pod = pod_with_uid(uid);
+
+	return pod && record_of(pod)->was_evicted_empty && has_fault(FAULT_STALE_WATCH);
+}
+
 /* True if the world has a cause for a Warning with this reason, about the object with this uid. */
 static bool has_cause(const char *reason, const char *uid)
 {
@@ -93,7 +101,7 @@ static bool has_cause(const char *reason, const char *uid)
 
 	if (is_equal(reason, "Refused") && world.traits.refuses_image_updates)
 		return true;
-	if (is_listed("stale-watch", is_equal(reason, "RestartedForStall") && has_fault(FAULT_STALE_WATCH)))
+	if (is_listed("stale-watch", is_equal(reason, "RestartedForStall") && may_have_missed_drain_end(uid)))
 		return true;
 	if (is_equal(reason, "BudgetBypassed"))
 		return pod_with_uid(uid) && record_of(pod_with_uid(uid))->was_deleted;
