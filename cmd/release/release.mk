@@ -15,11 +15,14 @@ override HELM := $(CACHE)/bin/helm
 HELM_FETCH    := helm
 endif
 
-.PHONY: assemble dist publish sign check-tag github-release lint-workflows helm skopeo
+.PHONY: assemble copies dist publish sign check-tag github-release lint-workflows helm skopeo
 
 # No target depends on this one: a test must see a stale script, and make install must not change one.
 assemble: ## write the kubectl plugin's two scripts, after a change in cmd/plugin
 	@sh cmd/release/assemble.sh
+
+copies: ## write manifests/crd.yaml and the webhook's _text.tpl from their sources in the release chart
+	@sh cmd/release/copies.sh
 
 dist: $(HELM_FETCH) $(if $(DOCKER),skopeo) ## build the release files in build/dist: make dist [URL=download address] [DOCKER=podman; DOCKER= for no image]
 	@sh cmd/release/dist.sh build/dist "$(HELM)" "$(URL)" "$(DOCKER)" "$(PLATFORMS)"
