@@ -9,6 +9,8 @@
 
 /* How long a drain waits for its first list of checkpoints. */
 #define LIST_WAIT_MS 10000
+/* How long it waits for a list that shows its pauses. */
+#define RELIST_WAIT_MS 3000
 /* A drain's own moves hold checkpoints back, so a shorter standstill pauses nothing. */
 #define STANDSTILL_MIN_MS 30000
 /* An election this long after the end of all pauses no longer loses their checkpoints. */
@@ -170,6 +172,20 @@ static void poll_census(struct td_drain_pauses *pauses)
 
 /* ---- the hold ---- */
 
+/* True if no list shows the last batch's pauses yet. A drain that began now would take those
+ * changefeeds for running, and so for at risk. */
+static bool has_unlisted_pause(const struct td_drain_pauses *pauses)
+{
+	const struct td_termination_pauses *state = &pauses->termination;
+
+	if (now_ms(pauses) - state->pausing_ms >= RELIST_WAIT_MS)
+		return false;
+	for (size_t i = 0; i < state->chosen.count; i++)
+		if (!td_checkpoints_show_stopped(pauses->listed, state->chosen.at[i]))
+			return true;
+	return false;
+}
+
 static enum td_pause_hold hold_of_termination(const struct td_drain_pauses *pauses,
 					      const struct td_desired *desired,
 					      const struct td_open_pauses *open)
@@ -182,7 +198,7 @@ static enum td_pause_hold hold_of_termination(const struct td_drain_pauses *paus
 
 	if (time_ms >= wait_end_ms(desired, state->wait_ms, TD_PAUSE_WAIT_MS))
 		return TD_PAUSE_HOLD_NONE;
-	if (td_pauser_is_busy(state->pauser))
+	if (td_pauser_is_busy(state->pauser) || has_unlisted_pause(pauses))
 		return TD_PAUSE_HOLD_FOR_PAUSES;
 	if (awaits_list && time_ms < wait_end_ms(desired, state->lags_due_ms, LIST_WAIT_MS))
 		return TD_PAUSE_HOLD_FOR_LIST;

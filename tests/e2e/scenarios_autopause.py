@@ -289,3 +289,20 @@ def scenario_autopause_of_more_than_the_record_holds():
         assert "1000 lagging changefeeds were not paused" in message and f"at most {RECORD_MAX}" in message, message
         assert warning_about(stop, "PauseSkipped") == message
         assert not pauses_of(stop) and not accepted(cluster), accepted(cluster)
+
+
+def pause_without_risk(delay_ms):
+    with pausing_cluster() as cluster:
+        let_lag(cluster, FIRST)
+        cluster.fault("http", capture=Stop(cluster).address, method="POST", path_prefix="/api/v2/changefeeds/",
+                      action="slow", delay_ms=delay_ms)
+        stop = Stop(cluster).delete()
+        stop.drained()
+        lagging = final_report(stop)["laggingChangefeeds"]
+        assert [entry["atRisk"] for entry in lagging] == [False], (delay_ms, lagging)
+
+
+def scenario_autopause_puts_no_rows_at_risk():
+    """The delays put the pause at different moments between two lists of the changefeeds."""
+    for delay_ms in (1, 330, 660):
+        pause_without_risk(delay_ms)
