@@ -322,9 +322,10 @@ NEWER_PYTHON   = $(filter-out $(file <tests/lint/older_python),$(shell find test
 PLUGIN_SHELL  := $(wildcard cmd/plugin/*.sh cmd/plugin/*/*.sh) cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
 LINT_PACKAGES := clang-format clang-tidy cppcheck shellcheck shfmt flake8 valgrind
 
-checks: $(LIBS) ## the core is pure, its questions change nothing, layers point down, no circles of calls, no uncalled functions, no two types share a name
+checks: $(LIBS) ## the core is pure and private, its questions change nothing, layers point down, no circles of calls, no uncalled functions, no two types share a name
 	@sh tests/lint/layers.sh
 	@/usr/bin/python3 tests/lint/questions.py
+	@/usr/bin/python3 tests/lint/opaque_core.py $(CC) $(CPPFLAGS) -std=c11
 	@sh tests/lint/type_names.sh
 	@/usr/bin/python3 tests/lint/circles.py $(BUILD)
 	@/usr/bin/python3 tests/lint/uncalled.py

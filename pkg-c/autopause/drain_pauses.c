@@ -5,6 +5,7 @@
 #include "autopause/pauser.h"
 #include "coordinator/facts.h"
 #include "coordinator/guard.h"
+#include "coordinator/status.h"
 #include "messages/message.h"
 
 /* How long a drain waits for its first list of checkpoints. */
@@ -81,9 +82,10 @@ static void begin_batch(struct td_drain_pauses *pauses, const struct td_desired 
 static bool has_usable_list(const struct td_drain_pauses *pauses)
 {
 	const struct td_core *core = pauses->core;
-	bool knows_architecture = td_core_has_counts(core) || core->family != TD_FAMILY_UNKNOWN;
+	const struct td_core_status drain = td_core_status(core);
+	bool knows_architecture = td_core_has_counts(core) || drain.family != TD_FAMILY_UNKNOWN;
 
-	if (!knows_architecture || td_state_is_terminal(core->state))
+	if (!knows_architecture || td_state_is_terminal(drain.state))
 		return false;
 	return td_core_can_lose_rows(core) && listed_ms(pauses) >= pauses->termination.since_ms;
 }

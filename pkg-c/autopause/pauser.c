@@ -12,6 +12,7 @@
 #include "coordinator/facts.h"
 #include "coordinator/guard.h"
 #include "coordinator/resignation.h"
+#include "coordinator/status.h"
 #include "messages/message.h"
 #include "pause/steps.h"
 
@@ -150,7 +151,7 @@ static bool is_late(const struct td_pauser *pauser)
 {
 	const struct td_core *core = pauser->core;
 
-	if (td_state_is_terminal(core->state) || !td_core_can_lose_rows(core))
+	if (td_state_is_terminal(td_core_status(core).state) || !td_core_can_lose_rows(core))
 		return true;
 	return now_ms(pauser) >= pauser->batch.until_ms;
 }

@@ -1,5 +1,5 @@
-/* What the core knows of one drain. Other folders get only a const pointer to it, and ask their
- * questions through the header of each topic, such as guard.h or turn.h.
+/* What the core knows of one drain. Other folders get only a const pointer to it, and read it
+ * through status.h and the header of each topic, such as guard.h or turn.h.
  *
  * Times are milliseconds on the caller's monotonic clock, which must be past 0. A time of 0 means
  * "never": the event has not happened, or the condition does not hold. So a zeroed struct has no
@@ -326,7 +326,7 @@ struct td_poll {
 	bool via_peer;
 };
 
-/* All state of one capture's drain. Any code may read it, but only coordinator/ writes to it.
+/* All state of one capture's drain. Only coordinator/ reads or writes its members.
  * core.c resets it for a new process or a new drain. */
 struct td_core {
 	enum td_core_state state;

@@ -6,6 +6,7 @@
 #include "api/drainrequest.h"
 #include "autopause/overview.h"
 #include "coordinator/states.h"
+#include "coordinator/status.h"
 
 #include <string.h>
 
@@ -113,7 +114,8 @@ static bool append_remaining(struct td_buf *out, const char *name, const char *h
 			     const struct td_core *core, uint32_t remaining)
 {
 	return append_header(out, name, "gauge", help) &&
-	       (!core->initial_known || td_buf_append_format(out, "%s %u\n", name, remaining));
+	       (!td_core_status(core).initial_known ||
+		td_buf_append_format(out, "%s %u\n", name, remaining));
 }
 
 static bool append_state(struct td_buf *out, const struct td_core *core)
@@ -122,9 +124,10 @@ static bool append_state(struct td_buf *out, const struct td_core *core)
 				  "1 for the current state of the drain of this pod's capture.");
 
 	for (int i = 0; i < TD_STATE_COUNT; i++)
-		fits = fits && td_buf_append_format(out, "ticdc_drain_state{state=\"%s\"} %d\n",
-						    td_state_name((enum td_core_state)i),
-						    core->state == (enum td_core_state)i);
+		fits = fits &&
+		       td_buf_append_format(out, "ticdc_drain_state{state=\"%s\"} %d\n",
+					    td_state_name((enum td_core_state)i),
+					    td_core_status(core).state == (enum td_core_state)i);
 	return fits;
 }
 
@@ -319,10 +322,10 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append_protection(&out, &state) && append_state(&out, state.core) &&
 	    append_remaining(&out, "ticdc_drain_changefeeds_left",
 			     "Changefeeds that this pod's process runs, at its last answer.",
-			     state.core, state.core->counts.maintainers) &&
+			     state.core, td_core_status(state.core).counts.maintainers) &&
 	    append_remaining(&out, "ticdc_drain_tables_left",
 			     "Tables in this pod's process, at its last answer.", state.core,
-			     state.core->counts.dispatchers) &&
+			     td_core_status(state.core).counts.dispatchers) &&
 	    append_stops(
 		    &out, &stops, PODS, "ticdc_drain_pods_stopped",
 		    "Pods that stopped in the last 7 days, by phase and reason." SAME_EVERYWHERE) &&

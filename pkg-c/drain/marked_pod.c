@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "coordinator/polling.h"
+#include "coordinator/status.h"
 #include "messages/drain_phrases.h"
 #include "messages/message.h"
 
@@ -89,25 +90,27 @@ void td_marked_pod_append_advice(enum td_restart_advice advice, const char *pod,
  * capture's status does. A classic owner that is starting counts work, and begins nothing. */
 static bool has_begun(const struct td_core *core)
 {
-	return core->status.liveness > TD_ALIVE ||
-	       (core->family == TD_FAMILY_NATIVE && core->has_slot);
+	const struct td_core_status drain = td_core_status(core);
+
+	return drain.capture->liveness > TD_ALIVE ||
+	       (drain.family == TD_FAMILY_NATIVE && drain.has_slot);
 }
 
 /* True if the capture's status is known from a response, and TiCDC has not failed to give it since.
  * A resumed drain begins with a remembered status. */
 static bool responds(const struct td_core *core)
 {
-	return core->last.responded_ms && core->last.responded_ms >= core->desired.since_ms &&
-	       !td_core_failing_for(core, TD_REQUEST_STATUS, 0);
+	return td_core_has_responded(core) && !td_core_failing_for(core, TD_REQUEST_STATUS, 0);
 }
 
 bool td_marked_pod_is_left_behind(const struct td_core *core)
 {
-	bool has_given_up = core->state == TD_STATE_TIMED_OUT ||
-			    core->state == TD_STATE_NOWHERE_TO_GO ||
-			    core->state == TD_STATE_UNDRAINABLE;
+	const struct td_core_status drain = td_core_status(core);
+	bool has_given_up = drain.state == TD_STATE_TIMED_OUT ||
+			    drain.state == TD_STATE_NOWHERE_TO_GO ||
+			    drain.state == TD_STATE_UNDRAINABLE;
 
-	if (!core->desired.requested || core->desired.pod_terminating)
+	if (!drain.desired->requested || drain.desired->pod_terminating)
 		return false;
 	return has_given_up && has_begun(core) && responds(core);
 }
@@ -115,9 +118,10 @@ bool td_marked_pod_is_left_behind(const struct td_core *core)
 static void append_own_command(const struct td_core *core, const char *pod, const char *request,
 			       char message[TD_MESSAGE_MAX])
 {
+	const struct td_core_status drain = td_core_status(core);
 	/* A pod with a stuck maintainer never becomes empty. */
-	bool is_safe = !core->desired.is_remote || core->state == TD_STATE_DRAINED ||
-		       core->ending == TD_ENDING_MAINTAINER_STUCK;
+	bool is_safe = !drain.desired->is_remote || drain.state == TD_STATE_DRAINED ||
+		       drain.ending == TD_ENDING_MAINTAINER_STUCK;
 
 	append_command(is_safe ? TD_RESTART_HAS_HOOK : TD_RESTART_ONCE_EMPTY, "it", pod, request,
 		       message);
@@ -130,7 +134,7 @@ void td_marked_pod_append_own_advice(const struct td_core *core, const char *pod
 {
 	append(message, ". %s",
 	       "TiCDC cannot cancel the drain, and gives the pod no work until it restarts");
-	if (is_planned && core->ending == TD_ENDING_MAINTAINER_STUCK)
+	if (is_planned && td_core_status(core).ending == TD_ENDING_MAINTAINER_STUCK)
 		append(message, ". %s",
 		       THE_CONTROLLER "restarts the pod with its work. " TO_SEE_WHY);
 	else if (is_planned)
@@ -164,23 +168,28 @@ void td_marked_pod_describe_kept(const struct td_core *core, const char *pod, in
  * then tell the plugin that the pod is drained. */
 static bool has_lost_request(const struct td_core *core)
 {
-	return core->proof.proven_ms && !core->desired.requested;
+	const struct td_core_status drain = td_core_status(core);
+
+	return drain.was_proven_empty && !drain.desired->requested;
 }
 
 /* True if the marked capture still responds, and has lost its request or has kept responding for
  * PATIENCE_MS since its drain. */
 static bool runs_on(const struct td_core *core)
 {
-	if (core->state != TD_STATE_DRAINED || core->desired.pod_terminating)
+	const struct td_core_status drain = td_core_status(core);
+
+	if (drain.state != TD_STATE_DRAINED || drain.desired->pod_terminating)
 		return false;
-	if (core->status.liveness == TD_ALIVE || !responds(core))
+	if (drain.capture->liveness == TD_ALIVE || !responds(core))
 		return false;
-	return has_lost_request(core) || core->last.responded_ms >= core->entered_ms + PATIENCE_MS;
+	return has_lost_request(core) || td_core_has_responded_after(core, PATIENCE_MS);
 }
 
 void td_marked_pod_warn(const struct td_context *context, const struct td_core *core,
 			int64_t *warned_ms)
 {
+	const struct td_core_status drain = td_core_status(core);
 	const struct td_object_reference pod = {"v1", "Pod", context->pod_name, context->pod_uid};
 	int64_t now_ms = td_loop_now_ms(context->loop);
 	char message[TD_MESSAGE_MAX];
@@ -190,12 +199,12 @@ void td_marked_pod_warn(const struct td_context *context, const struct td_core *
 	if (*warned_ms && now_ms - *warned_ms < REPEAT_MS)
 		return;
 	*warned_ms = now_ms;
-	if (core->ending == TD_ENDING_MAINTAINER_STUCK)
+	if (drain.ending == TD_ENDING_MAINTAINER_STUCK)
 		td_snprintf_utf8(
 			message, sizeof(message),
 			"%s has a stuck maintainer, so changefeed %s may stall until the pod "
 			"restarts",
-			pod.name, core->stuck_changefeed);
+			pod.name, drain.stuck_changefeed);
 	else
 		td_snprintf_utf8(
 			message, sizeof(message),
@@ -205,6 +214,6 @@ void td_marked_pod_warn(const struct td_context *context, const struct td_core *
 	append_own_command(core, pod.name, td_marked_pod_request(context, pod.name), message);
 	td_log(TD_LOG_WARN, "drained_pod_still_runs", "pod", pod.name, "message", message, NULL);
 	/* The plugin ignores an Event from before TiCDC's last start. */
-	td_event_warn_once_for_capture(context, &pod, core->status.id, "DrainedPodStillRuns",
+	td_event_warn_once_for_capture(context, &pod, drain.capture->id, "DrainedPodStillRuns",
 				       message);
 }

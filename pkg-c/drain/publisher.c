@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "coordinator/facts.h"
 #include "coordinator/stalls.h"
+#include "coordinator/status.h"
 #include "messages/missing_hook.h"
 
 #include <string.h>
@@ -61,8 +62,9 @@ static enum td_write sync_object(struct td_publisher *publisher, struct td_statu
 	status.wants_help = decision == TD_WRITE_HELP_WANTED;
 	update.status = &status;
 	update.is_new_process = input.is_outdated;
-	if (input.object && update.core && update.core->status.id[0])
-		update.is_new_process |= strcmp(input.object->process, update.core->status.id) != 0;
+	if (input.object && update.core && td_core_status(update.core).capture->id[0])
+		update.is_new_process |=
+			strcmp(input.object->process, td_core_status(update.core).capture->id) != 0;
 	td_status_writer_sync(writer, writes(decision) ? &update : NULL);
 	return decision;
 }
@@ -80,7 +82,7 @@ static enum td_write sync_report(struct td_publisher *publisher,
 
 	/* Include the capture's ID and work counts only if the drain has run since the pod began to
 	 * terminate. desired.pod_terminating is not set before that. */
-	if (publisher->shown.core.desired.pod_terminating)
+	if (td_core_status(&publisher->shown.core).desired->pod_terminating)
 		update.core = &publisher->shown.core;
 	/* No later write takes a changefeed back, and only TiCDC's list shows that it is paused. */
 	if (!td_core_awaits_checkpoints(publisher->facts->core))
@@ -95,7 +97,7 @@ static bool has_news_for_request(const struct td_publisher *publisher)
 {
 	if (publisher->finality != TD_IN_PROGRESS)
 		return true;
-	if (publisher->shown.core.state == TD_STATE_IDLE)
+	if (td_core_status(&publisher->shown.core).state == TD_STATE_IDLE)
 		/* The drain has not started, for example because the capture's ID is not known
 		 * yet. */
 		return false;
@@ -108,7 +110,7 @@ static bool has_news_for_request(const struct td_publisher *publisher)
 /* True if it is time to write the final status to the DrainRequest that a user has created. */
 static bool closes_request(const struct td_publisher *publisher)
 {
-	bool has_core_ended = td_state_is_terminal(publisher->shown.core.state);
+	bool has_core_ended = td_state_is_terminal(td_core_status(&publisher->shown.core).state);
 
 	if (!publisher->facts->termination.is_terminating)
 		return has_core_ended;
@@ -239,8 +241,8 @@ static bool contradicts_newer_status(const struct td_publisher *publisher,
 static void name_missing_hook(struct td_publisher *publisher)
 {
 	struct td_outcome *shown = &publisher->shown;
-	enum td_hook_fault fault = td_termination_hook_fault(&publisher->facts->termination,
-							     shown->core.last.responded_ms);
+	enum td_hook_fault fault = td_termination_hook_fault(
+		&publisher->facts->termination, td_core_last_response_ms(&shown->core));
 	bool is_named = shown->status.hook_fault != TD_HOOK_FAULT_NONE;
 
 	if (publisher->finality != TD_FINAL || is_named || fault == TD_HOOK_FAULT_NONE)

@@ -6,6 +6,7 @@
 #include "api/pod.h"
 #include "base/hash.h"
 #include "coordinator/holdup.h"
+#include "coordinator/status.h"
 #include "coordinator/turn.h"
 #include "drain/full_stop.h"
 
@@ -155,7 +156,7 @@ static bool is_kept(const struct td_context *context, const struct td_kube_objec
 static const char *find_pod_away(const struct td_context *context, const struct td_core *core)
 {
 	/* A pod can be kept without a time limit, which must not put off a cure. */
-	bool awaits_kept_pod = !core->health.own.is_stalled;
+	bool awaits_kept_pod = !td_core_status(core).health->own.is_stalled;
 	const struct td_kube_object *pod;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
@@ -179,7 +180,7 @@ static enum rank rank_of(const struct queued_request *entry, const struct td_cor
 		return RANK_UNSTOPPABLE;
 	if (!td_pod_of(entry->pod)->ready)
 		return RANK_UNREADY;
-	if (strcmp(entry->pod->name, core->peers.coordinator_pod) == 0)
+	if (strcmp(entry->pod->name, td_core_status(core).peers->coordinator_pod) == 0)
 		return RANK_COORDINATOR;
 	return RANK_ORDINARY;
 }
@@ -213,7 +214,8 @@ static struct queued_request find_first(const struct td_restart_queue *queue,
 	struct queued_request first = {0};
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
-		const char *capture = is_local(context, pod) ? core->status.id : "";
+		const char *capture =
+			is_local(context, pod) ? td_core_status(core).capture->id : "";
 		struct queued_request entry = {.pod = pod,
 					       .request = find_request(context, pod, capture)};
 
@@ -267,7 +269,7 @@ void td_restart_queue_warn(struct td_restart_queue *queue, const struct td_conte
 		(void)td_strlcpy_utf8(queue->awaited, sizeof(queue->awaited), awaited);
 		queue->warning_due_ms = now_ms + LONG_WAIT_MS;
 	}
-	if (now_ms < queue->warning_due_ms || core->desired.has_other_writer)
+	if (now_ms < queue->warning_due_ms || td_core_status(core).desired->has_other_writer)
 		return;
 	queue->warning_due_ms = now_ms + WARNING_REPEAT_MS;
 	td_event_record(context, "Warning", "WaitingForSlot", message);

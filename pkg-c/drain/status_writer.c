@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "coordinator/stalls.h"
+#include "coordinator/status.h"
 #include "kube/version.h"
 
 #include <stdlib.h>
@@ -227,14 +228,16 @@ static struct content content_of(const struct td_status_update *update)
 	if (update->lagging)
 		content.lagging = td_lagging_list_hash(update->lagging);
 	if (update->core) {
-		memcpy(content.capture, update->core->status.id, sizeof(content.capture));
-		content.family = update->core->family;
-		content.has_counts = update->core->initial_known;
-		content.counts = update->core->counts;
-		content.initial = update->core->initial;
-		content.deadline_ms = update->core->desired.deadline_ms;
+		const struct td_core_status drain = td_core_status(update->core);
+
+		memcpy(content.capture, drain.capture->id, sizeof(content.capture));
+		content.family = drain.family;
+		content.has_counts = drain.initial_known;
+		content.counts = drain.counts;
+		content.initial = drain.initial;
+		content.deadline_ms = drain.desired->deadline_ms;
 		content.has_stall = td_core_stall(update->core) != NULL;
-		content.has_own_stall = update->core->health.own.is_stalled;
+		content.has_own_stall = drain.health->own.is_stalled;
 	}
 	return content;
 }

@@ -2,8 +2,8 @@
 #include "drain/target_requests.h"
 
 #include "base/text.h"
-#include "coordinator/core_state.h"
 #include "coordinator/polling.h"
+#include "coordinator/status.h"
 
 #include <string.h>
 
@@ -69,7 +69,8 @@ static const struct td_kube_object *choose_request(const struct td_target_reques
 	const struct td_context *context = requests->facts->context;
 
 	return td_drainrequest_active_for_pod(context->drains, context->pod_name, context->pod_uid,
-					      requests->facts->core->status.id, ret_other);
+					      td_core_status(requests->facts->core).capture->id,
+					      ret_other);
 }
 
 void td_target_requests_select_active(struct td_target_requests *requests)
@@ -117,7 +118,7 @@ td_target_requests_find_duplicate(const struct td_target_requests *requests)
 		return NULL;
 	/* While TiCDC may be restarting, do not reject a second DrainRequest for this pod as a
 	 * duplicate. It may be meant for the new TiCDC process. */
-	if (!core->status.id[0] || td_core_is_failing(core, TD_REQUEST_STATUS) ||
+	if (!td_core_status(core).capture->id[0] || td_core_is_failing(core, TD_REQUEST_STATUS) ||
 	    requests->facts->pod.is_down)
 		return NULL;
 	(void)choose_request(requests, &other);
@@ -127,7 +128,7 @@ td_target_requests_find_duplicate(const struct td_target_requests *requests)
 bool td_target_requests_capture_is_gone(const struct td_target_requests *requests,
 					const struct td_drainrequest *request)
 {
-	const char *running = requests->facts->core->status.id;
+	const char *running = td_core_status(requests->facts->core).capture->id;
 	const char *wanted =
 		request->capture[0] ? request->capture : requests->active.drained_capture;
 
@@ -137,7 +138,7 @@ bool td_target_requests_capture_is_gone(const struct td_target_requests *request
 bool td_target_requests_is_report_outdated(const struct td_target_requests *requests)
 {
 	const struct td_drainrequest *report = td_status_writer_object(requests->report);
-	const char *running = requests->facts->core->status.id;
+	const char *running = td_core_status(requests->facts->core).capture->id;
 
 	if (!report || td_status_writer_has_written(requests->report))
 		return false;

@@ -5,6 +5,7 @@
 
 #include "coordinator/facts.h"
 #include "coordinator/polling.h"
+#include "coordinator/status.h"
 #include "coordinator/turn.h"
 
 /* How long to wait for TiCDC's first response. A process that takes over another pod's drain writes
@@ -128,23 +129,25 @@ static enum td_access works_if(bool condition)
 enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *status,
 			    int64_t now_ms)
 {
+	const struct td_core_status drain = td_core_status(core);
 	bool has_counts = td_core_has_counts(core);
 	bool is_failing = td_core_is_failing(core, TD_REQUEST_DRAIN);
 
 	if (status->wants_help)
 		return TD_ACCESS_REFUSED;
-	if (core->state == TD_STATE_IDLE)
+	if (drain.state == TD_STATE_IDLE)
 		return TD_ACCESS_UNKNOWN;
-	if (core->state == TD_STATE_IDENTIFYING && td_core_awaited_pod(core) && has_counts)
-		return works_if(core->family != TD_FAMILY_UNKNOWN);
-	if (core->state == TD_STATE_IDENTIFYING && !core->since.no_destination_ms)
-		return now_ms - core->entered_ms < FIRST_CONTACT_MS ? TD_ACCESS_UNKNOWN
-								    : TD_ACCESS_UNPROVEN;
-	if (core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED)
+	if (drain.state == TD_STATE_IDENTIFYING && td_core_awaited_pod(core) && has_counts)
+		return works_if(drain.family != TD_FAMILY_UNKNOWN);
+	if (drain.state == TD_STATE_IDENTIFYING && !drain.lacks_destination)
+		return td_core_time_in_state_ms(core, now_ms) < FIRST_CONTACT_MS
+			       ? TD_ACCESS_UNKNOWN
+			       : TD_ACCESS_UNPROVEN;
+	if (drain.state == TD_STATE_EMPTY || drain.state == TD_STATE_DRAINED)
 		return TD_ACCESS_WORKS;
-	if (td_state_is_terminal(core->state))
+	if (td_state_is_terminal(drain.state))
 		return works_if(has_counts);
-	if (core->state == TD_STATE_ASKING)
+	if (drain.state == TD_STATE_ASKING)
 		return works_if(td_core_has_succeeded(core, TD_REQUEST_DRAIN) && !is_failing);
 	return works_if(!is_failing);
 }

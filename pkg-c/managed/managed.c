@@ -14,6 +14,7 @@
 #include "managed/idle_schedulers.h"
 #include "api/pod.h"
 #include "coordinator/facts.h"
+#include "coordinator/status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -127,13 +128,14 @@ static void update_destinations(struct td_managed *managed)
 
 static void probe_captures(struct td_managed *managed)
 {
+	const struct td_core_status drain = td_core_status(managed->core);
 	int64_t pause_ms = managed->step == ACQUIRING ? SECOND : PROBE_MS;
 
 	if (now(managed) - managed->probe_requested_ms < pause_ms &&
-	    managed->core->desired.peers_terminating == managed->peers_terminating)
+	    drain.desired->peers_terminating == managed->peers_terminating)
 		return;
 	managed->probe_requested_ms = now(managed);
-	managed->peers_terminating = managed->core->desired.peers_terminating;
+	managed->peers_terminating = drain.desired->peers_terminating;
 	managed->options.request_probe(TD_LOADS_MS, managed->options.userdata);
 }
 
@@ -184,7 +186,7 @@ void td_managed_observe(struct td_managed *managed, const struct td_strv *mainta
 		managed->target_load = load;
 		managed->progress_ms = managed->probed_ms;
 	}
-	if (managed->core->desired.pod_terminating && !peers->available)
+	if (td_core_status(managed->core).desired->pod_terminating && !peers->available)
 		recover_drained(managed, peers);
 	report_lease_holder(managed, peers);
 	update_destinations(managed);
@@ -224,6 +226,7 @@ static void begin_moves(struct td_managed *managed)
  * earlier drain has recorded as Stopping stays Stopping. */
 static void acquire_lease(struct td_managed *managed, const struct td_lease_view *lease)
 {
+	const struct td_core_status drain = td_core_status(managed->core);
 	struct td_drain_state state = lease->state;
 
 	td_drain_state_prune(&state, managed->options.nodes->at, managed->options.nodes->count);
@@ -233,8 +236,7 @@ static void acquire_lease(struct td_managed *managed, const struct td_lease_view
 		 * work. */
 		td_drain_state_mark_stopping(&state, state.target);
 	(void)td_drain_state_begin(&state, managed->capture,
-				   td_loop_wall_ms(managed->options.context->loop),
-				   &managed->core->counts);
+				   td_loop_wall_ms(managed->options.context->loop), &drain.counts);
 	td_lease_write(managed->lease, true, &state);
 }
 
@@ -244,14 +246,14 @@ static bool is_ready_to_move(const struct td_managed *managed)
 {
 	const struct td_core *core = managed->core;
 
-	return managed->probed_ms >= managed->entered_ms && core->peers.available &&
+	return managed->probed_ms >= managed->entered_ms && td_core_status(core).peers->available &&
 	       td_core_has_counts(core);
 }
 
 /* True if the local pod is terminating and has waited for the Lease for too long. */
 static bool has_queued_too_long(const struct td_managed *managed)
 {
-	return managed->core->desired.pod_terminating &&
+	return td_core_status(managed->core).desired->pod_terminating &&
 	       now(managed) - managed->entered_ms >= QUEUE_MS;
 }
 
@@ -261,7 +263,8 @@ static bool can_overtake_holder(const struct td_managed *managed, const struct t
 {
 	int64_t timeout_ms = lease->state.target[0] ? STUCK_HOLDER_MS : IDLE_HOLDER_MS;
 
-	if (!managed->core->desired.pod_terminating || managed->probed_ms < lease->changed_ms)
+	if (!td_core_status(managed->core).desired->pod_terminating ||
+	    managed->probed_ms < lease->changed_ms)
 		return false;
 	return now(managed) - managed->progress_ms >= timeout_ms;
 }
@@ -270,9 +273,9 @@ static bool can_overtake_holder(const struct td_managed *managed, const struct t
  * Its capture is TiCDC's coordinator, which is best drained last. */
 static bool yields_free_lease(const struct td_managed *managed)
 {
-	const struct td_core *core = managed->core;
+	const struct td_core_status drain = td_core_status(managed->core);
 
-	return core->status.is_coordinator && core->desired.peers_terminating &&
+	return drain.capture->is_coordinator && drain.desired->peers_terminating &&
 	       now(managed) - managed->free_ms < COORDINATOR_YIELD_MS;
 }
 
@@ -355,9 +358,11 @@ static void release_lease(struct td_managed *managed)
 /* Abandons the drain if the capture ID has changed, which means that TiCDC has restarted. */
 static void follow_capture_id(struct td_managed *managed)
 {
-	if (strcmp(managed->capture, managed->core->status.id) == 0)
+	const struct td_core_status drain = td_core_status(managed->core);
+
+	if (strcmp(managed->capture, drain.capture->id) == 0)
 		return;
-	(void)td_strlcpy_utf8(managed->capture, sizeof(managed->capture), managed->core->status.id);
+	(void)td_strlcpy_utf8(managed->capture, sizeof(managed->capture), drain.capture->id);
 	managed->liveness = TD_ALIVE;
 	if (managed->step != IDLE)
 		become_idle(managed);
@@ -366,7 +371,7 @@ static void follow_capture_id(struct td_managed *managed)
 static void tick(void *userdata)
 {
 	struct td_managed *managed = userdata;
-	const struct td_desired *desired = &managed->core->desired;
+	const struct td_desired *desired = td_core_status(managed->core).desired;
 	bool any_terminating = desired->peers_terminating > 0 || desired->pod_terminating;
 	bool is_requested = now(managed) - managed->requested_ms < ABANDONED_MS;
 
@@ -411,13 +416,14 @@ int td_managed_liveness(const struct td_managed *managed, const char *capture)
 
 int64_t td_managed_drain(struct td_managed *managed, const struct td_ticdc_endpoint *through)
 {
+	const struct td_core_status drain = td_core_status(managed->core);
 	bool is_drained = td_core_looks_empty(managed->core);
 
 	follow_capture_id(managed);
 	managed->endpoint = *through;
 	managed->requested_ms = now(managed);
 	if (managed->step != MOVING)
-		managed->remaining = total_work(&managed->core->counts);
+		managed->remaining = total_work(&drain.counts);
 	if (managed->step == IDLE && managed->liveness == TD_STOPPING && is_drained)
 		return 0;
 	if (managed->step == MOVING && is_drained && td_executor_is_done(managed->executor))

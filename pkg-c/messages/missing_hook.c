@@ -3,14 +3,17 @@
 
 #include "coordinator/facts.h"
 #include "coordinator/holdup.h"
+#include "coordinator/status.h"
 #include "messages/drain_phrases.h"
 
 /* True if TiCDC's early end is all that went wrong. Other results have a cause of their own. */
 static bool is_cut_short(const struct td_core *core)
 {
-	if (core->state == TD_STATE_UNRESPONSIVE)
+	const struct td_core_status drain = td_core_status(core);
+
+	if (drain.state == TD_STATE_UNRESPONSIVE)
 		return td_core_has_stopped_listening(core);
-	return core->state == TD_STATE_DIED || core->state == TD_STATE_GONE;
+	return drain.state == TD_STATE_DIED || drain.state == TD_STATE_GONE;
 }
 
 const struct td_advice *td_missing_hook_advice(enum td_hook_fault fault)

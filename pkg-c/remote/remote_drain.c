@@ -18,6 +18,7 @@
 #include "coordinator/core.h"
 #include "coordinator/facts.h"
 #include "coordinator/polling.h"
+#include "coordinator/status.h"
 #include "remote/help_policy.h"
 #include "remote/live_read.h"
 #include "drain/target.h"
@@ -422,7 +423,16 @@ static void stop_help(struct entry *entry, const char *why, int64_t pause_ms)
 
 static bool has_failed(const struct td_core *core)
 {
-	return core->state == TD_STATE_UNRESPONSIVE || core->state == TD_STATE_TIMED_OUT;
+	const struct td_core_status drain = td_core_status(core);
+
+	return drain.state == TD_STATE_UNRESPONSIVE || drain.state == TD_STATE_TIMED_OUT;
+}
+
+static bool has_result(const struct td_core *core)
+{
+	enum td_core_state state = td_core_status(core).state;
+
+	return state == TD_STATE_DRAINED || td_state_is_terminal(state);
 }
 
 /* True if the drain failed a while ago, and the failure has still not been written to the
@@ -433,7 +443,7 @@ static bool has_old_failure(const struct entry *entry)
 	const struct td_core *core = td_target_core(entry->help.target);
 
 	return has_failed(core) && !entry->help.is_failure_written &&
-	       now(entry) - core->entered_ms > UNWRITTEN_FAILURE_MS;
+	       td_core_time_in_state_ms(core, now(entry)) > UNWRITTEN_FAILURE_MS;
 }
 
 /* True if the pod still has the same DrainRequest as when its drain was taken over. */
@@ -455,7 +465,7 @@ static bool pin_process(struct entry *entry)
 {
 	struct help *help = &entry->help;
 	const struct td_core *core = td_target_core(help->target);
-	const char *capture = core->status.id;
+	const char *capture = td_core_status(core).capture->id;
 
 	/* A request that fails may mean that the pod has gone, and its IP is free. */
 	if (td_core_is_failing(core, TD_REQUEST_STATUS))
@@ -500,8 +510,7 @@ static void serve(struct entry *entry, const struct td_kube_object *pod)
 	td_termination_update(&entry->termination, pod, INT64_MAX, INT64_MAX,
 			      entry->remote->context->config, now(entry));
 	td_target_reconcile(target, &entry->termination, false);
-	if (entry->termination.is_terminating &&
-	    (core->state == TD_STATE_DRAINED || td_state_is_terminal(core->state)))
+	if (entry->termination.is_terminating && has_result(core))
 		finality = TD_PROVISIONAL;
 	td_target_sync_status(target, finality);
 	if (has_failed(core) && td_target_flush_state(target) == TD_FLUSH_DONE)

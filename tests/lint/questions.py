@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A question changes nothing: each function of the core that returns an answer takes a const core. So the order of
-conditions cannot decide what is sent. Other folders ask their questions by name, and do not read polls[]."""
+conditions cannot decide what is sent."""
 import pathlib
 import re
 import sys
@@ -19,9 +19,6 @@ def find_faults():
             if answers and WRITABLE_CORE.search(function["parameters"]):
                 yield (f"{path}: {function['name']}() returns an answer, so its core must be const. "
                        "If it also acts, move that into a function that returns void.")
-    for path in sorted(SOURCES.rglob("*.[ch]")):
-        if path.parent.name != "coordinator" and re.search(r"(->|\.)polls\b", path.read_text()):
-            yield f"{path.name}: use a question of coordinator/polling.h or facts.h instead of polls[]"
 
 
 if __name__ == "__main__":
