@@ -1,0 +1,90 @@
+/* The state that the driver's files share. */
+#ifndef TD_DRAIN_DRIVER_INTERNAL_H
+#define TD_DRAIN_DRIVER_INTERNAL_H
+
+#include "api/pod_endpoint.h"
+#include "coordinator/status.h"
+#include "drain/managed_mode.h"
+#include "drain/peer_probe.h"
+#include "drain/wave_probe.h"
+#include "health/drain_watch.h"
+#include "health/election_probe.h"
+#include "health/lag_record.h"
+#include "health/peer_watch.h"
+#include "health/sink_probe.h"
+#include "health/standstill.h"
+#include "health/stuck_probe.h"
+#include "moves/executor.h"
+#include "moves/wave_plan.h"
+
+struct td_driver {
+	const struct td_context *context;
+	struct td_core core;
+	struct td_timer *timer;
+	void (*changed)(void *userdata);
+	void *userdata;
+
+	/* The TiCDC call in flight for each kind of request, or NULL. */
+	struct td_ticdc_call *calls[TD_REQUEST_COUNT];
+	/* The request in flight that lists TiCDC's captures, or NULL. */
+	struct td_captures_probe *listing;
+	bool lists_via_peer;
+	/* Makes the single moves, or is NULL before the first TD_REQUEST_MOVE. Its requests go to
+	 * move_endpoint. */
+	struct td_executor *executor;
+	struct td_ticdc_endpoint move_endpoint;
+	struct td_managed_mode managed;
+	struct td_prober *prober;
+	struct td_election_probe *election;
+	struct td_kube_call *network_check;
+	struct td_kube_call *pod_list;
+	/* True if the last list of the pods could not check their watch. */
+	bool doubts_pods;
+	/* The round of the last TD_REQUEST_MOVE. */
+	unsigned round;
+	struct td_connections connections;
+	int64_t created_ms;
+
+	/* The captures that TiCDC listed most recently. */
+	struct td_nodes nodes;
+	/* The TiCDC processes that have completed their start. */
+	struct td_strv started;
+	/* Some requests are sent through another capture, which is chosen in round robin. These are
+	 * the current positions in `nodes` and in the pod cache. */
+	size_t node_cursor;
+	unsigned pod_cursor;
+	/* pick_peer() stores its result here: in peer_address for a capture from TiCDC's list, and
+	 * in peer_endpoint for a pod from the cache. */
+	char peer_address[TD_ADDRESS_MAX];
+	struct td_pod_endpoint peer_endpoint;
+	/* The changefeeds with maintainers and with tables on this capture, by its latest metrics.
+	 */
+	struct td_strv changefeeds[TD_WORK_COUNT];
+	struct td_wave_plan wave_plan;
+	struct td_wave_probe wave_probe;
+	struct td_drain_watch health;
+	struct td_lag_record lag_record;
+	/* The record's verdict. The driver's owner keeps it, because it outlasts the driver. */
+	struct td_lagging_list *lagging;
+	struct td_peer_watch peer_health;
+	struct td_standstill standstill;
+	/* This probe outlasts a drain, so the hook does not repeat the wait of a request. */
+	struct td_stuck_probe stuck;
+	/* NULL before the first TD_REQUEST_SINKS. */
+	struct td_sink_probe *sinks;
+};
+
+static inline const char *td_driver_capture_id(const struct td_driver *driver)
+{
+	return td_core_status(&driver->core).capture->id;
+}
+
+/* Returns the account that requests about tables are paid from, or NULL if they cost nothing. */
+static inline struct td_connections *td_driver_limited_connections(struct td_driver *driver)
+{
+	return td_connections_are_limited(driver->context, td_core_status(&driver->core).family)
+		       ? &driver->connections
+		       : NULL;
+}
+
+#endif

@@ -1,0 +1,107 @@
+/* Implements driver_moves.h. */
+#include "drain/driver_moves.h"
+
+#include "coordinator/single_moves.h"
+#include "drain/driver_responses.h"
+
+/* True if the request would begin a hand-off without enough connections. TiCDC's balancer
+ * undoes a slow or partial hand-off, so they must suffice for two rounds of requests at once. */
+static bool lacks_connections(struct td_driver *driver, const struct td_request *request)
+{
+	const struct td_core_status drain = td_core_status(&driver->core);
+	size_t round_cost = (size_t)drain.counts.dispatchers * TD_COST_FORWARDED +
+			    driver->changefeeds[TD_WORK_DISPATCHERS].count * TD_COST_LISTING;
+
+	/* The share of the connections is known only with the captures. */
+	if (request->round != 1 || drain.has_moved_tables || !driver->nodes.count)
+		return false;
+	return !td_connections_suffice(td_driver_limited_connections(driver), 2 * round_cost,
+				       td_loop_now_ms(driver->context->loop));
+}
+
+/* Creates the executor, unless it exists. It outlasts its passes, because their moves do. */
+static void ensure_executor(struct td_driver *driver, const struct td_request *request)
+{
+	/* All families of the new architecture move tables alike. */
+	bool is_classic = request->family == TD_FAMILY_CLASSIC;
+	const struct td_executor_options options = {
+		.context = driver->context,
+		.process = &driver->move_endpoint,
+		.capture = request->capture,
+		.family = is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
+		.connections = td_driver_limited_connections(driver),
+		.wave_plan = &driver->wave_plan,
+		.pass_settled = td_driver_on_pass_settled,
+		.userdata = driver};
+
+	if (driver->executor && td_executor_fits(driver->executor, options.capture, options.family))
+		return;
+	td_executor_free(driver->executor);
+	driver->executor = td_executor_new(&options);
+}
+
+void td_driver_begin_pass(struct td_driver *driver, const struct td_request *request,
+			  const struct td_ticdc_endpoint *through)
+{
+	const struct td_core *core = &driver->core;
+	const struct td_core_status drain = td_core_status(core);
+	struct td_capture_load load = {.counts = drain.counts};
+	struct td_strv waves = {0};
+	const struct td_response no_pass = {
+		.kind = TD_REQUEST_MOVE, .lacks_connections = lacks_connections(driver, request)};
+
+	if (no_pass.lacks_connections || !driver->changefeeds[TD_WORK_DISPATCHERS].count) {
+		td_driver_deliver(driver, &no_pass);
+		return;
+	}
+	for (int work = 0; work < TD_WORK_COUNT; work++) {
+		load.changefeeds[work] = (const char *const *)driver->changefeeds[work].at;
+		load.changefeed_counts[work] = driver->changefeeds[work].count;
+	}
+	if (td_core_wanted_moves(core) & TD_MOVES_WAVE) {
+		td_wave_plan_begin_pass(&driver->wave_plan, td_loop_now_ms(driver->context->loop),
+					&waves);
+		/* Limited connections run out before the waves reach their limit. */
+		if (!td_driver_limited_connections(driver))
+			td_wave_probe_run(&driver->wave_probe, through, drain.capture->id);
+		load.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)waves.at;
+		load.changefeed_counts[TD_WORK_DISPATCHERS] = waves.count;
+	}
+	ensure_executor(driver, request);
+	/* Each round of a hand-off moves each table once. */
+	if (request->round != driver->round)
+		td_executor_restrict(driver->executor, 0);
+	driver->round = request->round;
+	driver->move_endpoint = *through;
+	td_executor_observe(driver->executor, &load);
+	td_strv_done(&waves);
+	td_executor_begin_pass(driver->executor, td_core_wanted_moves(core),
+			       td_core_unaided_move_ms(core));
+	td_executor_set_destinations(driver->executor, driver->nodes.at, driver->nodes.count);
+}
+
+/* Keeps a wave off the pods that have begun to terminate since the last list of the captures. Pods
+ * that are deleted together do so moments apart. */
+static void update_wave_destinations(struct td_driver *driver)
+{
+	struct td_nodes *nodes = &driver->nodes;
+	const struct td_node *local =
+		td_node_find(nodes->at, nodes->count, td_driver_capture_id(driver));
+
+	for (struct td_node *node = nodes->at; node < nodes->at + nodes->count; node++) {
+		const struct td_kube_object *pod = td_pod_for_address(
+			driver->context->pods, node->address, local ? local->address : "");
+
+		node->terminating |= pod && td_pod_is_terminating(pod);
+	}
+	td_executor_set_destinations(driver->executor, nodes->at, nodes->count);
+}
+
+void td_driver_steer_moves(struct td_driver *driver)
+{
+	if (!driver->executor)
+		return;
+	td_executor_restrict(driver->executor, td_core_wanted_moves(&driver->core));
+	if (td_core_wanted_moves(&driver->core) & TD_MOVES_WAVE)
+		update_wave_destinations(driver);
+}

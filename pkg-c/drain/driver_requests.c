@@ -1,0 +1,205 @@
+/* Requests normally go to the TiCDC in the drained pod, which forwards them to TiCDC's coordinator.
+ * The core may ask to send a request through another capture instead. The driver then picks from
+ * TiCDC's list of captures, in round robin. If none of those is available, it tries another pod. */
+#include "drain/driver_requests.h"
+
+#include "coordinator/core.h"
+#include "drain/driver_moves.h"
+#include "drain/driver_responses.h"
+#include "drain/live_pods.h"
+
+#include <string.h>
+
+/* The timeout for the status request that is sent to each capture in TiCDC's list. */
+#define PEER_STATUS_MS 1000
+/* The timeout for the GET to the API server that tests whether this pod's network works. */
+#define NETWORK_MS 3000
+
+/* Returns the next listed capture that can take work, in round robin, or NULL. */
+static const struct td_node *next_available_node(struct td_driver *driver)
+{
+	for (size_t i = 0; i < driver->nodes.count; i++) {
+		const struct td_node *node =
+			&driver->nodes.at[++driver->node_cursor % driver->nodes.count];
+
+		if (node->liveness == TD_ALIVE &&
+		    strcmp(node->id, td_driver_capture_id(driver)) != 0)
+			return node;
+	}
+	return NULL;
+}
+
+/* True if the TiCDC in `pod` can be used to forward a request to the coordinator. The pod that is
+ * being drained is excluded. */
+static bool can_forward(const struct td_driver *driver, const struct td_kube_object *pod)
+{
+	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end &&
+	       strcmp(pod->uid, driver->context->pod_uid) != 0;
+}
+
+/* Chooses the TiCDC that is to forward a request to the coordinator: a capture from TiCDC's list,
+ * else the TiCDC of any other pod in the cache, else the drained pod's own TiCDC. */
+static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
+{
+	const struct td_ticdc_endpoint *local = &driver->context->process;
+	const struct td_node *node = next_available_node(driver);
+	const struct td_kube_object *pod;
+
+	if (node) {
+		(void)td_strlcpy_utf8(driver->peer_address, sizeof(driver->peer_address),
+				      node->address);
+		return (struct td_ticdc_endpoint){.name = driver->peer_address};
+	}
+	do {
+		pod = td_informer_at(driver->context->pods, driver->pod_cursor++);
+	} while (pod && !can_forward(driver, pod));
+	if (!pod) {
+		driver->pod_cursor = 0;
+		return *local;
+	}
+	return td_remote_endpoint(driver->context->config, pod, &driver->peer_endpoint);
+}
+
+void td_driver_cancel(struct td_driver *driver, enum td_request_kind kind)
+{
+	driver->calls[kind] = td_ticdc_cancel(driver->calls[kind]);
+	if (kind == TD_REQUEST_CAPTURES)
+		driver->listing = td_captures_probe_cancel(driver->listing);
+	if (kind == TD_REQUEST_PEERS)
+		driver->prober = td_prober_cancel(driver->prober);
+	if (kind == TD_REQUEST_WINNER)
+		driver->election = td_election_probe_cancel(driver->election);
+	if (kind == TD_REQUEST_NETWORK)
+		driver->network_check = td_kube_cancel(driver->network_check);
+	if (kind == TD_REQUEST_PODS)
+		driver->pod_list = td_kube_cancel(driver->pod_list);
+}
+
+static void list_captures(struct td_driver *driver, const struct td_ticdc_endpoint *through,
+			  bool via_peer, int64_t timeout_ms)
+{
+	struct td_captures_probe_options options = {.ticdc = driver->context->ticdc,
+						    .loop = driver->context->loop,
+						    .through = through,
+						    .except = td_driver_capture_id(driver),
+						    .timeout_ms = timeout_ms};
+
+	td_managed_mode_widen_probe(&driver->managed, &options);
+	driver->lists_via_peer = via_peer;
+	driver->listing = td_captures_probe_start(&options, td_driver_on_captures, driver);
+}
+
+static void probe_peers(struct td_driver *driver, const struct td_request *request)
+{
+	const struct td_prober_options options = {.context = driver->context,
+						  .capture = request->capture,
+						  .nodes = &driver->nodes,
+						  .started = &driver->started};
+
+	driver->prober = td_prober_start(&options, td_driver_on_probed, driver);
+}
+
+static void check_sinks(struct td_driver *driver)
+{
+	if (!driver->sinks)
+		driver->sinks =
+			td_sink_probe_new(driver->context, td_driver_on_sinks_checked, driver);
+	td_sink_probe_start(driver->sinks);
+}
+
+static void check_network(struct td_driver *driver)
+{
+	const struct td_kube_request get = {.verb = TD_KUBE_GET,
+					    .resource = &td_pods,
+					    .name = driver->context->pod_name,
+					    .timeout_ms = NETWORK_MS};
+
+	driver->network_check =
+		td_kube_start(driver->context->kube, &get, td_driver_on_network_checked, driver);
+}
+
+void td_driver_on_probe_requested(int64_t timeout_ms, void *userdata)
+{
+	struct td_driver *driver = userdata;
+	bool via_peer = td_core_status(&driver->core).via_peer;
+	struct td_ticdc_endpoint endpoint = via_peer ? pick_peer(driver) : driver->context->process;
+
+	if (!driver->listing)
+		list_captures(driver, &endpoint, via_peer, timeout_ms);
+}
+
+static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
+{
+	const struct td_response response = td_managed_mode_drain(&driver->managed, through);
+
+	td_core_handle_response(&driver->core, &response, td_loop_now_ms(driver->context->loop));
+}
+
+void td_driver_send_request(struct td_driver *driver, const struct td_request *request)
+{
+	struct td_ticdc_client *ticdc = driver->context->ticdc;
+	struct td_ticdc_endpoint endpoint =
+		request->via_peer ? pick_peer(driver) : driver->context->process;
+	struct td_ticdc_call **call = &driver->calls[request->kind];
+
+	td_driver_cancel(driver, request->kind);
+	switch (request->kind) {
+	case TD_REQUEST_STATUS:
+		*call = td_ticdc_get_status(ticdc, &driver->context->process, td_driver_on_response,
+					    driver);
+		break;
+	case TD_REQUEST_COUNTS:
+		*call = td_ticdc_get_load(ticdc, &driver->context->process, request->capture,
+					  td_driver_on_load, driver);
+		break;
+	case TD_REQUEST_SHARING:
+		*call = td_ticdc_get_data_sharing(ticdc, &driver->context->process,
+						  td_driver_on_response, driver);
+		break;
+	case TD_REQUEST_CAPTURES:
+		list_captures(driver, &endpoint, request->via_peer, PEER_STATUS_MS);
+		break;
+	case TD_REQUEST_FAMILY:
+		*call = td_ticdc_detect_family(ticdc, &endpoint, td_driver_on_response, driver);
+		break;
+	case TD_REQUEST_RESIGN:
+		*call = td_ticdc_post_resign(ticdc, &endpoint, td_driver_on_response, driver);
+		break;
+	case TD_REQUEST_DRAIN:
+		if (request->family == TD_FAMILY_MANAGED)
+			drain_managed(driver, &endpoint);
+		else
+			*call = td_ticdc_put_drain(ticdc, &endpoint, request->capture,
+						   td_driver_on_response, driver);
+		break;
+	case TD_REQUEST_MOVE:
+		td_driver_begin_pass(driver, request, &endpoint);
+		break;
+	case TD_REQUEST_PEERS:
+		probe_peers(driver, request);
+		break;
+	case TD_REQUEST_CHANGEFEEDS:
+		*call = td_ticdc_check_paused(ticdc, &endpoint, td_driver_on_pause_checked, driver);
+		break;
+	case TD_REQUEST_SINKS:
+		check_sinks(driver);
+		break;
+	case TD_REQUEST_CHECKPOINTS:
+		*call = td_ticdc_list_checkpoints(ticdc, &endpoint, td_driver_on_checkpoints,
+						  driver);
+		break;
+	case TD_REQUEST_WINNER:
+		driver->election = td_election_probe_start(driver->context,
+							   td_driver_on_election_probed, driver);
+		break;
+	case TD_REQUEST_NETWORK:
+		check_network(driver);
+		break;
+	case TD_REQUEST_PODS:
+		driver->pod_list =
+			td_live_pods_list(driver->context, td_driver_on_pods_listed, driver);
+		break;
+	case TD_REQUEST_COUNT:
+		break;
+	}
+}

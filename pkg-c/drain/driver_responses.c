@@ -1,0 +1,302 @@
+/* The core gets verdicts, and no lists: health/ judges the checkpoints, and peers.c the captures.
+ */
+#include "drain/driver_responses.h"
+
+#include "base/memory.h"
+#include "coordinator/core.h"
+#include "coordinator/guard.h"
+#include "coordinator/observations.h"
+#include "coordinator/pace.h"
+#include "coordinator/polling.h"
+#include "coordinator/stalls.h"
+#include "drain/full_stop.h"
+#include "drain/live_pods.h"
+#include "drain/peers.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct td_response response_of(enum td_request_kind kind, const struct td_error *err)
+{
+	return (struct td_response){
+		.kind = kind, .error = err->code == TD_OK ? NULL : err->text, .cause = err->cause};
+}
+
+void td_driver_deliver(struct td_driver *driver, const struct td_response *response)
+{
+	driver->calls[response->kind] = NULL;
+	/* An earlier container may have spent connections, but only before this driver began. */
+	if (td_core_finds_drain_begun(&driver->core, response))
+		td_connections_exhaust(&driver->connections, driver->created_ms);
+	td_core_handle_response(&driver->core, response, td_loop_now_ms(driver->context->loop));
+	if (td_core_has_begun_drain(&driver->core))
+		td_lag_record_begin_drain(&driver->lag_record);
+	td_timer_arm(driver->timer, 0);
+}
+
+void td_driver_on_response(const struct td_response *response, const struct td_error *err,
+			   void *userdata)
+{
+	struct td_driver *driver = userdata;
+	struct td_response adjusted = *response;
+
+	adjusted.no_leader = err->cause == TD_ERROR_CAUSE_NO_LEADER;
+	td_managed_mode_apply_liveness(&driver->managed, adjusted.status.id, &adjusted.status);
+	/* Ignore "unknown capture" if the drain request went through another pod. If the pod
+	 * selector is too broad, that pod may be in a different TiCDC cluster, which does not know
+	 * our capture. */
+	adjusted.unknown_capture =
+		adjusted.unknown_capture && !td_core_went_via_peer(&driver->core, TD_REQUEST_DRAIN);
+	if (adjusted.family == TD_FAMILY_MANAGED)
+		td_managed_mode_enable(&driver->managed);
+	td_driver_deliver(driver, &adjusted);
+}
+
+static void remember_changefeeds(struct td_driver *driver, const struct td_capture_load *load)
+{
+	for (int work = 0; work < TD_WORK_COUNT; work++) {
+		td_strv_done(&driver->changefeeds[work]);
+		td_strv_add(&driver->changefeeds[work], load->changefeeds[work],
+			    load->changefeed_counts[work]);
+	}
+	/* The plan may be that of an earlier process. */
+	if (!td_core_status(&driver->core).has_begun_wave)
+		td_wave_plan_done(&driver->wave_plan);
+	td_wave_plan_observe(&driver->wave_plan, driver->context->config, load);
+}
+
+static void assess_standstill(struct td_driver *driver, const struct td_capture_load *load)
+{
+	const struct td_core *core = &driver->core;
+	struct td_standstill *standstill = &driver->standstill;
+	struct td_loop *loop = driver->context->loop;
+	int64_t to_wall_ms = td_loop_wall_ms(loop) - td_loop_now_ms(loop);
+
+	if (td_core_standstill_ms(core) < TD_REPLICATING_MS)
+		standstill->since_wall_ms = 0;
+	else if (!standstill->since_wall_ms)
+		/* Convert the time only once. Rounding would otherwise change the message. */
+		standstill->since_wall_ms = td_core_work_left_ms(core) + to_wall_ms;
+	td_standstill_assess(standstill, load, &driver->health.listed,
+			     td_core_status(core).desired->since_ms + to_wall_ms);
+}
+
+/* Adds what health/ makes of a read of the metrics to the response. */
+static void judge_load(struct td_driver *driver, const struct td_capture_load *load,
+		       struct td_response *response)
+{
+	const struct td_context *context = driver->context;
+	int64_t now_ms = td_loop_now_ms(context->loop);
+	int64_t wall_ms = td_loop_wall_ms(context->loop);
+
+	td_stuck_probe_observe(&driver->stuck, context->ticdc, &context->process, load, now_ms);
+	response->changefeed = td_stuck_probe_result(&driver->stuck);
+
+	td_drain_watch_expire(&driver->health, load->status.id,
+			      td_core_status(&driver->core).desired->since_ms, now_ms);
+	td_drain_watch_add_load(&driver->health, load, now_ms, wall_ms);
+	td_drain_watch_judge(&driver->health, &response->health);
+	if (!load->is_classic)
+		td_lag_record_add_load(&driver->lag_record, load, wall_ms);
+
+	assess_standstill(driver, load);
+	if (driver->standstill.is_all_stalled)
+		response->stalled_changefeeds = driver->standstill.left.text;
+}
+
+/* Updates the list for the report of a terminating pod. Without any metrics, only the family shows
+ * that the capture is of the new architecture. */
+static void judge_lags(struct td_driver *driver)
+{
+	const struct td_core *core = &driver->core;
+	const struct td_core_status drain = td_core_status(core);
+	bool metrics_fail = drain.family != TD_FAMILY_UNKNOWN && td_core_lacks_metrics(core);
+
+	if (drain.desired->pod_terminating && td_core_can_lose_rows(core))
+		td_lag_record_judge(&driver->lag_record, &driver->health, metrics_fail,
+				    driver->lagging);
+}
+
+void td_driver_on_load(const struct td_capture_load *load, const struct td_error *err,
+		       void *userdata)
+{
+	struct td_driver *driver = userdata;
+	struct td_response response = response_of(TD_REQUEST_COUNTS, err);
+
+	response.refused = err->sys_errno == ECONNREFUSED;
+	if (!response.error) {
+		response.status = load->status;
+		response.counts = load->counts;
+		td_managed_mode_apply_liveness(&driver->managed, load->status.id, &response.status);
+		remember_changefeeds(driver, load);
+		response.has_wave_tables = td_wave_plan_has_tables(&driver->wave_plan);
+		judge_load(driver, load, &response);
+	}
+	td_driver_deliver(driver, &response);
+	judge_lags(driver);
+}
+
+void td_driver_on_checkpoints(const struct td_changefeed *changefeeds, size_t count,
+			      const struct td_error *err, void *userdata)
+{
+	struct td_driver *driver = userdata;
+	const struct td_core *core = &driver->core;
+	const struct td_core_status drain = td_core_status(core);
+	int64_t now_ms = td_loop_now_ms(driver->context->loop);
+	int64_t wall_ms = td_loop_wall_ms(driver->context->loop);
+	struct td_response response = response_of(TD_REQUEST_CHECKPOINTS, err);
+
+	td_drain_watch_expire(&driver->health, drain.capture->id, drain.desired->since_ms, now_ms);
+	if (td_drain_watch_add_list(&driver->health, changefeeds, count, err, now_ms, wall_ms))
+		response.error = NULL;
+	td_drain_watch_judge(&driver->health, &response.health);
+	if (err->code == TD_OK && td_core_can_lose_rows(core))
+		td_lag_record_add_list(&driver->lag_record, changefeeds, count, wall_ms);
+	td_driver_deliver(driver, &response);
+	judge_lags(driver);
+	if (driver->sinks)
+		td_sink_probe_add_list(driver->sinks,
+				       err->code == TD_OK ? &driver->health.listed : NULL);
+}
+
+static void read_peer_health(struct td_driver *driver)
+{
+	for (size_t i = 0; i < driver->nodes.count; i++) {
+		const struct td_node *node = &driver->nodes.at[i];
+		bool may_stop_first = node->terminating || node->reported == TD_DRAINING;
+
+		if (may_stop_first && strcmp(node->id, td_driver_capture_id(driver)) != 0)
+			td_peer_watch_read(&driver->peer_health, node->id, node->address);
+	}
+}
+
+/* Fills in what is known of a capture that did not respond, or of the local capture, which is not
+ * probed. Its version never changes, and a draining or stopping capture never becomes alive again.
+ */
+static void recall_status(const struct td_driver *driver, struct td_probed_capture *probed)
+{
+	const struct td_capture_status *local = td_core_status(&driver->core).capture;
+	const struct td_node *before =
+		td_node_find(driver->nodes.at, driver->nodes.count, probed->capture.id);
+
+	if (probed->reachability != TD_PROBED_SILENT)
+		return;
+	if (strcmp(probed->capture.id, local->id) == 0)
+		memcpy(probed->status.version, local->version, sizeof(local->version));
+	else if (before)
+		memcpy(probed->status.version, before->version, sizeof(before->version));
+	/* If the sidecar moves the work itself, TiCDC's state does not reflect the drain. */
+	if (before && !td_managed_mode_is_on(&driver->managed))
+		probed->status.liveness = (int)before->reported;
+}
+
+void td_driver_on_captures(struct td_probed_capture *probed, size_t count,
+			   const struct td_strv *maintained, const struct td_error *err,
+			   void *userdata)
+{
+	struct td_driver *driver = userdata;
+	struct td_response response = response_of(TD_REQUEST_CAPTURES, err);
+	struct td_peers *peers = &response.peers;
+	struct td_nodes nodes = {.at = td_alloc(count * sizeof(*nodes.at))};
+
+	driver->listing = NULL;
+	response.is_unreachable = response.error && !err->http_status;
+	td_peer_watch_expire(&driver->peer_health);
+	for (size_t i = 0; i < count; i++) {
+		recall_status(driver, &probed[i]);
+		td_peer_watch_report(&driver->peer_health, &driver->health, &probed[i]);
+		td_managed_mode_apply_liveness(&driver->managed, probed[i].capture.id,
+					       &probed[i].status);
+	}
+	if (td_peers_summarize(driver->context, td_driver_capture_id(driver), probed, count, err,
+			       driver->doubts_pods, &nodes, peers))
+		response.error = NULL;
+	if (!response.error && !peers->registered && driver->lists_via_peer) {
+		response.error = "another pod's TiCDC does not list this pod's capture";
+		response.cause = TD_ERROR_CAUSE_NOT_LISTED;
+	}
+	if (!response.error && count) {
+		free(driver->nodes.at);
+		driver->nodes = nodes;
+		if (td_driver_limited_connections(driver))
+			driver->connections.share = td_connections_share(driver->context);
+		td_peers_note_started(driver->context, probed, count, &driver->started);
+		(void)td_strlcpy_utf8(peers->new_pod, sizeof(peers->new_pod),
+				      td_peers_find_new_pod(driver->context, &driver->started));
+		td_managed_mode_observe(&driver->managed, maintained, peers);
+	} else {
+		free(nodes.at);
+	}
+	td_driver_deliver(driver, &response);
+	if (td_core_needs_peer_health(&driver->core))
+		read_peer_health(driver);
+}
+
+void td_driver_on_pause_checked(bool all_paused, const struct td_error *err, void *userdata)
+{
+	struct td_response response = response_of(TD_REQUEST_CHANGEFEEDS, err);
+
+	response.all_paused = all_paused;
+	td_driver_deliver(userdata, &response);
+}
+
+void td_driver_on_sinks_checked(const char *changefeed, void *userdata)
+{
+	td_driver_deliver(userdata, &(struct td_response){.kind = TD_REQUEST_SINKS,
+							  .changefeed = changefeed});
+}
+
+void td_driver_on_pass_settled(const struct td_response *response, void *userdata)
+{
+	struct td_driver *driver = userdata;
+	struct td_response adjusted = *response;
+
+	adjusted.has_wave_tables = td_wave_plan_has_tables(&driver->wave_plan);
+	td_driver_deliver(driver, &adjusted);
+}
+
+void td_driver_on_probed(const struct td_peer_probe *probe, void *userdata)
+{
+	struct td_driver *driver = userdata;
+
+	driver->prober = NULL;
+	td_driver_deliver(driver, &(struct td_response){.kind = TD_REQUEST_PEERS, .probe = *probe});
+}
+
+void td_driver_on_election_probed(const char *winner, void *userdata)
+{
+	struct td_driver *driver = userdata;
+
+	driver->election = NULL;
+	td_driver_deliver(driver,
+			  &(struct td_response){.kind = TD_REQUEST_WINNER, .winner = winner});
+}
+
+void td_driver_on_network_checked(json_t *object, const struct td_error *err, void *userdata)
+{
+	struct td_driver *driver = userdata;
+
+	(void)object;
+	driver->network_check = NULL;
+	td_driver_deliver(
+		driver, &(struct td_response){.kind = TD_REQUEST_NETWORK,
+					      .connected = err->code == TD_OK || err->http_status});
+}
+
+void td_driver_on_pods_listed(json_t *list, const struct td_error *err, void *userdata)
+{
+	struct td_driver *driver = userdata;
+	enum td_pod_cache cache = td_live_pods_compare(driver->context->pods, list);
+	const struct td_response response = {
+		.kind = TD_REQUEST_PODS,
+		.is_watch_behind = cache == TD_POD_CACHE_BEHIND,
+		.all_terminating = td_full_stop_is_confirmed(driver->context, list)};
+
+	(void)err;
+	driver->pod_list = NULL;
+	driver->doubts_pods = cache == TD_POD_CACHE_UNCHECKED;
+	if (response.is_watch_behind)
+		td_informer_relist(driver->context->pods);
+	td_driver_deliver(driver, &response);
+}

@@ -1,0 +1,40 @@
+/* Judges the responses to the driver's requests, and passes them to the core. Each td_driver_on_
+ * function is the callback of a request, whose userdata is the driver. */
+#ifndef TD_DRAIN_DRIVER_RESPONSES_H
+#define TD_DRAIN_DRIVER_RESPONSES_H
+
+#include "drain/driver_internal.h"
+
+/* Ends a request, passes its response to the core, and has the core run. */
+void td_driver_deliver(struct td_driver *driver, const struct td_response *response);
+
+void td_driver_on_response(const struct td_response *response, const struct td_error *err,
+			   void *userdata);
+
+void td_driver_on_load(const struct td_capture_load *load, const struct td_error *err,
+		       void *userdata);
+
+void td_driver_on_checkpoints(const struct td_changefeed *changefeeds, size_t count,
+			      const struct td_error *err, void *userdata);
+
+void td_driver_on_captures(struct td_probed_capture *probed, size_t count,
+			   const struct td_strv *maintained, const struct td_error *err,
+			   void *userdata);
+
+void td_driver_on_pause_checked(bool all_paused, const struct td_error *err, void *userdata);
+
+void td_driver_on_sinks_checked(const char *changefeed, void *userdata);
+
+void td_driver_on_pass_settled(const struct td_response *response, void *userdata);
+
+void td_driver_on_probed(const struct td_peer_probe *probe, void *userdata);
+
+void td_driver_on_election_probed(const char *winner, void *userdata);
+
+/* Handles the result of the network check. Any HTTP response from the API server, even an error,
+ * shows that the network works. */
+void td_driver_on_network_checked(json_t *object, const struct td_error *err, void *userdata);
+
+void td_driver_on_pods_listed(json_t *list, const struct td_error *err, void *userdata);
+
+#endif
