@@ -48,6 +48,7 @@ class Examples(unittest.TestCase):
         commands = "".join(re.findall(r"(?s)```sh\n(.*?)```", read("README.md")))
         self.assertIn("examples/recommended.yaml", commands)
         self.assertNotRegex(commands, r"&&|\||\$\(|jsonpath|go-template|\b(grep|sed)\b")
+        self.assertNotIn("#", commands, "an interactive zsh takes a comment for a command")
 
     def test_a_released_example_starts_no_rollout_and_says_so(self):
         for name in RELEASED:

@@ -36,6 +36,7 @@ class Reader(World):
             path = f"{CACHE}/helm-3/bin:{path}"
         address, _ = registry.publish("readme", PATH=path)
         self.environment = {**registry.ENVIRONMENT, "PATH": path, "REGISTRY": address, "NS": self.namespace}
+        self.paste('rm -f "$VALUES"')  # an earlier scenario's copy would make cp ask
         assert self.paste("helm version --short").startswith(f"v{helm}.")
 
     def start(self, block, **variables):

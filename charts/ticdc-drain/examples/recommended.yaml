@@ -1,4 +1,4 @@
-# Our recommendations. Add your own values to this file, and give it to each `helm upgrade` with -f.
+# Our recommendations. Add your own values to a copy of this file, and give that to each `helm upgrade` with -f.
 
 # The labels of one cluster's TiCDC pods. TiDB Operator's pods have this label.
 podSelector: app.kubernetes.io/component=ticdc

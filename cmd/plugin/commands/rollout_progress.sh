@@ -58,7 +58,8 @@ observe_rollout() {
   fi
   if [ "$template_mode" != "$1" ]; then
     die "This command has stopped: the SidecarTemplate's rollout mode did not stay $1," \
-      "and is now $template_mode.${BREAK}To see which tool has set the mode:" \
+      "and is now $template_mode. The command off changes that mode, and so can" \
+      "Helm.${BREAK}To see which tool has set the mode:" \
       "$kubectl get sidecartemplate $release -o yaml --show-managed-fields${BREAK}If another" \
       "user or tool has changed the mode, ask why before you retry.${BREAK}If nothing has" \
       "changed the mode, the system chart is too old to store $1. Upgrade that chart:" \
