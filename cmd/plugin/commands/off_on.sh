@@ -40,11 +40,11 @@ run_off() {
   end_switch
   say "The next Helm command or sync from Git can undo this. To prevent that:" \
     "$(how_to_store_limit 0)"
-  say "If you keep a values file, write those values into it too."
   limit=$(former_limit)
   if [ -n "$limit" ]; then
     say "That also erases your former limit. To restore it later: $(how_to_store_limit "$limit")"
   fi
+  say "If you keep a values file, write the stored values into it too."
   say "To switch the drains on again: $plugin on"
 }
 

@@ -209,7 +209,8 @@ say_removed() {
   elif [ -n "$release_owner" ]; then
     uninstall="remove the chart ticdc-drain from $release_owner"
   fi
-  say "No pod has the sidecar of this release now. To finish the removal:${BREAK}1." \
+  say "No pod has the sidecar of this release now. First resume any changefeed that you have" \
+    "paused for this. To finish the removal:${BREAK}1." \
     "Uninstall the release: $uninstall${BREAK}2. Delete what it leaves behind:" \
     "$kubectl delete serviceaccount,role,rolebinding,secret" \
     "-l app.kubernetes.io/name=$chart_name,app.kubernetes.io/instance=$helm_release"
