@@ -61,6 +61,14 @@ const struct life scripts_rollouts[] = {
 			   {FAULT_TICDC_RESIGNS, MOMENT_DRAINED, FOR(1), .delay_ms = SECONDS(10)}},
 	},
 	{
+		.name = "a rollout that repeats a drain after an election raises no Warning",
+		.shows = "request: was deleted while its pod was drained",
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_NEW_TEXT, MOMENT_ALL_PODS_NEW, FOR(1), AT_ONCE},
+			   {FAULT_TICDC_RESIGNS, MOMENT_DRAIN_BEGUN, FOR(1), AT_ONCE, .moments_to_skip = 3}},
+	},
+	{
 		.name = "an election voids a proof that its sidecar reports late",
 		.shows = "ticdc: an election came between a drain and its eviction",
 		.traits = {.arch = CLASSIC, .first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
