@@ -3,6 +3,7 @@
 
 #include "api/clients.h"
 #include "base/memory.h"
+#include "health/checkpoints.h"
 #include "incident/console.h"
 #include "messages/advice.h"
 
@@ -16,7 +17,6 @@ _Static_assert(LATE_MS > TD_PAUSE_CLAIM_MS, "a takeover can wait for a daemon's 
 #define CACHES_MS 15000
 /* A read is retried for this long, which outlasts the election after a coordinator's crash. */
 #define RETRY_MS 25000
-#define LAGGING_MS 10000
 
 /* ---- time ---- */
 
@@ -192,7 +192,7 @@ bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms)
 
 	(void)td_changefeed_parse_state(changefeed->state, &state);
 	return state == TD_CHANGEFEED_RUNNING &&
-	       wall_ms - changefeed->checkpoint_wall_ms > LAGGING_MS;
+	       wall_ms - changefeed->checkpoint_wall_ms > TD_REPLICATING_MS;
 }
 
 static void on_census(void *userdata)

@@ -1,4 +1,4 @@
-/* One run of a command: its clients, its time limit, and its reads.
+/* An invocation is a command's run, with its clients, its time limit, and its reads.
  *
  * A command has nothing else to do while it waits, so these functions run the event loop until
  * they have their result. A read from TiCDC is retried through each pod in turn. If that does not

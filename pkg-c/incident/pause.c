@@ -1,4 +1,4 @@
-/* The pause protects rows, so it is requested before anything that needs the API server, and waits
+/* The pause protects rows, so it is requested before any write to the API server, and waits
  * for no other command. Then the daemons and the earlier commands are kept from resuming. They may
  * just have done so, which is why all changefeeds are read and stopped a second time. */
 #include "incident/pause.h"
@@ -191,7 +191,7 @@ static void warn_of_replay(const struct td_job *job, const struct td_notes *note
 		       job->pause.changefeed);
 }
 
-/* The notes end any resume that still waits. Without them, a later resume only waits longer. */
+/* The notes end any resume that still waits. They also tell a later resume how long to wait. */
 static void note_pauses(const struct td_jobs *jobs)
 {
 	struct td_pause_record automatic = td_reports_read_open_pauses(jobs->run);
