@@ -29,8 +29,9 @@ static void lock_changefeed(struct td_invocation *run, const char *changefeed)
 	}
 }
 
-void td_jobs_lock(const struct td_jobs *jobs)
+void td_jobs_lock(struct td_jobs *jobs)
 {
+	td_notes_load(&jobs->notes_before_lock, jobs->run);
 	td_jobs_foreach (jobs, job)
 		lock_changefeed(jobs->run, job->pause.changefeed);
 }
@@ -48,6 +49,7 @@ void td_jobs_done(struct td_jobs *jobs)
 	for (size_t i = 0; i < jobs->count; i++)
 		td_ticdc_cancel(jobs->at[i].call);
 	free(jobs->at);
+	td_notes_done(&jobs->notes_before_lock);
 }
 
 struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job)

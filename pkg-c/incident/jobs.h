@@ -32,6 +32,9 @@ struct td_jobs {
 	const struct td_strv *names;
 	/* True if any job has sent a request. */
 	bool has_sent;
+	/* The notes from before the wait for the lock. A pause that they lack overrules a resume.
+	 */
+	struct td_notes notes_before_lock;
 };
 
 /* Makes a job for each name. */
@@ -39,7 +42,7 @@ void td_jobs_init(struct td_jobs *jobs, struct td_invocation *run, const struct 
 void td_jobs_done(struct td_jobs *jobs);
 
 /* Waits for earlier commands that resume any of the changefeeds. */
-void td_jobs_lock(const struct td_jobs *jobs);
+void td_jobs_lock(struct td_jobs *jobs);
 
 /* Returns the first unfinished job after `job`, or the first of all for NULL. */
 struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job);

@@ -159,7 +159,8 @@ void td_jobs_resume(struct td_jobs *jobs, struct td_notes *notes)
 
 	td_jobs_foreach (jobs, job) {
 		job->pause.state = TD_PAUSE_PAUSED;
-		job->pause_command_wall_ms = last_pause_command_wall_ms(notes, job);
+		job->pause_command_wall_ms =
+			last_pause_command_wall_ms(&jobs->notes_before_lock, job);
 	}
 	while (td_jobs_next(jobs, NULL) && play_round(jobs, notes)) {
 		/* The caller reports a failure, unless the notes were not needed in the end. */

@@ -236,15 +236,21 @@ def scenario_commands_go_on_after_ctrl_c():
 
 
 def scenario_commands_pause_overrules_a_waiting_resume():
-    """The pause has missed twice, so the resume waits for the maintainer. A later pause ends both."""
+    """The pause has missed twice, so a resume waits for the maintainer, and a second resume waits for the first.
+
+    A later pause ends both resumes.
+    """
     with cluster_of("N1", **SMALL) as cluster:
         commands = Commands(cluster)
         cluster.fault("pause_meets_resignation", changefeeds=[FIRST], count=2)
         commands.refuses("pause", FIRST, says="still has its maintainer")
         abandoned = commands.start("resume", FIRST)
         read_until(abandoned, "still closing")
+        queued = commands.start("resume", FIRST)
+        read_until(queued, "waiting for an earlier command")
         commands.run("pause", FIRST)
         expect(abandoned, "a user has paused it again", 1)
+        expect(queued, "a user has paused it again", 1)
         backdate_notes(cluster, 150000)
         commands.run("pause", FIRST, says="paused until you resume it")
         assert requests(cluster) == ["pause"] * 3, requests(cluster)
