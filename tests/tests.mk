@@ -65,6 +65,11 @@ unit-programs: $(UNIT)
 # Use all cores, unless you pass -j to make.
 ALL_CORES = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
+.PHONY: golden golden-update
+golden: ## the core's unit tests, which have replaced this target's recorded traces
+	@$(MAKE) --no-print-directory unit TEST=coordinator_
+golden-update: golden ## the same, because no trace is left to update
+
 .PHONY: unit-arm64
 unit-arm64: ## the unit tests for arm64, cross-compiled, under qemu: make unit-arm64 [TEST=word]
 	@$(NEED) $(filter-out lib%,$(PACKAGES)) gcc-aarch64-linux-gnu qemu-user mmdebstrap
