@@ -36,6 +36,7 @@ name_missing_content() { # PACKAGE
   libc6-dev) [ "$(uname)" = Linux ] || echo "Linux" ;;
   libclang-rt-dev | ca-certificates) ;; # they come with clang and curl
   libarchive-tools) has_program bsdtar || echo bsdtar ;;
+  gawk | original-awk) ;; # their names differ elsewhere, and the tests use the awks that they find
   python3) has_python || echo "Python 3.11 or later, as /usr/bin/python3" ;;
   containernetworking-plugins) [ -x /usr/lib/cni/bridge ] || echo "the CNI plugins, in /usr/lib/cni" ;;
   iproute2) has_program ip || echo iproute2 ;;
