@@ -1,4 +1,4 @@
-/* manifests/crd.yaml, docs/reference/states.md and the code say the same: what is written fits the schema, fills it and is explained, and schema
+/* The CRD, docs/reference/states.md and the code say the same: what is written fits the schema, fills it and is explained, and schema
  * and code refuse the same specs. */
 #include "api/drainrequest.h"
 #include "controller/objects/sidecartemplate.h"
@@ -295,7 +295,7 @@ static json_t *load_yaml(const char *path)
 static int load(void **state)
 {
 	(void)state;
-	crd = load_yaml("manifests/crd.yaml");
+	crd = load_yaml("charts/ticdc-drain/crds/drainrequests.yaml");
 	templates = load_yaml("charts/ticdc-drain/cluster/crd.yaml");
 	return crd && templates ? 0 : -1;
 }
