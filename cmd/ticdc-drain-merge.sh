@@ -1,7 +1,4 @@
 # Generated from cmd/plugin by make assemble. DO NOT EDIT.
-# kubectl-ticdc_drain sets or uses many of the variables of this file.
-# shellcheck shell=sh disable=SC2034,SC2154
-#
 # This file serves older installations, and gets fixes only.
 #
 # kubectl-ticdc_drain sources it where no controller does the rollout: for releases before 0.3, for
@@ -11,6 +8,9 @@
 # It reads the cluster only through the functions of lib/kubectl.sh in kubectl-ticdc_drain.
 #
 # Sets no shared variable.
+#
+# kubectl-ticdc_drain sets or uses many of the variables of this file.
+# shellcheck shell=sh disable=SC2034,SC2154
 
 # ---- merge/queries.sh ----
 #

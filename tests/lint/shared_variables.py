@@ -19,6 +19,14 @@ HEADER = re.compile(r"^# Sets (no shared variable|these shared variables:[^.]*)\
 FAMILIES = {"phrases.sh": "PHRASE_", "pods.sh": "pod_", "drains.sh": "drain_", "release.sh": "template_"}
 
 
+def statements_of(script):
+    return json.loads(subprocess.check_output(["shfmt", "-p", "--to-json"], input=script))["Stmts"]
+
+
+# shfmt prints an operator as an internal number, so these examples ask for it.
+ASSIGNING_OPERATORS = [word["Parts"][0]["Exp"]["Op"] for word in statements_of(b"${a=b} ${a:=b}")[0]["Cmd"]["Args"]]
+
+
 class Function:
     """What a function, or another statement at the top of a file, does with variables. It reads shfmt's syntax tree."""
 
@@ -84,17 +92,20 @@ def read_by(node):
 def set_by(node):
     if node.get("Type") == "WordIter":
         return {node["Name"]["Value"]}
+    if node.get("Type") == "ParamExp" and node.get("Exp", {}).get("Op") in ASSIGNING_OPERATORS:
+        return {node["Param"]["Value"]}
     if node.get("Type") != "CallExpr":
         return set()
     if not node.get("Args"):
         return {assignment["Name"]["Value"] for assignment in node["Assigns"]}
     command, *arguments = map(literal, node["Args"])
+    if command == "export":
+        return variables(argument.partition("=")[0] for argument in arguments if "=" in argument)
     return variables(arguments) if command in ("read", "read_row") else set()
 
 
 def parse(path):
-    tree = json.loads(subprocess.check_output(["shfmt", "-p", "--to-json"], input=path.read_bytes()))
-    return [Function(path, statement) for statement in tree["Stmts"]]
+    return [Function(path, statement) for statement in statements_of(path.read_bytes())]
 
 
 def called_by(caller, functions):
@@ -144,6 +155,8 @@ def main():
         else:
             print(f"{path}: its header must say:\n{header(path, names)}")
             has_failed = True
+    if has_failed:
+        print("To correct the existing headers, run: python3 tests/lint/shared_variables.py --write && make assemble")
     return has_failed
 
 

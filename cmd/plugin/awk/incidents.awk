@@ -6,6 +6,8 @@
 #   line|KEY|LINE       the text, in the order of its keys. The LINE "ADVICE" stands for the advice
 #   selector|SELECTOR   for each selector of the reports that have counted
 #
+# Ages count up to $now, in Unix seconds, and each suggested command begins with $plugin.
+#
 # An incident is a series of stops with lagging changefeeds. Within it, a repair needs the oldest
 # checkpoint of a changefeed, because the checkpoint in TiCDC can jump past unwritten rows.
 # A TSO has more digits than a number in awk, so it stays text.

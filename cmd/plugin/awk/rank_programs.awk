@@ -1,6 +1,6 @@
 # This awk program reads the rows of PROGRAM_QUERY. It prints RANK|POD|CLUSTER|STATE for each
 # sidecar and controller that $release allows. The lowest RANK is the best, CLUSTER is a number,
-# and STATE is running or down.
+# and STATE is running or down. The pod $preferred ranks before all others.
 
 BEGIN { FS = "|" }
 
