@@ -82,7 +82,7 @@ class ApiServer:
     def run(self, program, *args, stdin=None):
         """What kubectl or helm prints. Fails as they do."""
         done = subprocess.run([f"{self.clients}/{program}", "--kubeconfig", f"{self.folder}/admin.kubeconfig", *(str(arg) for arg in args)], input=stdin,
-                              capture_output=True, text=True, check=False)
+                              env={**os.environ, "KUBECACHEDIR": f"{self.folder}/kube-cache"}, capture_output=True, text=True, check=False)
         if done.returncode:
             raise RuntimeError(f"{self.name}: {program} {' '.join(str(arg) for arg in args)}: {done.stderr}")
         return done.stdout
