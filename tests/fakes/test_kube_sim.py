@@ -15,9 +15,11 @@ import tempfile
 import threading
 import time
 import unittest
+import unittest.mock
 from pathlib import Path
 
 from kube_sim.sim import Sim
+from kube_sim.watch import Watch
 
 DEADLINE = 60
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/{ns}/leases"
@@ -424,6 +426,22 @@ class WatchTest(KubeSimTest):
         self.assertEqual(cut("expired-event").next()["object"]["code"], 410)
         with self.assertRaises(ConnectionResetError):
             cut("reset").next()
+
+    def test_slow_watch_hides_changes_after_its_end(self):
+        is_waiting, may_continue, next_changes = threading.Event(), threading.Event(), Watch._next
+
+        def next_changes_late(served, *arguments):
+            if served.namespace == self.ns:
+                is_waiting.set()
+                may_continue.wait(DEADLINE)
+            return next_changes(served, *arguments)
+
+        with unittest.mock.patch.object(Watch, "_next", next_changes_late), self.kube.watch(self.path(LEASES)) as watch:
+            self.assertTrue(is_waiting.wait(DEADLINE))
+            self.kube.sim("POST", "drop-watches", {"resource": "leases", "how": "close"})
+            self.lease("later")
+            may_continue.set()
+            self.assertIsNone(watch.next())
 
     def test_watch_of_a_client_that_left_is_forgotten(self):
         with self.kube.watch(self.path(LEASES)):

@@ -108,6 +108,8 @@ class Watch:
             if not changes and not self.cut:
                 self.store.clock.wait(self.store.changed, min(until, self.store.clock.monotonic() + POLL_SECONDS))
                 changes = self.store.changes_after(self.resource, cursor)
+            if self.cut:  # this thread may have woken late, and the changes may be newer than the cut
+                return [], cursor, False
             if cursor < self.store.lost_below:
                 return [], cursor, True
             return changes, max(cursor, self.store.version), False
