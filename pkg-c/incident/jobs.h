@@ -32,8 +32,7 @@ struct td_jobs {
 	const struct td_strv *names;
 	/* True if any job has sent a request. */
 	bool has_sent;
-	/* The notes from before the wait for the lock. A pause that they lack overrules a resume.
-	 */
+	/* A pause that these notes lack is newer than the command, and overrules its resume. */
 	struct td_notes notes_before_lock;
 };
 
@@ -41,7 +40,7 @@ struct td_jobs {
 void td_jobs_init(struct td_jobs *jobs, struct td_invocation *run, const struct td_strv *names);
 void td_jobs_done(struct td_jobs *jobs);
 
-/* Waits for earlier commands that resume any of the changefeeds. */
+/* Reads notes_before_lock, and waits for earlier commands that resume any of the changefeeds. */
 void td_jobs_lock(struct td_jobs *jobs);
 
 /* Returns the first unfinished job after `job`, or the first of all for NULL. */
