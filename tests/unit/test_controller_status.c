@@ -291,6 +291,18 @@ static void the_state_stays_draining_while_no_request_records_the_drain(void **s
 	stop(&test);
 }
 
+/* A stale watch still shows the request that the controller has deleted, and an upgrade starts the checks again. */
+static void the_checks_do_not_hide_a_drain_from_the_next_controller(void **state)
+{
+	struct td_pod_snapshot pod = {.drain_asked = true, .process = TD_PROCESS_DRAINED, .drain.phase = TD_DRAIN_DONE};
+	const struct td_plan plan = {.situation = TD_SITUATION_CHECKING, .pod = &pod};
+
+	(void)state;
+	assert_string_equal(td_plan_reason(&plan), "Draining");
+	pod.drain_asked = false;
+	assert_string_equal(td_plan_reason(&plan), "Checking");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -303,6 +315,7 @@ int main(void)
 		cmocka_unit_test(a_pruned_injection_time_is_stored_once_the_crd_has_it),
 		cmocka_unit_test(drains_that_are_off_change_only_the_message),
 		cmocka_unit_test(the_state_stays_draining_while_no_request_records_the_drain),
+		cmocka_unit_test(the_checks_do_not_hide_a_drain_from_the_next_controller),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

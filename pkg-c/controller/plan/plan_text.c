@@ -696,19 +696,27 @@ enum td_health td_situation_health(enum td_situation situation)
 	return states[situation].health;
 }
 
-/* True if the controller has drained the pod, and no DrainRequest would tell its successor. */
-static bool lacks_record_of_drain(const struct td_pod_snapshot *pod)
+static bool is_drained_by_controller(const struct td_pod_snapshot *pod)
 {
-	if (!pod || pod->terminating || pod->drain.phase != TD_DRAIN_NONE)
+	return pod && !pod->terminating && pod->drain_asked && pod->process == TD_PROCESS_DRAINED;
+}
+
+/* True if only the state Draining may be left to tell the next controller of its drain. */
+static bool must_record_drain(const struct td_plan *plan)
+{
+	bool is_stalled = td_situation_health(plan->situation) == TD_HEALTH_STALLED;
+
+	if (!is_drained_by_controller(plan->pod))
 		return false;
-	return pod->drain_asked && pod->process == TD_PROCESS_DRAINED;
+	/* An upgrade starts the checks again, and a stale watch can show a deleted DrainRequest. */
+	if (plan->situation == TD_SITUATION_CHECKING)
+		return true;
+	return is_stalled && plan->pod->drain.phase == TD_DRAIN_NONE;
 }
 
 const char *td_plan_reason(const struct td_plan *plan)
 {
-	bool is_stalled = td_situation_health(plan->situation) == TD_HEALTH_STALLED;
-
-	if (is_stalled && lacks_record_of_drain(plan->pod))
+	if (must_record_drain(plan))
 		return td_situation_reason(TD_SITUATION_DRAINING);
 	return td_situation_reason(plan->situation);
 }
