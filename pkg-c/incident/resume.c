@@ -113,14 +113,25 @@ static int64_t last_pause_command_wall_ms(const struct td_notes *notes, const st
 	return td_notes_get(notes, TD_NOTE_PAUSE, &job->pause).command_wall_ms;
 }
 
+/* True if a user has run the command "pause" since this command began. The clocks of two nodes
+ * decide that only if the first read of the notes has failed. */
+static bool is_paused_again(const struct td_jobs *jobs, const struct td_job *job,
+			    const struct td_notes *notes)
+{
+	int64_t running_ms = td_invocation_now_ms(jobs->run) - jobs->run->began_ms;
+	int64_t command_wall_ms = last_pause_command_wall_ms(notes, job);
+
+	if (jobs->notes_before_lock.err.code != TD_OK)
+		return command_wall_ms >= td_invocation_wall_ms(jobs->run) - running_ms;
+	return command_wall_ms && command_wall_ms != job->pause_command_wall_ms;
+}
+
 /* Ctrl-C does not end a command in its pod, so a user's later pause has to. */
 static void yield_to_later_pauses(const struct td_jobs *jobs, struct td_notes *notes)
 {
 	td_notes_reload(notes);
 	td_jobs_foreach (jobs, job) {
-		int64_t command_wall_ms = last_pause_command_wall_ms(notes, job);
-
-		if (!command_wall_ms || command_wall_ms == job->pause_command_wall_ms)
+		if (!is_paused_again(jobs, job, notes))
 			continue;
 		td_complain("%s: NOT resumed, because a user has paused it again",
 			    job->pause.changefeed);

@@ -256,6 +256,16 @@ def scenario_commands_pause_overrules_a_waiting_resume():
         assert requests(cluster) == ["pause"] * 3, requests(cluster)
 
 
+def scenario_commands_resume_after_failed_reads_of_the_notes():
+    """The earlier pause shows only in the third read, and must not pass for a later pause."""
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        commands.run("pause", FIRST)
+        cluster.kube_sim("POST", "/sim/fault",
+                         {"resource": "leases", "verb": "get", "action": "status", "status": 403, "count": 2})
+        commands.run("resume", FIRST, says="its checkpoint advances")
+
+
 def scenario_commands_fail_in_time_if_ticdc_hangs():
     with cluster_of("N1", **SMALL) as cluster:
         commands = Commands(cluster)
