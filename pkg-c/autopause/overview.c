@@ -91,7 +91,7 @@ bool td_open_pauses_is_turn_of(const struct td_context *context, const char *rep
 	return true;
 }
 
-bool td_open_pauses_has_other_claim(const struct td_context *context, const char *report)
+const char *td_open_pauses_find_other_claim(const struct td_context *context, const char *report)
 {
 	int64_t wall_ms = td_loop_wall_ms(context->loop);
 	const struct td_kube_object *object;
@@ -101,9 +101,9 @@ bool td_open_pauses_has_other_claim(const struct td_context *context, const char
 			has_open_pause(context, object) && strcmp(object->name, report) != 0;
 
 		if (is_other && is_resuming(&td_drainrequest_of(object)->pause, wall_ms))
-			return true;
+			return object->name;
 	}
-	return false;
+	return NULL;
 }
 
 const struct td_kube_object *td_open_pauses_next_report(const struct td_context *context,

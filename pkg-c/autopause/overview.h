@@ -32,8 +32,9 @@ struct td_open_pauses td_open_pauses_find(const struct td_context *context);
  * its closing maintainer. */
 bool td_open_pauses_is_turn_of(const struct td_context *context, const char *report);
 
-/* True if a daemon may be requesting a resume for any other report than this. */
-bool td_open_pauses_has_other_claim(const struct td_context *context, const char *report);
+/* Returns the name of any other report for which a daemon may be requesting a resume, or NULL.
+ * With the name "", all reports count. */
+const char *td_open_pauses_find_other_claim(const struct td_context *context, const char *report);
 
 /* Returns the cluster's next report with an open pause after this name, in a circle, or NULL. */
 const struct td_kube_object *td_open_pauses_next_report(const struct td_context *context,

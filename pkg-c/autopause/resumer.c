@@ -18,8 +18,10 @@
 
 /* The first daemon's interval between rounds. Each further daemon adds as much. */
 #define INTERVAL_MS 3000
-/* The same for a resume that is stuck, because metrics are costly for TiCDC. */
-#define SLOW_INTERVAL_MS 15000
+/* Each daemon adds this for a resume that is stuck, because metrics are costly for TiCDC. */
+#define STUCK_DELAY_MS 12000
+/* A request waits this long for the cache to show its claim. A stale watch must not prevent it. */
+#define CACHE_WAIT_MS 1000
 /* A round repeats its census after this time. */
 #define CENSUS_VALID_MS 10000
 
@@ -34,6 +36,8 @@ struct td_resumer {
 	int64_t terminating_wall_ms;
 	/* Since when nothing has kept this daemon from a round. */
 	struct td_streak idle;
+	/* The report that any daemon has served last. The next round takes the report after it. */
+	char served[TD_NAME_MAX];
 
 	bool is_in_round;
 	/* The position of the round in the record, and the request that it has claimed there. */
@@ -41,6 +45,8 @@ struct td_resumer {
 	enum td_pause_request request;
 	/* That pause as it was before the claim. */
 	struct td_pause unclaimed;
+	/* Runs from the save of the claim until its request. */
+	struct td_streak claimed;
 };
 
 static void visit_pause(struct td_resumer *resumer);
@@ -83,7 +89,7 @@ static bool is_round_due(const struct td_resumer *resumer)
 		td_informer_get(resumer->context->drains, resumer->store.report);
 
 	/* The API server decides only between two claims in the same report. */
-	if (td_open_pauses_has_other_claim(resumer->context, resumer->store.report))
+	if (td_open_pauses_find_other_claim(resumer->context, resumer->store.report))
 		return false;
 	return report && is_due(resumer, report, resumer->census.joined_pods);
 }
@@ -165,22 +171,41 @@ static void release_claim(struct td_resumer *resumer)
 	td_pause_store_save(&resumer->store, on_step_saved);
 }
 
-static void on_claim_saved(const struct td_error *err, void *userdata)
+static void use_claim(struct td_resumer *resumer)
 {
-	struct td_resumer *resumer = userdata;
 	struct td_ticdc_client *ticdc = resumer->context->ticdc;
 	const struct td_ticdc_endpoint *relay =
 		td_relay_pick(&resumer->census.relay, resumer->context);
 	const char *changefeed = current_pause(resumer)->changefeed;
 
-	if (err->code != TD_OK)
-		abandon_round(resumer, err);
-	else if (!is_round_due(resumer))
+	resumer->claimed = (struct td_streak){0};
+	if (!is_round_due(resumer))
 		release_claim(resumer);
 	else if (resumer->request == TD_SEND_RESUME)
 		(void)td_ticdc_post_resume(ticdc, relay, changefeed, on_response, resumer);
 	else
 		(void)td_ticdc_post_pause(ticdc, relay, changefeed, on_response, resumer);
+}
+
+/* A cache that shows this daemon's claim also shows any earlier claim in another report. */
+static void await_claim_in_cache(struct td_resumer *resumer)
+{
+	struct td_clock clock = td_loop_clock(resumer->context->loop);
+
+	td_streak_update(&resumer->claimed, true, clock.now_ms);
+	if (td_pause_store_is_cached(&resumer->store) ||
+	    td_streak_lasts_or_wake(&resumer->claimed, CACHE_WAIT_MS, &clock))
+		use_claim(resumer);
+	else
+		td_timer_arm_for(resumer->timer, &clock);
+}
+
+static void on_claim_saved(const struct td_error *err, void *userdata)
+{
+	if (err->code != TD_OK)
+		abandon_round(userdata, err);
+	else
+		await_claim_in_cache(userdata);
 }
 
 static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
@@ -273,7 +298,7 @@ static int64_t interval_ms(const struct td_context *context, const struct td_kub
 					  td_loop_wall_ms(context->loop));
 	int64_t rank = td_pod_rank(context->pods, context->pod_name);
 
-	return (rank + 1) * (is_slow ? SLOW_INTERVAL_MS : INTERVAL_MS);
+	return (rank + 1) * INTERVAL_MS + (is_slow ? STUCK_DELAY_MS : 0);
 }
 
 /* True unless the caches alone show that a round would be in vain. */
@@ -286,14 +311,25 @@ static bool may_begin_round(const struct td_resumer *resumer, const struct td_ku
 	return is_due(resumer, report, td_pod_overview_take(context).running);
 }
 
+/* The reports take turns across all daemons, because a round can take minutes. */
+static const struct td_kube_object *choose_report(struct td_resumer *resumer)
+{
+	const char *claimed = td_open_pauses_find_other_claim(resumer->context, "");
+
+	if (claimed)
+		(void)td_strlcpy_utf8(resumer->served, sizeof(resumer->served), claimed);
+	return td_open_pauses_next_report(resumer->context, resumer->served);
+}
+
 static void reconcile(void *userdata)
 {
 	struct td_resumer *resumer = userdata;
 	const struct td_context *context = resumer->context;
-	const struct td_kube_object *report =
-		td_open_pauses_next_report(context, resumer->store.report);
+	const struct td_kube_object *report = choose_report(resumer);
 	struct td_clock clock = td_loop_clock(context->loop);
 
+	if (resumer->claimed.is_running)
+		await_claim_in_cache(resumer);
 	td_streak_update(&resumer->idle, report && may_begin_round(resumer, report), clock.now_ms);
 	if (!report)
 		return;
@@ -308,6 +344,7 @@ static void reconcile(void *userdata)
 	}
 	resumer->is_in_round = true;
 	resumer->index = 0;
+	(void)td_strlcpy_utf8(resumer->served, sizeof(resumer->served), report->name);
 	td_pause_store_load(&resumer->store, report->name, on_loaded);
 }
 

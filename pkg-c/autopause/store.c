@@ -171,3 +171,11 @@ bool td_pause_store_has_changes(const struct td_pause_store *store)
 {
 	return !matches_patch(store, &store->record);
 }
+
+bool td_pause_store_is_cached(const struct td_pause_store *store)
+{
+	const struct td_kube_object *cached =
+		td_informer_get(store->context->drains, store->report);
+
+	return cached && !td_version_is_newer(version_of(store->object), cached->version);
+}

@@ -36,4 +36,7 @@ void td_pause_store_save(struct td_pause_store *store, td_pause_store_fn done);
 /* True if a save would change the report. */
 bool td_pause_store_has_changes(const struct td_pause_store *store);
 
+/* True if the informer's cache has caught up with the last load or save. */
+bool td_pause_store_is_cached(const struct td_pause_store *store);
+
 #endif
