@@ -15,7 +15,7 @@ test: CHECKS = --smoke
 test: deps ## the everyday tests: units, simulations, charts, and end to end one scenario for each mechanism
 	+$(SUITES) 'checks $(ALL_CORES)' 'unit UNIT_MODES=release' 'simulate SEEDS=500' 'simulate-reports SEEDS=50' \
 	  'simulate-controller SEEDS=30' 'simulate-restarts SEEDS=$(RESTART_SEEDS)' 'simulate-named SEEDS=$(SCRIPT_COUNT)' \
-	  'simulate-grid SEEDS=30' 'simulate-pauses SEEDS=81' 'charts CHECKS=--smoke' 'e2e-smoke E2E_MODE=release'
+	  'simulate-grid SEEDS=30' 'simulate-pauses SEEDS=90' 'charts CHECKS=--smoke' 'e2e-smoke E2E_MODE=release'
 test-more: deps ## the unit tests with sanitizers, and all tests of the charts and the simulators
 	+$(SUITES) 'unit UNIT_MODES=asan' charts fakes
 test-seeds: deps ## more seeds of the simulations than make test has, and some with sanitizers

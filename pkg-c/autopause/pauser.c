@@ -1,6 +1,6 @@
 /* A batch consists of rounds, each of which takes one step of pause/steps.h for every unfinished
  * pause. Normally the first round identifies the changefeeds, and saves the record. The second
- * requests the pauses, without waiting for their responses. The third sees them stopped. */
+ * requests the pauses. Further rounds see them stopped, also if their responses take minutes. */
 #include "autopause/pauser.h"
 
 #include "api/drainrequest.h"
@@ -33,6 +33,9 @@
 struct pause_call {
 	struct td_pauser *pauser;
 	struct td_ticdc_call *call;
+	/* True if a read since the request has shown the state "stopped". */
+	bool is_stored;
+	bool has_succeeded;
 };
 
 struct pause_batch {
@@ -156,6 +159,14 @@ static bool is_late(const struct td_pauser *pauser)
 	return now_ms(pauser) >= pauser->batch.until_ms;
 }
 
+static bool has_time_for_request(const struct td_pauser *pauser)
+{
+	const struct pause_batch *batch = &pauser->batch;
+	int64_t span_ms = batch->until_ms - batch->began_ms;
+
+	return now_ms(pauser) < batch->until_ms - td_min_ms(MARGIN_MS, span_ms / 4);
+}
+
 static bool may_request_now(const struct td_pauser *pauser)
 {
 	const struct pause_batch *batch = &pauser->batch;
@@ -164,7 +175,7 @@ static bool may_request_now(const struct td_pauser *pauser)
 
 	if (batch->must_save || saved_for_ms < NOTICE_MS || td_core_is_resigning(pauser->core))
 		return false;
-	if (now_ms(pauser) >= batch->until_ms - td_min_ms(MARGIN_MS, span_ms / 4))
+	if (!has_time_for_request(pauser))
 		return false;
 	return saved_for_ms >= td_min_ms(TURN_MS, span_ms / 2) ||
 	       td_open_pauses_is_turn_of(pauser->context, pauser->store.report);
@@ -183,8 +194,21 @@ static void on_response(const struct td_error *err, void *userdata)
 	struct td_pause *pause = &pauser->store.record.at[request - pauser->calls];
 
 	request->call = NULL;
+	request->has_succeeded = err->code == TD_OK;
 	note_error(pauser, err);
 	td_pause_handle_response(pause, TD_SEND_PAUSE, err, td_loop_wall_ms(pauser->context->loop));
+}
+
+/* Replaces any earlier request, because TiCDC need not respond to a pause that has missed. */
+static void send_pause(struct td_pauser *pauser, struct pause_call *request, const char *changefeed)
+{
+	const struct td_context *context = pauser->context;
+
+	td_ticdc_cancel(request->call);
+	*request = (struct pause_call){.pauser = pauser};
+	request->call = td_ticdc_post_pause(context->ticdc, td_relay_pick(&pauser->relay, context),
+					    changefeed, on_response, request);
+	pauser->has_requested = true;
 }
 
 /* Takes the step of the round's current pause. `info` is NULL if the changefeed was not read. */
@@ -194,19 +218,22 @@ static void take_step(struct td_pauser *pauser, const struct td_changefeed_info 
 	struct pause_batch *batch = &pauser->batch;
 	struct td_pause *pause = &pauser->store.record.at[batch->index];
 	struct pause_call *request = &pauser->calls[batch->index];
+	/* A request that is only delayed is not repeated, because a second pause would make TiCDC
+	 * lose track of a maintainer that closes slowly. */
+	bool may_yet_arrive = request->call && !request->is_stored;
+	bool needs_check = !request->has_succeeded && has_time_for_request(pauser);
 	const struct td_pause_view view = {.wall_ms = td_loop_wall_ms(context->loop),
 					   .changefeed = info,
 					   .error = info ? NULL : batch->error,
-					   .must_wait = request->call || !may_request_now(pauser),
+					   .must_wait = may_yet_arrive || !may_request_now(pauser),
+					   .needs_check = needs_check,
 					   .is_late = is_late(pauser)};
 	bool was_chosen = pause->state == TD_PAUSE_CHOSEN;
 	bool is_under_way;
 
+	request->is_stored |= info && info->state == TD_CHANGEFEED_STOPPED;
 	if (td_pause_step_to_pause(pause, &view) == TD_SEND_PAUSE)
-		request->call =
-			td_ticdc_post_pause(context->ticdc, td_relay_pick(&pauser->relay, context),
-					    pause->changefeed, on_response, request);
-	pauser->has_requested |= request->call != NULL;
+		send_pause(pauser, request, pause->changefeed);
 	is_under_way = pause->state == TD_PAUSE_CHOSEN || pause->state == TD_PAUSE_PAUSING;
 	pauser->is_unfinished[batch->index] = is_under_way && !view.is_late;
 	batch->must_save |= was_chosen && pause->state == TD_PAUSE_PAUSING;
@@ -427,8 +454,6 @@ struct td_pauser *td_pauser_new(const struct td_context *context, const struct t
 	pauser->userdata = userdata;
 	pauser->timer = td_timer_new(context->loop, begin_round, pauser);
 	pauser->store = (struct td_pause_store){.context = context, .userdata = pauser};
-	for (size_t i = 0; i < TD_PAUSES_MAX; i++)
-		pauser->calls[i].pauser = pauser;
 	return pauser;
 }
 

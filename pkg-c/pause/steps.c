@@ -9,6 +9,8 @@
 
 /* A resumed changefeed's maintainer has reached all captures within this time. */
 #define STARTING_MS 15000
+/* A coordinator that resigns responds to reads for less than this time. */
+#define RESIGNING_MS 3000
 #define BACKOFF_FIRST_MS 2000
 #define BACKOFF_MAX_MS 30000
 
@@ -42,11 +44,6 @@ static bool has_state(struct step_facts facts, enum td_changefeed_state state)
 static bool is_running(struct step_facts facts)
 {
 	return has_state(facts, TD_CHANGEFEED_RUNNING);
-}
-
-static bool is_stopped(struct step_facts facts)
-{
-	return has_state(facts, TD_CHANGEFEED_STOPPED);
 }
 
 static bool has_failed(struct step_facts facts)
@@ -99,6 +96,20 @@ static bool is_late_and_unsent(struct step_facts facts)
 static bool is_stopped_by_others(struct step_facts facts)
 {
 	return !facts.pause->attempts && !is_running(facts);
+}
+
+/* True if the read may come from a resigning coordinator, which shows the changefeed as stopped,
+ * but never stops it. */
+static bool is_too_early(struct step_facts facts)
+{
+	return has_state(facts, TD_CHANGEFEED_STOPPED) && facts.view->needs_check &&
+	       is_attempted_within(facts, RESIGNING_MS);
+}
+
+/* A changefeed that has missed its pause can be shown as stopped, but stays assigned. */
+static bool is_stopped(struct step_facts facts)
+{
+	return has_state(facts, TD_CHANGEFEED_STOPPED) && !facts.view->changefeed->is_assigned;
 }
 
 /* ---- tests for a resume ---- */
@@ -193,6 +204,7 @@ static const struct pause_step steps_to_pause[] = {
 	{is_stopped_by_others, TD_PAUSE_WITHDRAWN, SAME_REASON,               TD_SEND_NOTHING},
 	{is_chosen,            TD_PAUSE_PAUSING,   SAME_REASON,               TD_SEND_NOTHING},
 	{is_removed,           TD_PAUSE_ENDED,     TD_PAUSE_REMOVED,          TD_SEND_NOTHING},
+	{is_too_early,         SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
 	{is_stopped,           TD_PAUSE_PAUSED,    SAME_REASON,               TD_SEND_NOTHING},
 	{has_failed,           SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
 	{must_wait,            SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
@@ -369,8 +381,11 @@ static void handle_resume(struct td_pause *pause, const struct td_error *err)
 	const struct td_pause_view view = {.error = err->text};
 	bool is_cut_off = err->cause == TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
 
-	if (err->code == TD_OK && pause->reason == TD_PAUSE_MANAGER_STAYS)
+	if (err->code == TD_OK && pause->reason == TD_PAUSE_MANAGER_STAYS) {
+		/* The pause and the resume that follow are no retries. */
+		pause->attempts = 0;
 		return;
+	}
 	set_reason(pause, is_cut_off ? TD_PAUSE_RESUME_CUT_OFF : TD_PAUSE_RESUME_FAILED, &view);
 	if (err->code == TD_OK)
 		set_message(pause, "TiCDC has accepted the resume, but has not shown the "

@@ -40,6 +40,8 @@ struct td_pause_view {
 	bool must_wait;
 	/* For a pause: true if no request may be sent any more. */
 	bool is_late;
+	/* For a pause: true if TiCDC has not confirmed it, and it could still be repeated. */
+	bool needs_check;
 
 	/* For a resume: a pod whose metrics could not be read, a pod with a maintainer of the
 	 * changefeed, and a pod with a dispatcher manager of it. Each may be NULL. */

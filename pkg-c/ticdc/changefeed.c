@@ -48,11 +48,13 @@ bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret)
 static bool parse_info(const json_t *root, const char *body, struct td_changefeed_info *ret)
 {
 	const char *create_time = td_ticdc_text(root, "create_time");
+	const char *maintainer = td_ticdc_text(root, "maintainer_addr");
 
 	if (!td_changefeed_parse_state(td_ticdc_text(root, "state"), &ret->state))
 		return false;
 	if (!create_time || !td_strlcpy_utf8(ret->create_time, TD_CREATE_TIME_MAX, create_time))
 		return false;
+	ret->is_assigned = maintainer && maintainer[0];
 	ret->checkpoint_tso = td_ticdc_exact_tso(root, "checkpoint_ts", &body);
 	return ret->checkpoint_tso != 0;
 }

@@ -27,6 +27,9 @@ struct td_changefeed_info {
 	uint64_t checkpoint_tso;
 	/* TiCDC's text, which tells two changefeeds of the same name apart. */
 	char create_time[TD_CREATE_TIME_MAX];
+	/* True if the coordinator has assigned the maintainer to a capture. A pause undoes that at
+	 * once, however long the maintainer takes to close. */
+	bool is_assigned;
 };
 
 typedef void (*td_ticdc_changefeed_fn)(const struct td_changefeed_info *info,

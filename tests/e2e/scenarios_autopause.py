@@ -85,6 +85,18 @@ def wait_for_paused_gauge(cluster, pods, count):
              lambda: all(gauge(cluster, pod, "changefeeds_paused") == count for pod in pods))
 
 
+def scenario_autopause_repeats_a_pause_that_has_missed():
+    """TiCDC shows the changefeed as stopped after the first request, although it runs on."""
+    with pausing_cluster() as cluster:
+        cluster.fault("connection_hangs", changefeeds=[FIRST], ago_ms=LAG_MS)
+        cluster.fault("pause_meets_resignation", changefeeds=[FIRST], count=1)
+        stop = Stop(cluster, followers(cluster)[0]).delete()
+        warning_about(stop, "ChangefeedsPaused")
+        assert accepted(cluster)[:2] == [("pause", FIRST)] * 2, accepted(cluster)
+        stop.drained()
+        assert_are_resumed(stop, FIRST)
+
+
 def scenario_autopause_from_the_pause_to_the_resume():
     """The coordinator's pod stops beside a hung changefeed, a healthy one, and one that a user has paused."""
     with pausing_cluster() as cluster:
@@ -300,9 +312,13 @@ def pause_without_risk(delay_ms):
         stop.drained()
         lagging = final_report(stop)["laggingChangefeeds"]
         assert [entry["atRisk"] for entry in lagging] == [False], (delay_ms, lagging)
+        assert accepted(cluster).count(("pause", FIRST)) == 1, (delay_ms, accepted(cluster))
 
 
 def scenario_autopause_puts_no_rows_at_risk():
-    """The delays put the pause at different moments between two lists of the changefeeds."""
-    for delay_ms in (1, 330, 660):
+    """The delays put the pause at different moments between two lists of the changefeeds.
+
+    The last delay is longer than the time after which a pause that has missed is repeated.
+    """
+    for delay_ms in (1, 330, 660, 4000):
         pause_without_risk(delay_ms)

@@ -6,11 +6,12 @@
 #define START_MS INT64_C(1800000000000)
 #define TSO UINT64_C(471546789012345678)
 
-static const struct td_changefeed_info running = {TD_CHANGEFEED_RUNNING, TSO, "monday"};
-static const struct td_changefeed_info stopped = {TD_CHANGEFEED_STOPPED, TSO, "monday"};
-static const struct td_changefeed_info failed = {TD_CHANGEFEED_FAILED, TSO, "monday"};
-static const struct td_changefeed_info recreated = {TD_CHANGEFEED_STOPPED, TSO, "tuesday"};
-static const struct td_changefeed_info without_checkpoint = {TD_CHANGEFEED_STOPPED, 1, "monday"};
+static const struct td_changefeed_info running = {TD_CHANGEFEED_RUNNING, TSO, "monday", true};
+static const struct td_changefeed_info missed = {TD_CHANGEFEED_STOPPED, TSO, "monday", true};
+static const struct td_changefeed_info stopped = {TD_CHANGEFEED_STOPPED, TSO, "monday", false};
+static const struct td_changefeed_info failed = {TD_CHANGEFEED_FAILED, TSO, "monday", false};
+static const struct td_changefeed_info recreated = {TD_CHANGEFEED_STOPPED, TSO, "tuesday", false};
+static const struct td_changefeed_info without_checkpoint = {TD_CHANGEFEED_STOPPED, 1, "monday", false};
 static const struct td_changefeed_info gone = {.state = TD_CHANGEFEED_GONE};
 
 static const struct td_error success;
@@ -39,6 +40,25 @@ static void a_pause_is_recorded_before_it_is_requested(void **state)
 	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(3, .changefeed = &running)), TD_SEND_NOTHING);
 	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(3, .changefeed = &stopped)), TD_SEND_NOTHING);
 	assert_int_equal(pause.state, TD_PAUSE_PAUSED);
+}
+
+/* The old coordinator shows the pause at first. Only its successor shows whether the pause has missed. */
+static void an_unanswered_pause_is_repeated_only_if_it_has_missed(void **state)
+{
+	const struct td_changefeed_info *const reads[] = {&stopped, &missed, &running};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(reads); i++) {
+		struct td_pause pause = pause_in(TD_PAUSE_PAUSING);
+		bool has_missed = reads[i] != &stopped;
+
+		assert_int_equal(td_pause_step_to_pause(&pause, VIEW(1, .changefeed = &running)), TD_SEND_PAUSE);
+		(void)td_pause_step_to_pause(&pause, VIEW(3, .changefeed = &stopped, .needs_check = true));
+		assert_int_equal(pause.state, TD_PAUSE_PAUSING);
+		assert_int_equal(td_pause_step_to_pause(&pause, VIEW(4, .changefeed = reads[i], .needs_check = true)),
+				 has_missed ? TD_SEND_PAUSE : TD_SEND_NOTHING);
+		assert_int_equal(pause.state, has_missed ? TD_PAUSE_PAUSING : TD_PAUSE_PAUSED);
+	}
 }
 
 static void a_pause_is_ours_only_if_our_request_may_have_caused_it(void **state)
@@ -221,6 +241,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_pause_is_recorded_before_it_is_requested),
 		cmocka_unit_test(a_user_takes_a_pause_over_only_between_requests),
+		cmocka_unit_test(an_unanswered_pause_is_repeated_only_if_it_has_missed),
 		cmocka_unit_test(a_pause_is_ours_only_if_our_request_may_have_caused_it),
 		cmocka_unit_test(a_late_pause_stays_open_only_if_it_was_requested),
 		cmocka_unit_test(a_resume_makes_its_checks),

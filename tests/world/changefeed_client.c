@@ -44,6 +44,7 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 		return;
 	}
 	info->state = changefeed->is_shown_stopped ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
+	info->is_assigned = is_shown_assigned(call->feed);
 	info->checkpoint_tso = changefeed->has_lost_checkpoint ? 1 : tso;
 	(void)snprintf(info->create_time, sizeof(info->create_time), "%d", changefeed->generation);
 }

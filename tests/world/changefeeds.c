@@ -49,6 +49,15 @@ bool has_running_maintainer(int feed)
 	return capture_runs(piece_of(feed, 0)->at);
 }
 
+/* The coordinator that takes a pause forgets the maintainer's place (StopByChangefeedID). Its successor finds a
+ * maintainer that has missed the pause (finishBootstrap). */
+bool is_shown_assigned(int feed)
+{
+	if (is_coordinator_resigning() && changefeeds[feed].paused_ms >= resigned_ms)
+		return false;
+	return piece_of(feed, 0)->at != NOBODY && !is_paused(feed);
+}
+
 /* A maintainer gives each capture a dispatcher manager, also if that has no table. */
 bool has_manager_on(int feed, int capture)
 {
@@ -73,6 +82,21 @@ static bool has_hung_table(int feed)
 		if (piece_of(feed, number)->cannot_close)
 			return true;
 	return false;
+}
+
+static int64_t end_of_hangs_ms(int feed)
+{
+	int64_t end_ms = world.sink_blocked_until_ms;
+
+	for (int number = 1; number <= TABLES; number++) {
+		const struct piece *table = piece_of(feed, number);
+
+		if (!table->cannot_close || table->at == NOBODY)
+			continue;
+		end_ms = later(end_ms, world.capture_pods[table->at]->trouble_until_ms[TROUBLE_SINK_HUNG]);
+		end_ms = later(end_ms, world.capture_pods[table->at]->trouble_until_ms[TROUBLE_BACKLOG]);
+	}
+	return end_ms;
 }
 
 /* A COMMIT ignores its cancellation (execDMLWithMaxRetries), and a second pause does not hasten it. */
@@ -103,7 +127,7 @@ int64_t changefeed_pause(int feed)
 	}
 	begin_closing(feed);
 	if (has_hung_table(feed) && pause_faults.hangs_outlast_pauses)
-		return HUNG_COMMIT_MS;
+		return later(changefeed->healthy_close_ms, end_of_hangs_ms(feed)) - sim_now_ms();
 	return later(changefeed->healthy_close_ms, has_hung_table(feed) ? changefeed->hung_close_ms : 0) - sim_now_ms();
 }
 
@@ -141,6 +165,14 @@ void changefeeds_note_resignation(void)
 	resigned_ms = sim_now_ms();
 }
 
+/* A stopped changefeed gets no new maintainer (AddStoppedChangefeed), so nothing removes its dispatcher managers. */
+static void stop_without_maintainer(int feed)
+{
+	begin_closing(feed);
+	for (int capture = 0; capture < world.ticdc.capture_count; capture++)
+		changefeeds[feed].has_stray_manager[capture] = true;
+}
+
 /* A new coordinator takes the state from etcd, and the checkpoint from any maintainer (finishBootstrap). */
 void changefeeds_note_election(void)
 {
@@ -155,6 +187,8 @@ void changefeeds_note_election(void)
 			changefeed->has_lost_checkpoint = meets_remover || (is_finishing && sim_chance(500));
 		if (changefeed->has_lost_checkpoint)
 			note_fault(feed, LOST_CHECKPOINT);
+		if (changefeed->is_stored_stopped && !is_paused(feed) && !has_running_maintainer(feed))
+			stop_without_maintainer(feed);
 	}
 }
 

@@ -51,6 +51,7 @@ bool is_coordinator_resigning(void);
 bool is_coordinator_starting(void); /* true if it refuses all requests about changefeeds */
 bool is_listed_as_running(int feed);
 bool has_running_maintainer(int feed);
+bool is_shown_assigned(int feed);
 bool has_manager_on(int feed, int capture);
 bool is_sink_unreachable(int feed);
 

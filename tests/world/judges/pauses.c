@@ -2,6 +2,7 @@
  *
  *  - Only the sidecar of a stopping pod begins a pause, with the value, in the new architecture, and for a lag.
  *  - A sidecar that nothing hinders pauses each lagging changefeed before it releases its pod.
+ *  - A sidecar does not take a pause that has missed for done.
  *  - Each pause is in a stored report first, and no daemon deletes a report with an open pause.
  *  - A user's earlier pause is never recorded or resumed.
  *  - Resumes come one at a time, and never beside a maintainer.
@@ -9,6 +10,7 @@
 #include "pauses.h"
 
 #include "../changefeeds.h"
+#include "base/date.h"
 #include "truth.h"
 
 #include <stdlib.h>
@@ -16,7 +18,7 @@
 
 #define WAIT_MS SECONDS(30)
 #define SETTLE_MS SECONDS(3)
-/* A sidecar's wait begins when it chooses a changefeed, which is up to this long before the report has that. */
+/* A report follows TiCDC within this time, and its times are rounded down by less. */
 #define RECORDING_MS SECONDS(2)
 
 struct pause_history pause_history;
@@ -24,6 +26,9 @@ struct pause_history pause_history;
 /* The last moments at which each changefeed ran with a lag above the value, and at which it did not. */
 static int64_t lagging_ms[FEEDS], not_lagging_ms[FEEDS];
 static const struct pod *pausers[FEEDS];
+static int paused_generations[FEEDS];
+/* A sidecar's wait begins when it chooses a changefeed. The report has that only once a coordinator has responded. */
+static int64_t chosen_ms[FEEDS];
 static int64_t own_resignation_ms = LONG_AGO;
 
 static void note_step(enum pause_step step, struct pod *actor)
@@ -73,13 +78,27 @@ bool has_open_pause(int feed)
 static void judge_new_entry(struct pod *writer, int feed, const json_t *entry)
 {
 	int64_t wall_ms = (int64_t)(strtoull(text_at(entry, "checkpointTs"), NULL, 10) >> TD_TSO_LOGICAL_BITS);
+	int64_t chosen_wall_ms = 0;
 
+	if (!td_time_parse(text_at(entry, "pauseTime"), &chosen_wall_ms))
+		sim_fail("pause: %s records %s without a time", writer->name, changefeed_names[feed]);
+	chosen_ms[feed] = later(chosen_wall_ms - sim_wall_ms() + sim_now_ms(), not_lagging_ms[feed]);
 	if (changefeeds[feed].is_paused_by_user && !is_recent(changefeeds[feed].paused_ms, RECORDING_MS))
 		sim_fail("pause: %s records %s, which its user had paused", writer->name, changefeed_names[feed]);
 	if (!wall_ms || wall_ms > sim_wall_ms() - sim_now_ms() + world.checkpoint_ms[feed])
 		sim_fail("pause: %s records a wrong checkpoint of %s", writer->name, changefeed_names[feed]);
 	pause_history.recorded_ms[feed] = sim_now_ms();
 	note_step(STEP_RECORDED, writer);
+}
+
+/* A sidecar with a short grace period has no time to repeat a pause. */
+static void judge_stop(const struct pod *writer, int feed, const json_t *before)
+{
+	bool is_own = pausers[feed] == writer && is_equal(text_at(before, "state"), "Pausing");
+	bool has_time = pod_is_terminating(writer) && writer->grace_ms > 2 * WAIT_MS;
+
+	if (is_own && has_time && changefeeds[feed].is_shown_stopped && !is_paused(feed))
+		sim_fail("pause: %s takes %s for paused, although it runs on", writer->name, changefeed_names[feed]);
 }
 
 static void judge_entry(const struct daemon *writer, int feed, const json_t *before, const json_t *after)
@@ -96,6 +115,7 @@ static void judge_entry(const struct daemon *writer, int feed, const json_t *bef
 		pause_history.claimant = writer;
 		note_step(STEP_CLAIMED, writer->pod);
 	} else if (is_equal(state, "Paused")) {
+		judge_stop(writer->pod, feed, before);
 		note_step(STEP_STOPPED, writer->pod);
 	}
 }
@@ -162,6 +182,7 @@ void judge_pause_served(const struct daemon *caller, int feed)
 	if (is_coordinator_resigning() && is_recent(own_resignation_ms, SETTLE_MS))
 		sim_fail("pause: %s pauses %s during our own resignation", caller->pod->name, changefeed_names[feed]);
 	pausers[feed] = caller->pod;
+	paused_generations[feed] = changefeeds[feed].generation;
 	pause_history.pauses++;
 	sim_count(PAUSE_SERVED);
 	note_step(STEP_REQUESTED, caller->pod);
@@ -198,8 +219,17 @@ static bool must_still_wait(const struct pod *pod, int64_t began_ms)
 	return is_recent(began_ms, td_min_ms(WAIT_MS, (deadline_ms - began_ms) / 2) - RECORDING_MS);
 }
 
+/* A drain for a new sandbox goes on if the pod is deleted. */
+static int64_t stop_began_ms(const struct pod *pod)
+{
+	return td_min_ms(pod->ticdc.hooked_ms, pod->deleted_ms);
+}
+
 static bool is_unsettled(int feed)
 {
+	/* A changefeed that its user has removed has no checkpoint to lose. */
+	if (changefeeds[feed].is_removed || changefeeds[feed].generation != paused_generations[feed])
+		return false;
 	return pausers[feed] && has_open_pause(feed) && changefeeds[feed].finished_ms > sim_now_ms() - SETTLE_MS + TICK_MS;
 }
 
@@ -210,7 +240,7 @@ static void judge_election(const struct pod *pod, const char *action)
 	for (int feed = 0; feed < FEEDS; feed++) {
 		/* Only the API server tells a sidecar of another pod's pause. */
 		bool can_know = pausers[feed] == pod || has_been_sound(pod, SECOND);
-		int64_t began_ms = later(pod->deleted_ms, pause_history.recorded_ms[feed]);
+		int64_t began_ms = later(stop_began_ms(pod), chosen_ms[feed]);
 
 		if (is_unsettled(feed) && can_know && must_still_wait(pod, began_ms))
 			sim_fail("pause: %s %s too soon after the pause of %s", pod->name, action, changefeed_names[feed]);
@@ -233,8 +263,7 @@ static bool was_unhindered(const struct pod *pod)
 
 void judge_release_beside_pauses(struct pod *pod)
 {
-	/* A drain for a new sandbox goes on if the pod is deleted, and only the lag at its beginning counts. */
-	int64_t began_ms = pod->ticdc.hooked_ms < pod->deleted_ms ? pod->ticdc.hooked_ms : pod->deleted_ms;
+	int64_t began_ms = stop_began_ms(pod);
 
 	note_step(STEP_RELEASED, pod);
 	if (capture_runs(pod->capture) && pod->capture == world.ticdc.coordinator)

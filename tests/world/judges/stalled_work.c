@@ -150,12 +150,6 @@ bool holds_only_unmovable_work(const struct pod *pod)
 	return holds_only(pod, is_unmovable);
 }
 
-/* True if TiCDC shows the changefeed as paused, although it runs on, and its tables cannot leave the pod. */
-static bool is_stuck_after_missed_pause(const struct pod *pod, int feed)
-{
-	return changefeeds[feed].is_shown_stopped && !is_paused(feed) && is_unmovable(pod, feed);
-}
-
 /* ---- the pod's drain ---- */
 
 /* True if another pod is being drained, and this pod is not. */
@@ -316,8 +310,6 @@ static const char *find_stall(const struct pod *pod)
 		return find_lasting_guard(pod);
 	if (has_stayed && holds_only(pod, may_be_stalled_or_paused))
 		return "gate: opened because only stalled work was left";
-	if (is_listed("missed-pause", has_stayed && holds_only(pod, is_stuck_after_missed_pause)))
-		return "gate: opened over stuck tables that TiCDC showed as paused";
 	if (may_stop_for_lag(pod))
 		return "gate: opened because a changefeed fell behind";
 	return NULL;
@@ -521,8 +513,7 @@ const char *admit_stop_for_stall(const struct pod *pod)
 		bool may_run_ddls = may_wait_for_ddls(pod) && piece_of(feed, 0)->at == pod->capture;
 		bool is_closing = has_open_pause(feed) && is_paused(feed) && holds_work_of(pod, feed);
 
-		state->stopped_beside[feed] =
-			has_lagged || may_run_ddls || is_closing || is_stuck_after_missed_pause(pod, feed);
+		state->stopped_beside[feed] = has_lagged || may_run_ddls || is_closing;
 	}
 	return state->cause;
 }

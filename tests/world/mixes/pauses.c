@@ -88,14 +88,15 @@ static void scale_in(void)
 
 static void leave_manager(void *userdata)
 {
-	(void)userdata;
-	changefeeds[SICK_FEED].has_stray_manager[world.pods[0].capture] = true;
+	const struct pod *pod = userdata;
+
+	changefeeds[SICK_FEED].has_stray_manager[pod->capture] = true;
 }
 
 static void scale_in_and_leave_manager(void)
 {
 	scale_in();
-	sim_after(STOP_MS + SECONDS(60), leave_manager, NULL);
+	sim_after(STOP_MS + SECONDS(60), leave_manager, &world.pods[0]);
 }
 
 static void replace_late(void)
@@ -166,6 +167,39 @@ static void leave_resume_to_controller(void)
 	add(INCIDENT_DELETION, 0, STOP_MS, 0);
 }
 
+/* The resume is stuck by the time the hang ends, and still needs three requests. */
+static void leave_stuck_resume_to_controller(void)
+{
+	leave_resume_to_controller();
+	pause_faults.hangs_outlast_pauses = true;
+	add(INCIDENT_SINK_HUNG, 1, STOP_MS - SECONDS(40), LONG_MS);
+	sim_after(STOP_MS + SECONDS(60), leave_manager, &world.pods[2]);
+}
+
+static void spread_sickness(void *userdata)
+{
+	(void)userdata;
+	world.traits.has_one_downstream = true;
+}
+
+/* The second pod pauses further changefeeds, so the daemons compete for the resumes of two reports. */
+static void fail_resumes_of_two_reports(void)
+{
+	world.traits.has_one_downstream = false;
+	world.traits.latency_ms = 150;
+	pause_faults.sink_unreachable_until_ms = STOP_MS + LONG_MS;
+	add(INCIDENT_SINK_BLOCKED, 0, STOP_MS - SECONDS(40), LONG_MS);
+	add(INCIDENT_DELETION, 0, STOP_MS, 0);
+	sim_after(STOP_MS + SECONDS(90), spread_sickness, NULL);
+	add(INCIDENT_DELETION, 1, STOP_MS + SECONDS(130), 0);
+}
+
+static void roll_beside_resignation(void)
+{
+	pause_faults.resigns_at_next_pause = true;
+	roll();
+}
+
 static void pause_as_user(void *userdata)
 {
 	(void)userdata;
@@ -233,6 +267,9 @@ static const struct scenario {
 	{"a TiCDC without drains", .plan = roll_without_drains},
 	{"older sidecars", .plan = roll_older_sidecars},
 	{"only the controller resumes", .plan = leave_resume_to_controller},
+	{"only the controller ends a stuck resume", .plan = leave_stuck_resume_to_controller},
+	{"two reports with failing resumes", .plan = fail_resumes_of_two_reports},
+	{"a resignation during the first pause", .plan = roll_beside_resignation},
 	{"a user's pause", .plan = roll_after_users_pause},
 	{"a request alone", request_drain, .pauses_nothing = true},
 	{"a crash", crash, .pauses_nothing = true},
