@@ -20,8 +20,14 @@
 #define INTERVAL_MS 3000
 /* Each daemon adds this for a resume that is stuck, because metrics are costly for TiCDC. */
 #define STUCK_DELAY_MS 12000
-/* A request waits this long for the cache to show its claim. A stale watch must not prevent it. */
-#define CACHE_WAIT_MS 1000
+/* A cure takes several requests. So for this long after its own request, a daemon has the shortest
+ * interval, unless that request was a late retry. */
+#define FOLLOW_UP_MS 20000
+#define FOLLOW_UP_ATTEMPTS_MAX 3
+/* If the watch does not show a claim within the first time, a list gets until the second. Both are
+ * part of the margin in TD_PAUSE_CLAIM_MS. */
+#define WATCH_WAIT_MS 500
+#define CACHE_WAIT_MS 2500
 /* A round repeats its census after this time. */
 #define CENSUS_VALID_MS 10000
 
@@ -38,6 +44,7 @@ struct td_resumer {
 	struct td_streak idle;
 	/* The report that any daemon has served last. The next round takes the report after it. */
 	char served[TD_NAME_MAX];
+	int64_t follow_up_until_ms;
 
 	bool is_in_round;
 	/* The position of the round in the record, and the request that it has claimed there. */
@@ -160,6 +167,8 @@ static void on_response(const struct td_error *err, void *userdata)
 
 	td_pause_handle_response(current_pause(resumer), resumer->request, err,
 				 td_loop_wall_ms(resumer->context->loop));
+	if (current_pause(resumer)->attempts <= FOLLOW_UP_ATTEMPTS_MAX)
+		resumer->follow_up_until_ms = td_loop_now_ms(resumer->context->loop) + FOLLOW_UP_MS;
 	read_changefeed(resumer);
 }
 
@@ -171,7 +180,7 @@ static void release_claim(struct td_resumer *resumer)
 	td_pause_store_save(&resumer->store, on_step_saved);
 }
 
-static void use_claim(struct td_resumer *resumer)
+static void use_or_release_claim(struct td_resumer *resumer)
 {
 	struct td_ticdc_client *ticdc = resumer->context->ticdc;
 	const struct td_ticdc_endpoint *relay =
@@ -179,7 +188,7 @@ static void use_claim(struct td_resumer *resumer)
 	const char *changefeed = current_pause(resumer)->changefeed;
 
 	resumer->claimed = (struct td_streak){0};
-	if (!is_round_due(resumer))
+	if (!td_pause_store_is_cached(&resumer->store) || !is_round_due(resumer))
 		release_claim(resumer);
 	else if (resumer->request == TD_SEND_RESUME)
 		(void)td_ticdc_post_resume(ticdc, relay, changefeed, on_response, resumer);
@@ -194,10 +203,13 @@ static void await_claim_in_cache(struct td_resumer *resumer)
 
 	td_streak_update(&resumer->claimed, true, clock.now_ms);
 	if (td_pause_store_is_cached(&resumer->store) ||
-	    td_streak_lasts_or_wake(&resumer->claimed, CACHE_WAIT_MS, &clock))
-		use_claim(resumer);
-	else
-		td_timer_arm_for(resumer->timer, &clock);
+	    td_streak_lasts_or_wake(&resumer->claimed, CACHE_WAIT_MS, &clock)) {
+		use_or_release_claim(resumer);
+		return;
+	}
+	if (td_streak_lasts_or_wake(&resumer->claimed, WATCH_WAIT_MS, &clock))
+		td_informer_relist(resumer->context->drains);
+	td_timer_arm_for(resumer->timer, &clock);
 }
 
 static void on_claim_saved(const struct td_error *err, void *userdata)
@@ -292,12 +304,15 @@ static void on_loaded(const struct td_error *err, void *userdata)
 
 /* ---- between rounds ---- */
 
-static int64_t interval_ms(const struct td_context *context, const struct td_kube_object *report)
+static int64_t interval_ms(const struct td_resumer *resumer, const struct td_kube_object *report)
 {
+	const struct td_context *context = resumer->context;
 	bool is_slow = td_resume_is_stuck(&td_drainrequest_of(report)->pause,
 					  td_loop_wall_ms(context->loop));
 	int64_t rank = td_pod_rank(context->pods, context->pod_name);
 
+	if (td_loop_now_ms(context->loop) < resumer->follow_up_until_ms)
+		return INTERVAL_MS;
 	return (rank + 1) * INTERVAL_MS + (is_slow ? STUCK_DELAY_MS : 0);
 }
 
@@ -338,7 +353,7 @@ static void reconcile(void *userdata)
 		return;
 	/* Claims and waits also end without any change in the caches. */
 	clock.wake_ms = clock.now_ms + INTERVAL_MS;
-	if (!td_streak_lasts_or_wake(&resumer->idle, interval_ms(context, report), &clock)) {
+	if (!td_streak_lasts_or_wake(&resumer->idle, interval_ms(resumer, report), &clock)) {
 		td_timer_arm_for(resumer->timer, &clock);
 		return;
 	}

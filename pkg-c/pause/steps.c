@@ -328,6 +328,9 @@ static enum td_pause_request take_step(const struct pause_step *step, struct td_
 		step++;
 	if (step->state != SAME_STATE)
 		enter(pause, step->state, view);
+	/* The first resume does not inherit the backoff of the repeated pauses. */
+	if (step->request == TD_SEND_RESUME && pause->reason == TD_PAUSE_MAINTAINER_STAYS)
+		pause->attempts = 0;
 	if (step->reason != SAME_REASON)
 		set_reason(pause, step->reason, view);
 	/* A changefeed that has run since its pause needs the time to close again. */
@@ -380,12 +383,13 @@ static void handle_resume(struct td_pause *pause, const struct td_error *err)
 {
 	const struct td_pause_view view = {.error = err->text};
 	bool is_cut_off = err->cause == TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
+	bool runs_beside_manager = err->code == TD_OK && pause->reason == TD_PAUSE_MANAGER_STAYS;
 
-	if (err->code == TD_OK && pause->reason == TD_PAUSE_MANAGER_STAYS) {
-		/* The pause and the resume that follow are no retries. */
+	/* The pause and the resume that cure these two faults are no retries. */
+	if (is_cut_off || runs_beside_manager)
 		pause->attempts = 0;
+	if (runs_beside_manager)
 		return;
-	}
 	set_reason(pause, is_cut_off ? TD_PAUSE_RESUME_CUT_OFF : TD_PAUSE_RESUME_FAILED, &view);
 	if (err->code == TD_OK)
 		set_message(pause, "TiCDC has accepted the resume, but has not shown the "

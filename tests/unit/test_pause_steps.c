@@ -160,6 +160,27 @@ static enum td_pause_request attempt(struct td_pause *pause, int64_t at_s, const
 	return request;
 }
 
+static void the_requests_of_a_cure_do_not_inherit_a_backoff(void **state)
+{
+	static const struct td_error cut_off = {.code = TD_ERR_HTTP, .cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED};
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+
+	(void)state;
+	pause.reason = TD_PAUSE_MAINTAINER_STAYS;
+	pause.attempts = 9;
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(600, .changefeed = &stopped)), TD_SEND_RESUME);
+	assert_int_equal(pause.attempts, 1);
+
+	pause.attempts = 9;
+	td_pause_handle_response(&pause, TD_SEND_RESUME, &cut_off, START_MS + 600000);
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(602, .changefeed = &stopped)), TD_SEND_PAUSE);
+
+	pause.attempts = 9;
+	(void)td_pause_step_to_resume(&pause, VIEW(700, .changefeed = &stopped, .manager_pod = "a"));
+	td_pause_handle_response(&pause, TD_SEND_RESUME, &success, START_MS + 700000);
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(715, .changefeed = &running)), TD_SEND_PAUSE);
+}
+
 static void a_failed_resume_is_retried_with_backoff(void **state)
 {
 	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
@@ -246,6 +267,7 @@ int main(void)
 		cmocka_unit_test(a_late_pause_stays_open_only_if_it_was_requested),
 		cmocka_unit_test(a_resume_makes_its_checks),
 		cmocka_unit_test(a_request_of_a_dead_sidecar_gets_its_time),
+		cmocka_unit_test(the_requests_of_a_cure_do_not_inherit_a_backoff),
 		cmocka_unit_test(a_failed_resume_is_retried_with_backoff),
 		cmocka_unit_test(a_resume_that_was_cut_off_is_cured_by_a_pause),
 		cmocka_unit_test(a_resume_beside_a_manager_is_followed_by_a_pause_and_a_resume),
