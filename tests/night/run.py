@@ -16,6 +16,8 @@ import sys
 import time
 
 NIGHTS = 14  # each long test has its turn once in so many nights
+# make test-all has fewer slices, because each starts its own clusters, or first tests the product without a mutation.
+SLICES_OF_ALL = 2
 SEEDS = 2000
 DAY_S = 24 * 60 * 60
 PASSED = pathlib.Path("build/passed")  # a file for each commit, with a line for each step that has passed
@@ -127,9 +129,9 @@ def run_everything() -> bool:
     if not commit:
         sys.exit("make test-all records its results for a commit. Run it in a clone in which `git status` is clean.")
     # The commit decides the seeds, so that a second run cannot draw a failure away.
-    steps = [*ci_steps(), *seed_steps(int(commit[:8], 16)), *DAILY]
-    for night in range(1, NIGHTS + 1):
-        steps += rotating_steps(night)
+    steps = [*ci_steps(), *seed_steps(int(commit[:8], 16)), *DAILY, *WHOLE]
+    for number in range(1, SLICES_OF_ALL + 1):
+        steps += [f"{step} SLICE={number}/{SLICES_OF_ALL}" for step in SLICED]
     return run_steps(steps, commit)
 
 

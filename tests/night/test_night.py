@@ -118,7 +118,9 @@ class Runs(unittest.TestCase):
         nights = {step.replace("'", "") for day in range(run.NIGHTS) for step in self.night_of_day(day)}
         self.assertEqual(status, 0)
         self.assertEqual(len(steps), len(set(steps)))
-        self.assertLess(nights | {"test", "test-more", "test-seeds", "lint", "e2e", "fuzz"}, set(steps))
+        unsliced = {step for step in nights if "SLICE" not in step}
+        halves = {re.sub(r"\d+/\d+", half, step) for step in nights - unsliced for half in ("1/2", "2/2")}
+        self.assertLess(unsliced | halves | {"test", "test-more", "test-seeds", "lint", "e2e", "fuzz"}, set(steps))
         targets = re.findall(r"(?m)^([a-z0-9-]+):", (ROOT / "tests/tests.mk").read_text())
         self.assertLess({step.split()[0] for step in steps}, set(targets))
 
