@@ -5,8 +5,8 @@
  *	               +-> save the claim --> request --> read, step -+
  *
  * A failed load or save ends the round, and so does a pod that terminates. The daemons elect no
- * leader. Their intervals differ, and a daemon that sees another's claim begins its interval again.
- */
+ * leader. Their usual intervals differ, and a daemon that sees another's claim begins its interval
+ * again. */
 #include "autopause/resumer.h"
 
 #include "api/drainrequest.h"
@@ -24,10 +24,15 @@
  * interval, unless that request was a late retry. */
 #define FOLLOW_UP_MS 20000
 #define FOLLOW_UP_ATTEMPTS_MAX 3
+/* A cure that keeps failing loses the shortest interval after this time. */
+#define FOLLOW_UP_TOTAL_MS 120000
 /* If the watch does not show a claim within the first time, a list gets until the second. Both are
  * part of the margin in TD_PAUSE_CLAIM_MS. */
 #define WATCH_WAIT_MS 500
 #define CACHE_WAIT_MS 2500
+/* A cache that stays behind holds the requests back only for this long. Two resumes at a time do
+ * less harm than none. */
+#define CACHE_PATIENCE_MS 60000
 /* A round repeats its census after this time. */
 #define CENSUS_VALID_MS 10000
 
@@ -44,7 +49,11 @@ struct td_resumer {
 	struct td_streak idle;
 	/* The report that any daemon has served last. The next round takes the report after it. */
 	char served[TD_NAME_MAX];
+	/* The span in which this daemon follows up its own requests. */
+	int64_t follow_up_since_ms;
 	int64_t follow_up_until_ms;
+	/* Runs while the cache shows none of this daemon's claims in time. */
+	struct td_streak cache_behind;
 
 	bool is_in_round;
 	/* The position of the round in the record, and the request that it has claimed there. */
@@ -161,6 +170,23 @@ static void on_step_saved(const struct td_error *err, void *userdata)
 	visit_next_pause(resumer);
 }
 
+static void extend_follow_up(struct td_resumer *resumer)
+{
+	int64_t now_ms = td_loop_now_ms(resumer->context->loop);
+
+	if (now_ms >= resumer->follow_up_until_ms)
+		resumer->follow_up_since_ms = now_ms;
+	resumer->follow_up_until_ms = now_ms + FOLLOW_UP_MS;
+}
+
+static bool is_following_up(const struct td_resumer *resumer)
+{
+	int64_t now_ms = td_loop_now_ms(resumer->context->loop);
+
+	return now_ms < resumer->follow_up_until_ms &&
+	       now_ms - resumer->follow_up_since_ms < FOLLOW_UP_TOTAL_MS;
+}
+
 static void on_response(const struct td_error *err, void *userdata)
 {
 	struct td_resumer *resumer = userdata;
@@ -168,7 +194,7 @@ static void on_response(const struct td_error *err, void *userdata)
 	td_pause_handle_response(current_pause(resumer), resumer->request, err,
 				 td_loop_wall_ms(resumer->context->loop));
 	if (current_pause(resumer)->attempts <= FOLLOW_UP_ATTEMPTS_MAX)
-		resumer->follow_up_until_ms = td_loop_now_ms(resumer->context->loop) + FOLLOW_UP_MS;
+		extend_follow_up(resumer);
 	read_changefeed(resumer);
 }
 
@@ -186,9 +212,14 @@ static void use_or_release_claim(struct td_resumer *resumer)
 	const struct td_ticdc_endpoint *relay =
 		td_relay_pick(&resumer->census.relay, resumer->context);
 	const char *changefeed = current_pause(resumer)->changefeed;
+	int64_t now_ms = td_loop_now_ms(resumer->context->loop);
+	bool is_behind = !td_pause_store_is_cached(&resumer->store);
+	bool awaits_cache;
 
 	resumer->claimed = (struct td_streak){0};
-	if (!td_pause_store_is_cached(&resumer->store) || !is_round_due(resumer))
+	td_streak_update(&resumer->cache_behind, is_behind, now_ms);
+	awaits_cache = is_behind && now_ms - resumer->cache_behind.since_ms < CACHE_PATIENCE_MS;
+	if (awaits_cache || !is_round_due(resumer))
 		release_claim(resumer);
 	else if (resumer->request == TD_SEND_RESUME)
 		(void)td_ticdc_post_resume(ticdc, relay, changefeed, on_response, resumer);
@@ -311,7 +342,7 @@ static int64_t interval_ms(const struct td_resumer *resumer, const struct td_kub
 					  td_loop_wall_ms(context->loop));
 	int64_t rank = td_pod_rank(context->pods, context->pod_name);
 
-	if (td_loop_now_ms(context->loop) < resumer->follow_up_until_ms)
+	if (is_following_up(resumer))
 		return INTERVAL_MS;
 	return (rank + 1) * INTERVAL_MS + (is_slow ? STUCK_DELAY_MS : 0);
 }

@@ -58,7 +58,8 @@ struct td_pause {
 	char message[TD_PAUSE_MESSAGE_MAX];
 
 	/* The number of requests that may have taken effect, and when the last began or ended. The
-	 * count starts again when the changefeed has stopped. */
+	 * count starts again when the changefeed has stopped, and when a cure begins or has worked.
+	 */
 	unsigned attempts;
 	int64_t attempt_wall_ms;
 };

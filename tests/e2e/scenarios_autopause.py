@@ -322,3 +322,19 @@ def scenario_autopause_puts_no_rows_at_risk():
     """
     for delay_ms in (1, 330, 660, 4000):
         pause_without_risk(delay_ms)
+
+
+def scenario_autopause_resumes_although_the_caches_stay_behind():
+    """No daemon sees its own claims, because the reports can be read and written only one by one."""
+    with pausing_cluster() as cluster:
+        let_lag(cluster, FIRST)
+        with sink_unreachable(cluster, FIRST):
+            stop = Stop(cluster).delete()
+            stop.drained()
+            wait_for_reason(stop, FIRST, "ResumeFailed")
+            for verb in ("watch", "list"):
+                cluster.kube_sim("POST", "/sim/fault", {"resource": "drainrequests", "verb": verb,
+                                                        "userAgent": "ticdc-drain", "action": "hang"})
+            cluster.kube_sim("POST", "/sim/drop-watches", {"how": "close"})
+        # A cache may have stopped at a claim, which then has to expire first.
+        wait_for("the changefeed is resumed", lambda: ("resume", FIRST) in accepted(cluster), 2 * RESUME_S)
