@@ -28,11 +28,25 @@ def begin_with_the_maintainer_on_the_owner(ticdc, **settings):
     ticdc.wait_for_tables(45)
     ticdc.wait_for_checkpoint()
     ticdc.start(2)
-    for index, table in enumerate(sorted(set().union(*ticdc.placement().values()))):
-        move(owner, table, ticdc.captures[index // 15], "false")  # arrange would wait 2 s for each
+    until("each table is listed at its place", lambda: not move_misplaced_tables(ticdc, owner))
     ticdc.arrange(dict.fromkeys(ticdc.captures, 15))
     expect("the owner, and its maintainers", (ticdc.owner(), owner.maintainers()), (owner, 1))
     return ticdc.captures
+
+
+def move_misplaced_tables(ticdc, maintainer):
+    """Requests the moves that give each capture its 15 tables, and returns their number.
+
+    TiCDC ignores the move of a table that its balance is moving, so the caller repeats this. The moves go out together,
+    because the balance would answer single moves with moves of its own.
+    """
+    placement = ticdc.placement()
+    tables = sorted(set().union(*placement.values()))
+    places = {table: ticdc.captures[index // 15] for index, table in enumerate(tables)}
+    misplaced = [table for table in tables if table not in placement[places[table]]]
+    for table in misplaced:
+        move(maintainer, table, places[table], "false")
+    return len(misplaced)
 
 
 def move(maintainer, table, destination, wait):
