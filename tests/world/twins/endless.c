@@ -10,6 +10,13 @@
 
 /* ---- the three causes ---- */
 
+/* The truth is sampled at each tick, and a look can come between two ticks. A span of 0 would then hold no sample, so
+ * that even a pod without a sidecar would count as watched. */
+static bool is_watched(const struct pod *pod)
+{
+	return has_watched(pod, TICK_MS);
+}
+
 /* True if no capture takes work, and an ordered StatefulSet creates no pod behind this lost or unready pod. */
 static bool holds_back_replacement(const struct pod *pod, int feed)
 {
@@ -33,7 +40,7 @@ static bool may_go_to_hook(const struct pod *pod)
 
 	if (!story.has[FEATURE_REQUESTS] || story.has_plain_request || !is_requested || !has_trouble(pod, TROUBLE_SINK_HUNG))
 		return false;
-	return has_watched(pod, 0) && budget_allows_eviction(pod) && !is_pod_missing();
+	return is_watched(pod) && budget_allows_eviction(pod) && !is_pod_missing();
 }
 
 static bool resigns_for_another_client(const struct pod *pod)
@@ -74,7 +81,7 @@ static bool hides_stuck_maintainer(const struct pod *pod, int feed)
 {
 	bool is_stuck = world.ticdc.feeds[feed].is_stuck && maintainer_stuck_since_ms(pod) != NEVER;
 
-	return is_stuck && (is_ticdc_silent(pod) || (!has_watched(pod, 0) && !is_undisturbed()));
+	return is_stuck && (is_ticdc_silent(pod) || (!is_watched(pod) && !is_undisturbed()));
 }
 
 /* Add no cause to make a seed pass. A stall that never ends is a fault of the product. */
