@@ -151,7 +151,7 @@ static void a_blocked_pod_that_was_never_ready_does_not_wait_for_itself(void **s
 
 static void other_waits_do_not_go_to_the_hook(void **state)
 {
-	enum { PROGRESS, TURN, HEALTHY_POD, NO_HOOK, PLAIN, POD_AWAY, CASES };
+	enum { PROGRESS, TURN, HEALTHY_POD, NO_SIDECAR, NO_HOOK, PLAIN, POD_AWAY, CASES };
 	struct test *test = *state;
 	struct td_pod_snapshot *pod = &test->pods[0];
 
@@ -160,6 +160,7 @@ static void other_waits_do_not_go_to_the_hook(void **state)
 		pod->drain.work_key += i == PROGRESS;
 		pod->drain.awaits_turn = i == TURN;
 		pod->drain.may_go_to_hook = i != HEALTHY_POD;
+		pod->sidecar = i == NO_SIDECAR ? TD_SIDECAR_NONE : TD_SIDECAR_RUNS;
 		pod->stops_at_once = i == NO_HOOK;
 		test->request.restarts_pod = i != PLAIN;
 		test->pods[1].terminating = i == POD_AWAY;

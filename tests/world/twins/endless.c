@@ -33,14 +33,22 @@ static bool would_restart_cure(const struct pod *pod, int feed)
 	return feed == SICK_FEED && has_trouble(pod, TROUBLE_SINK_HUNG);
 }
 
+static bool sidecar_sees_classic_hang(const struct pod *pod)
+{
+	bool has_working_sidecar = pod->flaw == FLAW_NONE && has_been_sound(pod, TICK_MS);
+
+	return has_working_sidecar && world.traits.arch == CLASSIC && has_trouble(pod, TROUBLE_TICDC_HUNG);
+}
+
 /* True if the manual promises that the pod's request goes to the hook. */
 static bool may_go_to_hook(const struct pod *pod)
 {
 	bool is_requested = story.requests.count > 1 || story.requests.ordinal == pod->ordinal;
+	bool is_cause_seen = is_watched(pod) || sidecar_sees_classic_hang(pod);
 
 	if (!story.has[FEATURE_REQUESTS] || story.has_plain_request || !is_requested || !has_trouble(pod, TROUBLE_SINK_HUNG))
 		return false;
-	return is_watched(pod) && budget_allows_eviction(pod) && !is_pod_missing();
+	return is_cause_seen && budget_allows_eviction(pod) && !is_pod_missing();
 }
 
 static bool resigns_for_another_client(const struct pod *pod)
