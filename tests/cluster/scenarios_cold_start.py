@@ -26,7 +26,11 @@ def start_ticdc_first(world):
     wait_for("no webhook is there", lambda: world.would_be() == ["ticdc"], 60)
     wait_for("no controller is there", lambda: not world.items("pods", labelSelector=PREFLIGHT), 60)
     world.early_allowed = True
-    world.kubectl("delete", "pods", *(pod["metadata"]["name"] for pod in world.pods()), "--grace-period=1")
+    pods = world.pods()
+    # kubectl 1.34 can miss a quick replacement, and then waits for the new pod of that name.
+    world.kubectl("delete", "pods", *(pod["metadata"]["name"] for pod in pods), "--grace-period=1", "--wait=false")
+    for pod in pods:
+        world.wait_stopped(pod)
     world.wait_settled()
     kubectl("scale", "deployment", "-n", SYSTEM_NAMESPACE, SYSTEM, "--replicas=2")
     wait_for("the webhook is back", lambda: "ticdc-drain" in world.would_be(), 60)
