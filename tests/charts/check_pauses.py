@@ -196,8 +196,9 @@ class PauseBlocks(Plugin):
         self.script = blocks("install.md", "In a script")[-1]
         self.alone = blocks("sidecar-alone.md", "Remove")[0]
         gitops = re.search(r"(?s)    kubectl wait .*?grep -x Remove", (TREE / "docs" / "gitops.md").read_text())[0]
+        self.way_back = blocks("reference/older-ways.md", "Go back to a version before 0.13.0")
         self.guarded = [self.script, self.alone, gitops, *blocks("tasks.md", "Remove"),
-                        *blocks("tasks.md", "Go back"), *blocks(PLAIN, "Roll back to a version before 0.13.0")]
+                        *self.way_back, *blocks(PLAIN, "Roll back to a version before 0.13.0")]
 
     def paste(self, block, way=1, empty_reads=0):
         shell = self.ways[way][0]
@@ -242,7 +243,7 @@ class PauseBlocks(Plugin):
             self.assertNotRegex(done.stdout, "uninstall|delete")
 
     def test_the_way_back_unsets_the_value(self):
-        self.assertIn("pauseLaggingSeconds=null", self.paste(blocks("tasks.md", "Go back")[0]).stdout)
+        self.assertIn("pauseLaggingSeconds=null", self.paste(self.way_back[0]).stdout)
 
     def test_the_alerts_block_lists_causes(self):
         self.add_reports_without_an_open_pause()

@@ -102,6 +102,15 @@ def skip_releases(name, tag):
 
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
+def scenario_upgrade_from_0_12_0(name):
+    """The way back to it checks for open pauses."""
+    with Rollout(name, rollout=None, deploy=False, pods=2) as world:
+        upgrade_undo_and_upgrade(world, "0.12.0")
+        change_version(world, "reference/older-ways.md", "Go back to a version before 0.13.0", "0.12.0")
+        return world.finish()
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
 def scenario_upgrade_from_0_11_0(name):
     return skip_releases(name, "0.11.0")
 

@@ -11,8 +11,8 @@ from harness import NAMESPACE, PODS, ROOT, wait_for
 
 # The last release in which any number of helpers could write a report.
 RELEASED_COMMIT = "0816bc0"
-# 0.12.0, beside which today's sidecars run in an upgrade.
-LAST_COMMIT = "ffe39019"
+# 0.13.0, beside which today's sidecars run in an upgrade.
+LAST_COMMIT = "8fa4a00b"
 # Longer than the first helper waits for a silent sidecar.
 HELP_DELAY_SECONDS = 14
 
