@@ -279,6 +279,21 @@ bench: $(BENCH) all ## the figures of docs/internals/benchmarks.md: what a sidec
 	@$(MAKE) --no-print-directory -j2 --output-sync bench-hooks bench-costs
 	@/usr/bin/python3 tests/bench/large_drains.py
 
+# The script gets these values as they were typed, except for a leading ~.
+RESTART_VARIABLES := CDC PD NEWARCH UPSTREAM DOWNSTREAM CASE SIDES RUNS OUT
+RESTART_PYTHON    := PYTHONPATH=tests/bench/restart:tests/contract:tests/e2e /usr/bin/python3
+.PHONY: bench-restart
+bench-restart: ## rolling restarts of your cdc with no hook, a curl loop and ticdc-drain: make bench-restart CDC=path PD=host:port UPSTREAM=up.cnf [NEWARCH=1] [DOWNSTREAM=down.cnf] [CASE=name] [SIDES=a,b] [RUNS=n] [OUT=folder]
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release all
+	@exec env $(RESTART_PYTHON) tests/bench/restart/main.py \
+	  $(foreach name,$(RESTART_VARIABLES),'$(name)=$(subst ','\'',$(call expand_tilde,$(value $(name))))')
+
+.PHONY: test-bench-restart
+test-bench-restart: ## the checker, the figures and the clean-up of make bench-restart, with two MariaDB servers and a simulated TiCDC [TEST=word]
+	@$(NEED) mariadb-server-core mariadb-client-core
+	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release all
+	@env $(RESTART_PYTHON) tests/bench/restart/tests/run_tests.py $(TEST)
+
 valgrind: all lint-deps ## one full drain with every sidecar under valgrind
 	@MODE=release /usr/bin/python3 tests/e2e/run.py --valgrind
 
@@ -325,7 +340,7 @@ HEADERS   := $(wildcard $(C_FOLDERS:%=%/*.h))
 LINTED_C  := $(filter-out $(file <tests/lint/older_c),$(SOURCES))
 NEWER_PYTHON   = $(filter-out $(file <tests/lint/older_python),$(shell find tests -name '*.py'))
 PLUGIN_SHELL  := $(wildcard cmd/plugin/*.sh cmd/plugin/*/*.sh) cmd/kubectl-ticdc_drain cmd/ticdc-drain-merge.sh
-LINT_PACKAGES := clang-format clang-tidy cppcheck shellcheck shfmt flake8 valgrind
+LINT_PACKAGES := clang-format clang-tidy cppcheck shellcheck shfmt flake8 mypy valgrind
 
 checks: $(LIBS) ## the core is pure and private, its questions change nothing, layers point down, no circles of calls, no uncalled functions, no two types share a name
 	@sh tests/lint/layers.sh
@@ -339,7 +354,7 @@ checks: $(LIBS) ## the core is pure and private, its questions change nothing, l
 lint-deps:
 	@$(NEED) $(PACKAGES) $(LINT_PACKAGES)
 
-lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, shfmt, flake8, and whether the mutations still fit
+lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, shfmt, flake8, mypy, and whether the mutations still fit
 	@$(MAKE) --no-print-directory -j$$(nproc) checks
 	$(Q)/usr/bin/python3 tests/lint/width.py $(wildcard cmd/*/*.[ch] pkg-c/*/*.[ch] pkg-c/*/*/*.[ch] cmd/plugin/awk/*.awk) $(PLUGIN_SHELL)
 	$(Q)clang-format --dry-run --Werror $(SOURCES) $(HEADERS)
@@ -350,6 +365,7 @@ lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, s
 	$(Q)/usr/bin/python3 tests/lint/citations.py
 	$(Q)/usr/bin/python3 tests/lint/sleeps.py $(wildcard tests/e2e/*.py)
 	$(Q)/usr/bin/flake8 --max-line-length 120 $(NEWER_PYTHON)
+	$(Q)/usr/bin/mypy --config-file tests/bench/restart/mypy.ini
 	$(Q)/usr/bin/python3 tests/mutate/mutate.py --check tests/mutate/mutations tests/mutate/controller tests/mutate/reports tests/mutate/stalls tests/mutate/units tests/mutate/rows
 	$(Q)/usr/bin/python3 tests/lint/test_analyze.py
 	$(Q)/usr/bin/python3 tests/lint/analyze.py '$(CACHE)/lint' '$(CPPFLAGS) -std=c11' $(LINTED_C)

@@ -14,7 +14,7 @@ from waiting import expect, until
 
 _GRACE_S = 150
 _DEFAULT_BALANCE_S = 60
-_HOOK = '"$@"; curl -qsS --noproxy "*" --max-time 20 -o "$0/$POD_UID.metrics" "http://$POD_IP:8300/metrics"'
+METRICS_HOOK = '"$@"; curl -qsS --noproxy "*" --max-time 20 -o "$0/$POD_UID.metrics" "http://$POD_IP:8300/metrics"'
 # The changefeeds need different numbers of batches, so their drains end at different times.
 _CHANGEFEEDS = {CHANGEFEED: TABLES[:75], "second": TABLES[75:114], "third": TABLES[114:]}
 _DRAINABLE = (CLASSIC, NATIVE, MANAGED)
@@ -44,7 +44,7 @@ class Pods(Cluster):
         container, sidecar = super().containers(name, port, app)
         container["command"] = self.ticdc.command("$(POD_IP):8300", "$(POD_UID)")
         hook = container["lifecycle"]["preStop"]["exec"]
-        hook["command"] = ["sh", "-c", _HOOK, str(self.ticdc.folder), *hook["command"]]
+        hook["command"] = ["sh", "-c", METRICS_HOOK, str(self.ticdc.folder), *hook["command"]]
         return container, sidecar
 
     def stop_empty(self, captures):

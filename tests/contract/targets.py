@@ -5,7 +5,6 @@ import pathlib
 import re
 import subprocess
 import sys
-import uuid
 
 from capture import request
 from waiting import BadResponse
@@ -72,7 +71,7 @@ class Program:
         config = ticdc.folder / "cdc.toml"
         config.write_text("\n".join(lines) + "\n", encoding="utf-8")
         command = [self.path, "server", "--pd", f"http://{self.pd}", "--config", str(config),
-                   "--cluster-id", f"drain-contract-{uuid.uuid4().hex[:12]}", "--gc-ttl", str(_GC_TTL_S)]
+                   "--cluster-id", ticdc.cluster_id, "--gc-ttl", str(_GC_TTL_S)]
         if self.newarch:
             command.append("--newarch")
         return lambda address, name: [*command, "--addr", address, "--advertise-addr", address,

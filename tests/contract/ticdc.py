@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import tempfile
 import time
+import uuid
 
 from capture import Capture
 from ports import reserve_port
@@ -42,15 +43,16 @@ def family_of(capture):
 class Ticdc:
     """Its target is a Simulator or a Program."""
 
-    def __init__(self, target):
+    def __init__(self, target, purpose="contract"):
         self.target = target
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ticdc-drain-contract-"))
+        self.cluster_id = f"drain-{purpose}-{uuid.uuid4().hex[:12]}"
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"ticdc-drain-{purpose}-"))
         self.captures = []
         self.command = None  # command(address, name) runs a capture
         self._owner = None
         self._processes = []
         self._reservations = contextlib.ExitStack()
-        self._changefeeds = []
+        self.changefeeds = []
         self.namespace = "default"  # of all its changefeeds
 
     @property
@@ -82,7 +84,7 @@ class Ticdc:
         self._processes.append(process)
         return process
 
-    def _launch(self, address=None):
+    def launch(self, address=None):
         address = address or f"127.0.0.1:{reserve_port(self._reservations)}"
         name = f"capture-{len(self.captures)}"
         self.captures.append(Capture(address, self.spawn(name, self.command(address, name))))
@@ -90,7 +92,7 @@ class Ticdc:
 
     def start(self, count=1, address=None):
         """Starts captures, and returns the last when all are listed."""
-        for capture in [self._launch(address) for _ in range(count)]:
+        for capture in [self.launch(address) for _ in range(count)]:
             self.wait_until_listed(capture)
         return self.captures[-1]
 
@@ -103,12 +105,12 @@ class Ticdc:
             return capture.id in [item["id"] for item in capture.get("/api/v1/captures")]
         until(f"the capture at {capture.address} is listed", is_listed)
 
-    def create(self, name, tables, **config):
+    def create(self, name, tables, sink_uri="blackhole://", **config):
         """Creates a changefeed of exactly these tables. config: more of its configuration."""
-        body = {"changefeed_id": name, "namespace": self.namespace, "sink_uri": "blackhole://",
+        body = {"changefeed_id": name, "namespace": self.namespace, "sink_uri": sink_uri,
                 "replica_config": {"filter": {"rules": tables}, **config}}
         self._wait_for_changefeed_list()
-        self._changefeeds.append(name)  # a request that fails may still have created it
+        self.changefeeds.append(name)  # a request that fails may still have created it
         self.api().call("POST", f"/api/v2/changefeeds?{self.scope}", body)
 
     def _wait_for_changefeed_list(self):
@@ -118,7 +120,7 @@ class Ticdc:
     def wait_for_tables(self, count):
         """Waits until the captures have so many tables in all, and each changefeed knows where."""
         def is_placed():
-            placed = sum(len(tables) for name in self._changefeeds for tables in self.placement(name).values())
+            placed = sum(len(tables) for name in self.changefeeds for tables in self.placement(name).values())
             return placed == count == sum(capture.tables() for capture in self.running())
         until(f"the captures have {count} tables", is_placed)
 
@@ -210,15 +212,15 @@ class Ticdc:
         """Removes them through any capture. If none can, a spare capture is started. Ctrl-C does not end this."""
         began = time.monotonic()
         spare = None
-        while self._changefeeds:
+        while self.changefeeds:
             error = self._try_to_remove()
             waited_s = time.monotonic() - began
             if error and waited_s > _REMOVE_S:
-                left, self._changefeeds = self._changefeeds, []
+                left, self.changefeeds = self.changefeeds, []
                 command = " ".join(self.command("127.0.0.1:8300", "spare"))
                 raise AssertionError(f"changefeeds are left: {left} ({error}). Remove them through: {command}")
             if error and not spare and (waited_s > _SPARE_AFTER_S or not self.running()):
-                spare = self._launch()
+                spare = self.launch()
             time.sleep(0.2)
 
     def _try_to_remove(self):
@@ -226,10 +228,10 @@ class Ticdc:
         error = "no capture runs"
         for capture in reversed(self.running()):
             try:
-                for name in self._changefeeds:
+                for name in self.changefeeds:
                     capture.request("DELETE", f"/api/v2/changefeeds/{name}?{self.scope}")
                 if not capture.get(f"/api/v2/changefeeds?{self.scope}&state=all")["items"]:
-                    self._changefeeds = []
+                    self.changefeeds = []
                     return None
                 error = "TiCDC still lists them"
             except BadResponse as bad:

@@ -39,6 +39,8 @@ name_missing_content() { # PACKAGE
   gawk | original-awk) ;; # their names differ elsewhere, and the tests use the awks that they find
   python3) has_python || echo "Python 3.11 or later, as /usr/bin/python3" ;;
   containernetworking-plugins) [ -x /usr/lib/cni/bridge ] || echo "the CNI plugins, in /usr/lib/cni" ;;
+  mariadb-server-core) has_program mariadb-install-db || echo "MariaDB's server" ;;
+  mariadb-client-core) has_program mariadb || echo "MariaDB's client" ;;
   iproute2) has_program ip || echo iproute2 ;;
   util-linux) has_program unshare || echo util-linux ;;
   *) has_program "$1" || echo "$1" ;;

@@ -68,10 +68,15 @@ class Rollout(Cluster):
                 self._apply_template(**self._first)
             self._create_maker(app)
 
-    def _create_maker(self, app):
-        template = {"metadata": {"labels": {"app": app}}, "spec": {"terminationGracePeriodSeconds": 30, "containers": [self._parts()[0]]}}
+    def pod_spec(self):
+        """Returns the spec of the pods' template, which has no sidecar."""
+        spec = {"terminationGracePeriodSeconds": 30, "containers": [self._parts()[0]]}
         if self._own_hook:
-            template["spec"]["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": self._own_hook}}}
+            spec["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": self._own_hook}}}
+        return spec
+
+    def _create_maker(self, app):
+        template = {"metadata": {"labels": {"app": app}}, "spec": self.pod_spec()}
         spec = {"replicas": self.count, "template": template}
         if not self._group:
             self.kube("POST", STATEFULSETS, {"metadata": {"name": "ticdc"}, "spec": {**spec, "selector": {"matchLabels": {"app": app}}}})

@@ -1,0 +1,106 @@
+"""What a run can play: the sides, and the named cases."""
+
+import dataclasses
+
+from faults import Backlog, Fault, Hang, LongDdl, SlowFlush, SteadyLag
+
+NO_HOOK, CURL_LOOP, TICDC_DRAIN, NO_PAUSE = SIDES = ("no-hook", "curl-loop", "ticdc-drain", "no-pause")
+WITH_SIDECARS = (TICDC_DRAIN, NO_PAUSE)  # the latter has none of the case's settings
+
+FIRST, MIDDLE, LAST = PLACES = range(3)  # the pods, in the order in which they stop
+IN_TURN = ((FIRST,), (MIDDLE,), (LAST,))
+LEAD_S = 10  # a run writes at least this long before the first stop
+
+
+@dataclasses.dataclass(frozen=True)
+class Layout:
+    """Tables are numbered through all changefeeds. A table gets one write a second, except in a sick changefeed."""
+
+    changefeeds: int
+    tables_each: int
+    sick: int = 0  # the first changefeeds are the sick ones
+    busy: int = 0  # so many tables of a sick changefeed get four writes a second, and its others get none
+
+    @property
+    def tables(self) -> range:
+        return range(self.changefeeds * self.tables_each)
+
+    @property
+    def sick_tables(self) -> range:
+        return range(self.sick * self.tables_each)
+
+    @property
+    def later_tables(self) -> range:
+        """The tables that a run may create while it restarts pods. They go to the changefeeds in turn."""
+        return range(len(self.tables), len(self.tables) + 600)
+
+    def changefeed_of(self, table: int) -> int:
+        return table // self.tables_each if table in self.tables else table % self.changefeeds
+
+    def writes_a_second(self, table: int) -> int:
+        if table not in self.sick_tables:
+            return 1
+        return 4 if table % self.tables_each < self.busy else 0
+
+
+MANY_TABLES = Layout(changefeeds=4, tables_each=30)
+SINGLE_TABLES = Layout(changefeeds=9, tables_each=1)
+ONE_SICK = Layout(changefeeds=4, tables_each=9, sick=1, busy=9)
+# The new architecture loses the rows of a busy table among idle tables. Even writes hide that loss.
+MOST_SICK = Layout(changefeeds=12, tables_each=6, sick=9, busy=1)
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    """Times are in seconds. The fault lasts until tail_s after the restart."""
+
+    layout: Layout
+    fault: Fault | None = None  # of the sick changefeeds' sink, unless there is a sick pod
+    sick_pod: int | None = None  # the place of the pod whose connections have the fault, until it stops
+    age_s: int = 0  # of the fault, at the first stop
+    stops: tuple[tuple[int, ...], ...] = IN_TURN  # the pods of an inner tuple are deleted together
+    gap_s: int = 0  # from a Ready pod to the next stop
+    replacement_s: int = 10  # for which a new pod is Pending
+    tail_s: int = 10
+    crash_s: int = 0  # if set, the last pod's TiCDC is killed so long before the first stop
+    creates_tables: bool = False
+    settings: tuple[str, ...] = ("--pause-lagging-seconds=30",)  # of the sidecars, as in recommended.yaml
+    sides: tuple[str, ...] = (NO_HOOK, TICDC_DRAIN)
+
+    @property
+    def lead_s(self) -> int:
+        return max(LEAD_S, self.age_s + 5)
+
+
+def _classic_cases() -> dict[str, Case]:
+    """These cases show what the sidecars' waits cost beside a sick sink."""
+    places = {"first": FIRST, "middle": MIDDLE, "last": LAST}
+    return {
+        **{f"{name}-pod-hangs-{age}s": Case(SINGLE_TABLES, Hang(), sick_pod=place, age_s=age)
+           for name, place in places.items() for age in (2, 60)},
+        "changefeed-hangs": Case(ONE_SICK, Hang(), age_s=2),
+        "changefeed-backlog": Case(ONE_SICK, Backlog(), age_s=30),
+        "slow-flush": Case(ONE_SICK, SlowFlush(), age_s=30),
+        "long-ddl": Case(ONE_SICK, LongDdl(), age_s=30),
+        "steady-lag-30s": Case(ONE_SICK, SteadyLag(30), age_s=35),
+    }
+
+
+def _pause_cases() -> dict[str, Case]:
+    """These cases show whether the new architecture loses rows, with the automatic pause and without it."""
+    hang = Case(MOST_SICK, Hang(), age_s=40, tail_s=30, sides=(NO_PAUSE, TICDC_DRAIN))
+    faults = {"hangs": hang, "backlogs": dataclasses.replace(hang, fault=Backlog(), age_s=60)}
+    return {
+        **{f"{name}-gap-{gap}s": dataclasses.replace(case, gap_s=gap)
+           for name, case in faults.items() for gap in (1, 20, 150)},
+        **{f"{name}-two-pods": dataclasses.replace(case, stops=((FIRST, MIDDLE), (LAST,)))
+           for name, case in faults.items()},
+        "late-replacement": dataclasses.replace(hang, stops=((FIRST,),), replacement_s=300),
+        "crash": dataclasses.replace(hang, age_s=75, crash_s=60, stops=((FIRST,),), creates_tables=True),
+        "new-tables": Case(MANY_TABLES, creates_tables=True, sides=hang.sides),
+        "steady-lag-20s": Case(ONE_SICK, SteadyLag(20), age_s=25, sides=hang.sides),
+    }
+
+
+HEALTHY = "healthy"
+CASES = {HEALTHY: Case(MANY_TABLES, sides=(NO_HOOK, CURL_LOOP, TICDC_DRAIN)), **_classic_cases(), **_pause_cases()}

@@ -1,0 +1,59 @@
+"""The faults of a sink. Each says for how long the proxy holds a statement. A repair ends every wait."""
+
+import collections
+import dataclasses
+import math
+
+from marks import Mark
+
+
+class Fault:
+    """The base holds nothing."""
+
+    # TiCDC's max-txn-row for a sick changefeed, if TiCDC's batches of 256 rows would turn the fault into a hang.
+    rows_per_batch: int | None = None
+    holds_ddls = False
+
+    def hold_s(self, marks: set[Mark], now_s: float) -> float:
+        """marks: those of the statement's sick tables, at least one."""
+        return 0
+
+
+class Hang(Fault):
+    """No write gets a response."""
+
+    def hold_s(self, marks: set[Mark], now_s: float) -> float:
+        return math.inf
+
+
+class Backlog(Fault):
+    """A row takes 2 s on each of a table's four connections, so a busy table gets through under half of its rows."""
+
+    rows_per_batch = 4
+
+    def hold_s(self, marks: set[Mark], now_s: float) -> float:
+        return 2 * max(collections.Counter(mark.table for mark in marks).values())
+
+
+class SlowFlush(Fault):
+    """Writes pass once a minute, as in a storage sink."""
+
+    def hold_s(self, marks: set[Mark], now_s: float) -> float:
+        return 60 - now_s % 60
+
+
+@dataclasses.dataclass
+class SteadyLag(Fault):
+    """Each row arrives so much later, and the checkpoint keeps advancing."""
+
+    seconds: int
+    rows_per_batch = 1
+
+    def hold_s(self, marks: set[Mark], now_s: float) -> float:
+        return min(mark.written_s for mark in marks) + self.seconds - now_s
+
+
+class LongDdl(Fault):
+    """An ADD INDEX does not finish."""
+
+    holds_ddls = True

@@ -1,0 +1,166 @@
+"""make bench-restart: rolling restarts of a real TiCDC, side by side. docs/evaluate.md says how to run it.
+
+The exit status is 1 if a run has failed, 2 if a run is undecided or none can begin, and 130 after an interrupt.
+"""
+
+import contextlib
+import datetime
+import os
+import pathlib
+import resource
+import shutil
+import signal
+import subprocess
+import sys
+import time
+
+import pd
+from arguments import Arguments, read_arguments
+from api_client import ApiError
+from cases import CASES, PLACES, Case
+from console import say
+from draw import draw, pictured_runs
+from figures import add_figures
+from harness import ROOT
+from mariadb import mariadb
+from play import Play
+from pods import Pods
+from preflight import check_login, check_replication
+from replication import Setup, new_replication
+from results import FAILED, PASSED, UNDECIDED, Run, append_run, read_runs, table
+from sql import SqlError
+from targets import Unusable
+from waiting import BadResponse, Interrupted, check_interrupt, interrupted
+
+_WARNING_S = 10
+_DEFAULT_ROUNDS = 3
+_DEFAULT_LIMIT_S = 15 * 60
+_OVERHEAD_S = 25  # of a run: its tables, its cluster, the comparison and the clean-up
+_STOP_S = 4  # of a healthy pod, on average over the sides
+
+
+def _estimate_s(case: Case) -> int:
+    restart_s = len(case.stops) * (_STOP_S + case.replacement_s + case.gap_s) - case.gap_s
+    return _OVERHEAD_S + case.lead_s + restart_s + case.tail_s
+
+
+def _announce(arguments: Arguments) -> None:
+    case, rounds = CASES[arguments.case], arguments.rounds or _DEFAULT_ROUNDS
+    minutes = round(rounds * len(arguments.sides) * _estimate_s(case) / 60 + 0.5)
+    say(f"The case {arguments.case} plays {rounds} round{'s' * (rounds > 1)} of {', '.join(arguments.sides)}. "
+        f"That takes about {minutes} minutes{', and longer if pods wait for the sick sink' if case.fault else ''}.")
+    say("WARNING: each run creates a database ticdc_drain_bench_* upstream, and drops it at its end.\n"
+        "Every other changefeed with the default filter gets its tables, and could fail because of them.\n"
+        f"Use a test cluster. To stop before anything is created, press Ctrl-C within {_WARNING_S} s.")
+    interrupted.wait(_WARNING_S)
+    check_interrupt()
+
+
+def _keep_logs(pods: Pods, folder: pathlib.Path) -> None:
+    shutil.copytree(pods.logs, folder, dirs_exist_ok=True)
+    say(f"  Its logs are in {folder}.")
+
+
+def _measure(setup: Setup, run: Run, logs: pathlib.Path) -> None:
+    """Fills in the run. If it cannot be played to its end, it stays undecided."""
+    case = CASES[run.case]
+    with contextlib.ExitStack() as stack:
+        pods = None
+        try:
+            replication = stack.enter_context(new_replication(setup, case.layout.tables))
+            pods = stack.enter_context(contextlib.closing(Pods(replication.ticdc, case, run.side)))
+            observations = Play(case, replication, pods).run(coordinators_place=(run.round - 1) % len(PLACES))
+            run.load = os.getloadavg()[0]
+            add_figures(run, case, observations)
+        except (AssertionError, OSError, ApiError, BadResponse, SqlError) as error:
+            check_interrupt()
+            run.problem = str(error)
+        if pods and (run.verdict != PASSED or os.environ.get("KEEP")):
+            _keep_logs(pods, logs)
+
+
+def _describe(run: Run) -> str:
+    if run.verdict != PASSED:
+        return f"  {run.verdict.upper()}: {run.problem}."
+    return f"  {run.lost} of {run.rows} rows are lost. The comparison found a planted missing, stale and extra row."
+
+
+def _play_rounds(arguments: Arguments, setup: Setup, version: str, began_s: float, runs: list[Run]) -> None:
+    """Adds each run to the list and to runs.csv. Each round begins with another side."""
+    rounds, sides = arguments.rounds or _DEFAULT_ROUNDS, arguments.sides
+    began = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    architecture = "new" if setup.program.newarch else "classic"
+    sidecar = subprocess.check_output([f"{ROOT}/build/release/ticdc-drain-sidecar", "--version"], text=True).split()[-1]
+    has_limit = not arguments.rounds and not CASES[arguments.case].fault
+    for number in range(1, rounds + 1):
+        round_began_s = time.monotonic()
+        first = (number - 1) % len(sides)
+        for side in sides[first:] + sides[:first]:
+            say(f"Run {len(runs) + 1} of {rounds * len(sides)}: {side}")
+            run = Run(began, architecture, version, sidecar, arguments.case, side, number)
+            _measure(setup, run, arguments.out / "logs" / f"{began}-{side}-{number}".replace(":", ""))
+            append_run(arguments.out / "runs.csv", run)
+            runs.append(run)
+            say(_describe(run))
+        next_round_ends_s = time.monotonic() + 1.1 * (time.monotonic() - round_began_s)
+        if has_limit and number < rounds and next_round_ends_s > began_s + _DEFAULT_LIMIT_S:
+            say(f"Another round would end after {_DEFAULT_LIMIT_S // 60} minutes. To play all, give RUNS={rounds}.")
+            return
+
+
+def _summarize(runs: list[Run], out: pathlib.Path) -> None:
+    say(f"\nTiCDC {runs[0].ticdc}, {runs[0].architecture} architecture, case {runs[0].case}:\n\n{table(runs)}\n")
+    say(f"Each run is a line of {out / 'runs.csv'}.")
+    if pictured := pictured_runs(read_runs(out / "runs.csv")):
+        (out / "restart.svg").write_text(draw(pictured) + "\n", encoding="utf-8")
+        say(f"The healthy restarts are drawn in {out / 'restart.svg'}.")
+
+
+def _conclude(runs: list[Run]) -> int:
+    for status, verdict in ((1, FAILED), (2, UNDECIDED)):
+        if problems := [run for run in runs if run.verdict == verdict]:
+            say(f"{verdict.upper()} {len(problems)} of {len(runs)} runs. In the first, {problems[0].problem}.")
+            return status
+    say("PASSED no run with sidecars lost a row, and no Drained pod had work.")
+    return 0
+
+
+def _run(words: list[str]) -> int:
+    began_s = time.monotonic()
+    arguments = read_arguments(words)
+    pd.check_removal(arguments.program.pd)
+    for login in filter(None, (arguments.upstream, arguments.downstream)):
+        check_login(login)
+    if not shutil.which("curl"):
+        raise Unusable("The program curl is missing, and the pods' hooks need it. Install it.")
+    runs: list[Run] = []
+    with contextlib.nullcontext(arguments.downstream) if arguments.downstream else mariadb() as downstream:
+        _announce(arguments)
+        setup = Setup(arguments.program, arguments.upstream, downstream)
+        version = check_replication(setup)
+        try:
+            _play_rounds(arguments, setup, version, began_s, runs)
+        finally:
+            if runs:
+                _summarize(runs, arguments.out)
+    return _conclude(runs)
+
+
+def main() -> int:
+    # A signal only sets a flag, so that it cannot cut a step of the clean-up in half.
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: interrupted.set())
+    # The proxy needs two files for each of several hundred connections.
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    try:
+        return _run(sys.argv[1:])
+    except Interrupted:
+        say("Interrupted. The processes, changefeeds and databases of the measurement are gone.")
+        return 130
+    except (Unusable, AssertionError, BadResponse, SqlError) as error:
+        print(f"bench-restart: {error}", file=sys.stderr)
+        return 2
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,107 @@
+"""Plays one run: a new cluster, the case's fault, the restart, the repair, and the comparison of all rows."""
+
+import time
+
+import pd
+from cases import Case
+from checker import Damage, find_damage, finds_planted_damage
+from console import say
+from figures import Observations
+from pods import Pods
+from proxy import Sickness
+from replication import Replication
+from sql import run_sql
+from waiting import BadResponse, check_interrupt, interrupted
+from writer import Writer
+
+_CATCH_UP_S = 420  # an automatic resume can wait for 150 s, and then need a second pause
+_CLOCK_MARGIN_S = 5
+_DDL_S = 60
+
+
+class Play:
+    """Its pods have been started, and its tables exist."""
+
+    def __init__(self, case: Case, replication: Replication, pods: Pods) -> None:
+        self._case, self._replication, self._pods = case, replication, pods
+        self._writer = Writer(replication.database, case.layout, case.creates_tables)
+        self._uids: dict[str, str] = {}  # of the pods that were deleted, in that order
+
+    def run(self, coordinators_place: int) -> Observations:
+        case, proxy = self._case, self._replication.proxy
+        self._start_replication()
+        order = self._pods.in_order(coordinators_place)
+        with self._writer:
+            self._sleep(case.lead_s - case.age_s)
+            self._make_sick(order)
+            sick_tables = proxy.struck_tables | frozenset(case.layout.sick_tables)
+            ready_s = self._restart(order)
+            self._sleep(case.tail_s)
+            proxy.sickness = None
+        self._writer.check()
+        damage = self._await_rows()
+        checker_works = finds_planted_damage(self._replication.database, self._writer.tables, damage)
+        stops = [self._pods.stop_of(pod, uid) for pod, uid in self._uids.items()]
+        return Observations(stops, ready_s, list(proxy.arrivals), sick_tables, self._writer.history, damage,
+                            checker_works)
+
+    def _sleep(self, seconds: float) -> None:
+        """The case's own times pass here, while the writer writes."""
+        interrupted.wait(seconds)
+        check_interrupt()
+        self._writer.check()
+
+    def _start_replication(self) -> None:
+        for pod in self._pods.pods:
+            self._pods.wait_until_ready(pod)
+        self._replication.create_changefeeds(self._case)
+        # This also proves that the metrics by which a Drained pod is judged count TiCDC's tables.
+        self._replication.ticdc.wait_for_tables(len(self._case.layout.tables))
+        self._replication.wait_until_caught_up()
+
+    def _make_sick(self, order: list[str]) -> None:
+        """Returns when the fault has its age."""
+        case, database = self._case, self._replication.database
+        if not case.fault:
+            return
+        say(f"  The fault begins, {case.age_s} s before the first stop.")
+        pid = None if case.sick_pod is None else self._pods.pid_of(order[case.sick_pod])
+        self._replication.proxy.sickness = Sickness(case.fault, frozenset(case.layout.sick_tables), pid)
+        if case.fault.holds_ddls:
+            run_sql(database.upstream, f"ALTER TABLE {database.table(0)} ADD INDEX by_mark (mark)", _DDL_S)
+        self._sleep(case.age_s - case.crash_s)
+        if case.crash_s:
+            say(f"  The TiCDC of {order[-1]} is killed.")
+            self._pods.kill_ticdc(order[-1])
+            self._sleep(case.crash_s)
+
+    def _restart(self, order: list[str]) -> float:
+        """Returns when the last new pod was Ready."""
+        for places in self._case.stops:
+            if self._uids:
+                self._sleep(self._case.gap_s)
+            pods, began_s = [order[place] for place in places], time.monotonic()
+            for pod in pods:
+                self._uids[pod] = self._pods.delete_pod(pod)["metadata"]["uid"]
+            for pod in pods:
+                self._pods.wait_until_ready(pod, self._uids[pod])
+            say(f"  {' and '.join(pods)}: deleted, and Ready again after {time.monotonic() - began_s:.0f} s.")
+        return time.time()
+
+    def _await_rows(self) -> Damage:
+        """A row that differs is lost only when its changefeed's checkpoint has passed the last write."""
+        last_write_s = pd.clock_s(self._replication.ticdc.target.pd) + _CLOCK_MARGIN_S
+        deadline = time.monotonic() + _CATCH_UP_S
+        while True:
+            try:
+                behind = self._replication.behind(last_write_s)
+            except BadResponse as error:
+                behind = {"all": str(error)}
+            damage = find_damage(self._replication.database, self._writer.tables)
+            if not damage.keys or not behind:
+                return damage
+            if time.monotonic() > deadline:
+                states = ", ".join(f"{name} ({state})" for name, state in behind.items())
+                raise TimeoutError(f"{len(damage.keys)} rows are late {_CATCH_UP_S} s after the repair. "
+                                   f"These changefeeds have not caught up: {states}")
+            self._sleep(1)

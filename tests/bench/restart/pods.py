@@ -1,0 +1,149 @@
+"""Three TiCDC pods of a StatefulSet in the simulated Kubernetes, with one side's hook.
+
+The sides with sidecars get them from a SidecarTemplate, and have the controller. Their hook saves TiCDC's metrics
+right before SIGTERM, so a pod's work is not judged by its sidecar's word.
+"""
+
+import dataclasses
+import pathlib
+from typing import Any
+
+from capture import MAINTAINER_GAUGES, TABLE_GAUGES, Capture, total
+from cases import CURL_LOOP, PLACES, TICDC_DRAIN, WITH_SIDECARS, Case
+from drains import METRICS_HOOK
+from harness import FINAL, NAMESPACE
+from replication import BenchTicdc
+from rollout import Rollout
+from waiting import BadResponse, check_interrupt, interrupted, until
+
+GRACE_S = 600
+_RESERVE_S = 30
+# The chart's defaults, in the place of those of the end-to-end tests.
+_DEFAULTS = (f"--shutdown-reserve-seconds={_RESERVE_S}", "--log-level=info")
+_CURL_LOOP = ("sh", str(pathlib.Path(__file__).resolve().parents[1] / "curl_loop.sh"), str(GRACE_S - _RESERVE_S))
+# The sidecar and kube-sim both recognize the chart's exit timer by this comment's last word.
+_EXIT_TIMER = ("sh", "-c", '"$@" # obeys exit-within=', "hook")
+_READINESS_S = 360
+_REPORT_S = 60
+
+Json = dict[str, Any]
+
+
+@dataclasses.dataclass(frozen=True)
+class Stop:
+    """What became of one pod. Times are of the wall clock."""
+
+    deletion_s: float
+    sigterm_s: float
+    exit_s: float
+    report: Json  # the status of its report, which is empty without a sidecar
+    work: int | None  # its tables and maintainers at SIGTERM, if they were read
+
+
+class Pods(Rollout):
+    keep: bool
+
+    def __init__(self, ticdc: BenchTicdc, case: Case, side: str) -> None:
+        self._ticdc, self._case, self._side = ticdc, case, side
+        self._has_sidecars = side in WITH_SIDECARS
+        self._delay_file = ticdc.folder / "replacement-seconds"
+        self._delay_file.write_text("0")
+        self.control = ""
+        super().__init__(ticdc.target.family, pods=len(PLACES), grace=GRACE_S, mode="release",
+                         first={"rollout": "AllPods"} if self._has_sidecars else None,
+                         own_hook=list(_CURL_LOOP) if side == CURL_LOOP else None,
+                         sidecar_args=(*_DEFAULTS, *(case.settings if side == TICDC_DRAIN else ())))
+        self._delay_file.write_text(str(case.replacement_s))
+
+    # ---- what differs from the end-to-end tests
+
+    def start_ticdc(self, *_: object) -> None:
+        """A real TiCDC has no central process. kube-sim numbers its addresses, and the controller takes one, too."""
+        self._ticdc.pod_addresses = [f"{self.network[:-1]}{number}:8300" for number in range(1, self.count + 2)]
+
+    def containers(self, name: str, port: str, app: str = "ticdc") -> tuple[Json, Json]:
+        container, sidecar = super().containers(name, port, app)
+        container["command"] = self._ticdc.command("$(POD_IP):8300", "$(POD_UID)")
+        hook = container["lifecycle"]["preStop"]["exec"]["command"]
+        hook[:0] = ["sh", "-c", METRICS_HOOK, str(self._ticdc.folder), *_EXIT_TIMER]
+        return container, sidecar
+
+    def pod_spec(self) -> Json:
+        """The init container keeps a new pod Pending, as scheduling and pulling an image would."""
+        spec: Json = super().pod_spec()
+        spec["initContainers"] = [{"name": "wait", "command": ["sh", "-c", 'sleep $(cat "$0")', str(self._delay_file)]}]
+        if self._side == CURL_LOOP:
+            spec["terminationGracePeriodSeconds"] = GRACE_S
+        return spec
+
+    def create_pod(self, name: str, app: str = "ticdc", recreate: bool = True) -> None:
+        """The other sides get no controller, because it would drain their pods."""
+        if name in self.pods or self._has_sidecars:
+            super().create_pod(name, app, recreate)
+
+    def wait_for_ticdc(self) -> None:
+        for pod in self.pods:
+            address = until(f"{pod} has an address", lambda: (self.pod(pod) or {}).get("status", {}).get("podIP"))
+            self._ticdc.captures.append(Capture(f"{address}:8300"))
+            self._ticdc.wait_until_listed(self._ticdc.captures[-1])
+
+    def is_ready(self, pod: str) -> bool:
+        """A pod without a sidecar is Ready when its TiCDC responds."""
+        check_interrupt()
+        if self._has_sidecars:
+            return bool(super().is_ready(pod))
+        try:
+            return pod not in self.pods or bool(self._capture(pod).get("/status"))
+        except BadResponse:
+            return False
+
+    def close(self) -> None:
+        """The logs of a start that has failed stay, unless Ctrl-C was the cause."""
+        self.keep = self.keep and not interrupted.is_set()
+        super().close()
+
+    # ---- the restart
+
+    def _capture(self, pod: str) -> Capture:
+        capture: Capture = self._ticdc.captures[self.pods.index(pod)]
+        return capture
+
+    def in_order(self, coordinators_place: int) -> list[str]:
+        """Returns the pods in an order in which the coordinator's pod has this place."""
+        owner = until("TiCDC has a coordinator", self._ticdc.owner)
+        others = [pod for pod in reversed(self.pods) if self._capture(pod) is not owner]
+        others.insert(coordinators_place, next(pod for pod in self.pods if pod not in others))
+        return others
+
+    def pid_of(self, pod: str) -> int:
+        return int(self.kube_sim("GET", f"/sim/pods/{NAMESPACE}/{pod}")["containers"]["ticdc"]["pid"])
+
+    def kill_ticdc(self, pod: str) -> None:
+        self.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{pod}/ticdc/kill")
+
+    def wait_until_ready(self, pod: str, old_uid: str | None = None) -> None:
+        """With old_uid, only the successor of that pod counts."""
+        def is_ready() -> bool:
+            now = self.pod(pod)
+            return bool(now) and now["metadata"]["uid"] != old_uid and self.is_ready(pod)
+        until(f"{pod} is Ready", is_ready, GRACE_S + self._case.replacement_s + _READINESS_S)
+
+    def stop_of(self, pod: str, uid: str) -> Stop:
+        times = {entry["event"]: entry["t"] / 1000 for entry in self.timeline()
+                 if entry["uid"] == uid and entry["container"] in ("", "ticdc")}
+        # A TiCDC that ends by itself during the drain gets no SIGTERM.
+        sigterm_s = times.get("sigterm", times["exited"])
+        return Stop(times["delete-requested"], sigterm_s, times["exited"], self._report(pod, uid), self._work(uid))
+
+    def _report(self, pod: str, uid: str) -> Json:
+        if not self._has_sidecars:
+            return {}
+        name = f"{pod}-{uid[:8]}"
+        until(f"the report {name} is final", lambda: self.status(name).get("phase") in FINAL, _REPORT_S)
+        return dict(self.status(name))
+
+    def _work(self, uid: str) -> int | None:
+        try:
+            return int(total((self._ticdc.folder / f"{uid}.metrics").read_text(), TABLE_GAUGES + MAINTAINER_GAUGES))
+        except (OSError, BadResponse):
+            return None

@@ -1,0 +1,135 @@
+"""One run's TiCDC cluster, with its database and its proxy. All three end with the run, also after a failure."""
+
+import contextlib
+import dataclasses
+import pathlib
+import shutil
+import time
+import urllib.parse
+from collections.abc import Callable, Iterator
+
+import pd
+from cases import Case
+from database import Database, new_database
+from option_file import Login
+from proxy import Proxy
+from sql import run_sql
+from targets import Program, Unusable
+from ticdc import DEFAULT_LEASE_S, Ticdc
+from waiting import POLL_S, until
+
+_DEFAULT_BALANCE_S = 60
+_CONNECTIONS = 4  # of each changefeed in each pod. TiCDC's default of 16 would exceed the limits of most servers.
+_EXIT_S = 10
+_TSO_LOGICAL_BITS = 18
+_SYSTEM_TABLE = "tidb_cdc.ddl_ts_v1"  # the new architecture notes its DDLs there
+
+
+@dataclasses.dataclass(frozen=True)
+class Setup:
+    """What the user has named."""
+
+    program: Program
+    upstream: Login
+    downstream: Login
+
+
+def changefeed_name(number: int) -> str:
+    return f"bench-{number}"
+
+
+def time_of(tso: int) -> float:
+    return (tso >> _TSO_LOGICAL_BITS) / 1000
+
+
+def _has_process(cluster_id: str) -> bool:
+    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):  # the process has ended
+            if b"--cluster-id\0" + cluster_id.encode() in path.read_bytes():
+                return True
+    return False
+
+
+class BenchTicdc(Ticdc):
+    """A TiCDC cluster whose changefeeds are removed in PD, which works in any state of its processes."""
+
+    command: Callable[[str, str], list[str]]  # of a capture, from its address and its name
+
+    def __init__(self, program: Program) -> None:
+        super().__init__(program, "bench")
+        self.pod_addresses: list[str] = []  # at which a kubelet may start captures
+
+    def remove_changefeeds(self) -> None:
+        """close() does that later, because a running TiCDC would write its keys again."""
+
+    def close(self) -> None:
+        super().close()
+        deadline = time.monotonic() + _EXIT_S
+        while _has_process(self.cluster_id) and time.monotonic() < deadline:
+            time.sleep(POLL_S)
+        shutil.rmtree(self.folder)
+        addresses = {*self.pod_addresses, *(capture.address for capture in self.captures)}
+        pd.remove_cluster(self.target.pd, self.cluster_id, addresses)
+        if _has_process(self.cluster_id):
+            raise Unusable(f"A TiCDC process is left. End it with: pkill -KILL -f {self.cluster_id}")
+
+
+@dataclasses.dataclass(frozen=True)
+class Replication:
+    ticdc: BenchTicdc
+    database: Database
+    proxy: Proxy
+
+    def create_changefeeds(self, case: Case) -> None:
+        layout = case.layout
+        tables = [*layout.tables, *(layout.later_tables if case.creates_tables else ())]
+        for number in range(layout.changefeeds):
+            rules = [self.database.table(table) for table in tables if layout.changefeed_of(table) == number]
+            rows_per_batch = case.fault.rows_per_batch if case.fault and number < layout.sick else None
+            self.ticdc.create(changefeed_name(number), rules, self._sink_uri(rows_per_batch))
+
+    def _sink_uri(self, rows_per_batch: int | None) -> str:
+        user = urllib.parse.quote(self.database.downstream.user, safe="", errors="surrogateescape")
+        # With an empty time-zone, TiCDC sets none. A new MariaDB knows no zone by its name.
+        options = f"worker-count={_CONNECTIONS}&time-zone="
+        if rows_per_batch:
+            options += f"&max-txn-row={rows_per_batch}"
+        return f"mysql://{user}:{self.proxy.passwords.substitute}@127.0.0.1:{self.proxy.port}/?{options}"
+
+    def behind(self, time_s: float) -> dict[str, str]:
+        """Returns the state of each changefeed whose checkpoint has not passed this time of PD's clock."""
+        states = dict.fromkeys(self.ticdc.changefeeds, "not listed")
+        for each in self.ticdc.api().get(f"/api/v2/changefeeds?{self.ticdc.scope}&state=all")["items"] or []:
+            error = (each.get("error") or {}).get("message")
+            states[each["id"]] = f"{each['state']}: {error}" if error else each["state"]
+            if time_of(each["checkpoint_tso"]) > time_s:
+                del states[each["id"]]
+        return states
+
+    def wait_until_caught_up(self) -> None:
+        now_s = pd.clock_s(self.ticdc.target.pd)
+        until("the changefeeds have caught up", lambda: not self.behind(now_s))
+
+
+def _forget_ddls(downstream: Login, cluster_id: str) -> None:
+    schema, table = _SYSTEM_TABLE.split(".")
+    search = f"SELECT 1 FROM information_schema.tables WHERE table_schema = '{schema}' AND table_name = '{table}'"
+    if run_sql(downstream, search):
+        run_sql(downstream, f"DELETE FROM {_SYSTEM_TABLE} WHERE ticdc_cluster_id = '{cluster_id}'")
+
+
+@contextlib.contextmanager
+def new_replication(setup: Setup, tables: range) -> Iterator[Replication]:
+    """Creates the tables on both sides. The caller starts the captures, and ends them before this ends."""
+    with contextlib.ExitStack() as stack:
+        # The processes end first, so that no held transaction can block the drop of the database.
+        last_steps = stack.enter_context(contextlib.ExitStack())
+        proxy = stack.enter_context(Proxy(setup.downstream))
+        ticdc = stack.enter_context(contextlib.closing(BenchTicdc(setup.program)))
+        ticdc.configure(_DEFAULT_BALANCE_S, DEFAULT_LEASE_S)
+        name = "ticdc_" + ticdc.cluster_id.replace("-", "_")
+        database = last_steps.enter_context(new_database(name, setup.upstream, setup.downstream))
+        last_steps.callback(_forget_ddls, setup.downstream, ticdc.cluster_id)
+        for login in (setup.upstream, setup.downstream):
+            database.create_tables(login, tables)
+        yield Replication(ticdc, database, proxy)
