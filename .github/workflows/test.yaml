@@ -25,6 +25,7 @@ jobs:
           - fuzz
           - demo
           - test-trial
+          - test-bench-restart
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:

@@ -18,6 +18,7 @@ def create(cluster, capture, request):
     except (ValueError, KeyError, TypeError):
         raise ApiError("CDC:ErrAPIInvalidParam", "invalid api parameter: cannot bind the body") from None
     endpoints.check_name(name)
+    cluster.open_sink(name, rules, body.get("sink_uri"))
     with cluster.lock:
         if name in cluster.changefeeds:
             raise ApiError("CDC:ErrChangeFeedAlreadyExists", f"changefeed already exists, {name}")

@@ -1,0 +1,155 @@
+"""The whole command, with a fake PD and a simulated TiCDC. Each end is also checked for leftovers and passwords."""
+
+import dataclasses
+import re
+from xml.etree import ElementTree
+
+from servers import SECRET, write_option_file
+from waiting import expect
+
+_RESTARTING = "deleted, and Ready again"
+
+
+def expect_processes_were_seen(command, *programs):
+    """Otherwise the search for processes that are left would prove nothing."""
+    for program in programs:
+        assert any(program in text for text in command.processes_seen), f"no {program} was seen"
+
+
+# ---- whole runs
+
+def test_a_healthy_run_through_make_passes_with_a_table_a_csv_line_and_a_picture(command):
+    command.start(through_make=True, DOWNSTREAM="")
+    command.expect_end(0, "That takes about", "WARNING", "Run 1 of 1: ticdc-drain", "found a planted", "PASSED")
+    run, = command.runs()
+    expect("the run", (run.verdict, run.architecture, run.ticdc, run.lost, run.duplicates),
+           ("passed", "classic", "v8.5.0", 0, 0))
+    expect("the reports", [report.partition("/")[0] for report in run.reports], ["Drained"] * 3)
+    assert run.rows > 120 and 0 < run.worst_delay_s < run.restart_s, run
+    assert all(deletion < sigterm for deletion, sigterm in zip(run.deletions_s, run.sigterms_s, strict=True)), run
+    assert re.search(r"(?m)^side +runs +worst delay.*\nticdc-drain +1 +[\d.]+ +0 +\d+ +0 +3 Drained$", command.said())
+    assert "with ticdc-drain" in ElementTree.parse(command.out / "restart.svg").getroot().itertext()
+    expect("the databases of the check and the run", len(command.created_databases("UPSTREAM")), 2)
+    expect_processes_were_seen(command, "mariadbd", "kube_sim", "fake_cdc.py", "ticdc-drain-sidecar")
+
+
+def test_a_lost_row_fails_a_run_with_sidecars_and_its_logs_are_kept(command):
+    command.pd.lost_row = 4  # the writer never changes this row
+    command.start(NEWARCH=1)
+    command.expect_end(1, "FAILED 1 of 1 runs", "Its logs are in")
+    run, = command.runs()
+    expect("the run", (run.verdict, run.architecture, run.missing, run.stale, run.extra, run.damaged, run.unmarked),
+           ("failed", "new", 1, 0, 0, 1, 1))
+    assert any(path.stat().st_size for path in command.out.glob("logs/*/*ticdc-drain*"))
+    expect("the databases of the check and the run", len(command.created_databases("DOWNSTREAM")), 2)
+    assert "bench-0 writes to mysql://" in (command.folder / "ticdc.log").read_text()
+
+
+def test_a_lost_row_with_the_curl_loop_is_only_a_figure(command):
+    command.pd.lost_row = 4
+    command.start(SIDES="curl-loop")
+    command.expect_end(0, "PASSED")
+    run, = command.runs()
+    expect("the run", (run.side, run.verdict, run.lost, run.reports), ("curl-loop", "passed", 1, []))
+    assert not any("ticdc-drain-sidecar" in text for text in command.processes_seen)
+
+
+def test_ctrl_c_in_the_middle_of_a_restart_leaves_nothing(command):
+    command.start(NEWARCH=1)
+    command.wait_until_it_says(_RESTARTING)
+    assert command.pd.keys > command.pd.foreign_keys and command.pd.safepoints > command.pd.foreign_safepoints
+    command.press_ctrl_c()
+    command.expect_end(130, "Interrupted.", seconds=60)
+    assert command.said().count(_RESTARTING) < 3
+    expect("the databases of the check and the run", len(command.created_databases("DOWNSTREAM")), 2)
+    expect_processes_were_seen(command, "kube_sim", "fake_cdc.py", "ticdc-drain-sidecar")
+
+
+def test_ctrl_c_at_the_warning_creates_nothing_and_ends_its_mariadb(command):
+    command.start(DOWNSTREAM="")
+    command.wait_until_it_says("press Ctrl-C")
+    command.press_ctrl_c()
+    command.expect_end(130, "Interrupted.", seconds=60)
+    expect("what was created", (command.created_databases("UPSTREAM"), command.pd.captures), (set(), {}))
+
+
+# ---- a wrong setup
+
+def test_a_wrong_cdc_path_is_named(command):
+    command.start(CDC=command.folder / "absent")
+    command.expect_message(f"CDC={command.folder}/absent is not an executable file")
+
+
+def test_a_wrong_pd_port_is_named(command):
+    address = f"127.0.0.1:{command.closed_port()}"
+    command.start(PD=address)
+    command.expect_message(f"PD={address} does not respond")
+
+
+def test_a_pd_that_could_not_remove_keys_is_refused(command):
+    command.pd.has_gateway = False
+    command.start()
+    command.expect_message("would not let the measurement clean up", "enable-grpc-gateway")
+
+
+def test_a_wrong_sql_port_is_named(command):
+    login = dataclasses.replace(command.logins["UPSTREAM"], port=command.closed_port())
+    write_option_file(command.variables["UPSTREAM"], login)
+    command.start()
+    command.expect_message("UPSTREAM: ", "Can't connect", "Check the host, port")
+
+
+def test_a_wrong_password_is_named_but_not_shown(command):
+    write_option_file(command.variables["DOWNSTREAM"], command.logins["DOWNSTREAM"], f"password={SECRET}-wrong")
+    command.start()
+    command.expect_message("DOWNSTREAM: ", "Access denied", "password")
+
+
+def test_a_missing_right_is_named(command):
+    command.use_new_user("UPSTREAM", without="UPDATE")
+    command.start()
+    command.expect_message("UPSTREAM: ", "UPDATE command denied", "The user needs")
+    assert command.created_databases("UPSTREAM")
+
+
+def test_a_database_is_dropped_when_the_other_side_refuses_its_own(command):
+    command.use_new_user("DOWNSTREAM", without="CREATE")
+    command.start()
+    command.expect_message("DOWNSTREAM: ", "The user needs CREATE")
+    assert command.created_databases("UPSTREAM")
+
+
+def test_without_the_right_to_drop_nothing_is_created(command):
+    command.use_new_user("DOWNSTREAM", without="DROP")
+    command.start()
+    command.expect_message("DOWNSTREAM: ", "The user needs", "DROP")
+    expect("the databases", command.created_databases("UPSTREAM") | command.created_databases("DOWNSTREAM"), set())
+
+
+def test_a_missing_client_is_named(command):
+    (command.folder / "bin/mariadb").unlink()
+    command.path = f"{command.folder}/bin"
+    command.start()
+    command.expect_message("Neither the program mariadb nor mysql", "mariadb-client-core")
+
+
+def test_a_cdc_that_rejects_newarch_is_quoted(command):
+    command.use_cdc("old")
+    command.start(NEWARCH=1)
+    command.expect_message("unknown flag: --newarch", "leave out NEWARCH=1")
+
+
+def test_a_cdc_of_the_other_architecture_is_named(command):
+    command.use_cdc("new")
+    command.start()
+    command.expect_message("runs the new architecture", "add NEWARCH=1")
+
+
+def test_the_upstream_is_refused_as_the_downstream(command):
+    command.start(DOWNSTREAM=command.variables["UPSTREAM"])
+    command.expect_message("DOWNSTREAM gets the upstream's rows by another way")
+
+
+def test_a_wrong_case_is_named_with_the_right_ones(command):
+    command.start(CASE="sick")
+    command.expect_message("CASE=sick is no case", "healthy", "changefeed-hangs")

@@ -1,0 +1,87 @@
+"""Option files, as editors and users write them."""
+
+from option_file import Login, read_login
+from servers import PASSWORD, SECRET, new_user, write_option_file
+from sql import run_sql
+from targets import Unusable
+from waiting import expect
+
+GOOD = f"[client]\nhost=tidb\nport=4001\nuser=me\npassword={SECRET}\n"
+LOGIN = Login("UPSTREAM", "tidb", 4001, "me", SECRET)
+
+
+def read(folder, text, encoding="utf-8"):
+    (folder / "up.cnf").write_bytes(text.encode(encoding))
+    return read_login("UPSTREAM", str(folder / "up.cnf"))
+
+
+def expect_refusal(words, function, *arguments):
+    """No message has the password."""
+    try:
+        message = f"no refusal, but {function(*arguments)}"
+    except Unusable as error:
+        message = str(error)
+    assert message.startswith("UPSTREAM: ") and words in message and SECRET not in message, message
+
+
+def test_a_bom_crlf_and_utf16_change_nothing(folder):
+    for text in (GOOD, GOOD.replace("\n", "\r\n"), GOOD.rstrip()):
+        expect("without a BOM", read(folder, text), LOGIN)
+        for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
+            expect(encoding, read(folder, "\ufeff" + text, encoding), LOGIN)
+
+
+def test_quotes_comments_and_escapes_are_read_as_the_client_does(folder):
+    passwords = {"a b": "a b", "  a  ": "a", "a # comment": "a", "a#b": "a", "a=b": "a=b", "$a": "$a", "": "",
+                 '"a#b"': "a#b", "'a#b' # comment": "a#b", '" a "': " a ", '"it\'s"': "it's", '""': "",
+                 r'"a\"b"': 'a"b', r"a\\b": "a\\b", r"a\sb\t": "a b\t", r"a\qb": r"a\qb", r'"a\\"': "a\\"}
+    for written, meant in passwords.items():
+        expect(written, read(folder, f"{GOOD}password = {written}\n").password, meant)
+
+
+def test_other_groups_and_comments_are_ignored(folder):
+    text = f"user=none\n{GOOD}# user=a\n; user=b\n[mysqld]\nport=1\n[mysqldump]\nuser=c\n"
+    expect("the login", read(folder, text), LOGIN)
+    expect("the user of [mysql]", read(folder, f"{text}[MySQL]\nuser=d\n").user, "d")
+
+
+def test_the_port_and_the_password_may_be_left_out(folder):
+    expect("the login", read(folder, "[client]\nhost=tidb\nuser=me\n"), Login("UPSTREAM", "tidb", 3306, "me", ""))
+
+
+def test_only_options_of_security_reach_the_client(folder):
+    text = read(folder, f"{GOOD}ssl_ca=/ca.pem\nskip-ssl\nverbose\nsafe-updates\n").option_file()
+    assert 'ssl-ca="/ca.pem"\nskip-ssl\n' in text and "verbose" not in text and "safe-updates" not in text, text
+
+
+def test_a_missing_host_or_user_is_named(folder):
+    expect_refusal("names no host", read, folder, GOOD.replace("host=tidb\n", ""))
+    expect_refusal("names no host", read, folder, GOOD.replace("[client]", "[tidb]"))
+    expect_refusal("names no user", read, folder, GOOD.replace("user=me", 'user=""'))
+
+
+def test_a_bad_port_is_named_but_not_shown(folder):
+    for port in ("0", "65536", "-1", "40 00", "४०००", SECRET):
+        expect_refusal("is not a number from 1 to 65535", read, folder, f"{GOOD}port={port}\n")
+
+
+def test_an_unreadable_or_huge_file_is_named(folder):
+    for path in (folder / "absent.cnf", folder):
+        expect_refusal("is not a readable file", read_login, "UPSTREAM", str(path))
+    expect_refusal("has over 65536 bytes", read, folder, GOOD * 2000)
+
+
+def test_a_login_in_the_place_of_a_path_is_not_shown():
+    for value in (f"mysql://me:{SECRET}@tidb", f"-ume -p{SECRET}", f"mysql -p{SECRET}", f"password={SECRET}"):
+        expect_refusal("may hold a password", read_login, "UPSTREAM", value)
+
+
+def test_a_printed_login_has_no_password():
+    assert SECRET not in f"{LOGIN} {LOGIN!r}"
+
+
+def test_a_password_with_quotes_spaces_a_hash_a_dollar_and_a_backslash_logs_in(folder, database):
+    user = new_user(database.upstream)
+    login = read_login("UPSTREAM", str(write_option_file(folder / "up.cnf", user)))
+    expect("the password", login.password, PASSWORD)
+    expect("the user", run_sql(login, "SELECT CURRENT_USER()"), [[f"{user.user}@%"]])
