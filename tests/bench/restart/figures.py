@@ -80,7 +80,7 @@ def _add_reports(run: Run, seen: Observations, losses: dict[str, float]) -> None
 def _judge(run: Run, seen: Observations) -> tuple[str, str]:
     drained = [stop for stop in seen.stops if stop.report.get("phase") == "Drained"]
     if run.side in WITH_SIDECARS and run.lost:
-        return FAILED, f"{run.lost} rows of {run.damaged} changefeeds are lost"
+        return FAILED, f"lost rows: {run.lost}, in {run.damaged} of the changefeeds"
     if any(stop.work for stop in drained):
         return FAILED, "a pod that was reported as Drained had work at SIGTERM"
     if any(stop.work is None for stop in drained):

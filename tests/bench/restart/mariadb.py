@@ -60,8 +60,9 @@ def mariadb(name: str = "MariaDB") -> Iterator[Login]:
         if subprocess.run([installer, *common, "--skip-test-db"], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                           start_new_session=True, check=False).returncode:
             raise _failure(folder / "log")
+        # The socket's path is relative to the data, because a long TMPDIR would exceed its limit.
         command = [program, *common, "--bind-address=127.0.0.1", f"--port={login.port}",
-                   f"--socket={folder}/socket", f"--pid-file={folder}/pid", f"--init-file={folder}/init.sql"]
+                   "--socket=./socket", f"--pid-file={folder}/pid", f"--init-file={folder}/init.sql"]
         server = stack.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                                       start_new_session=True))
         stack.callback(server.kill)

@@ -10,7 +10,8 @@ _FORM = 'the lines [client], host=HOST, port=PORT, user=USER and password="PASSW
 _SIZE_MAX = 65536
 _GROUPS = ("client", "mysql")
 _ESCAPES = {"b": "\b", "t": "\t", "n": "\n", "r": "\r", "s": " ", "\\": "\\", '"': '"', "'": "'"}
-_QUOTED = re.compile(r"""(["'])((?:\\.|(?!\1).)*)\1\s*(?:#.*)?""")
+# A comment begins at the first "#" outside quotes. A quote that is not closed lasts until the line ends.
+_BEFORE_COMMENT = re.compile(r"""(?:(["'])(?:\\.|(?!\1).)*\1?|[^#])*""")
 # Only these options reach the client. Others, such as verbose or safe-updates, would change its results.
 _SECURITY = re.compile(r"(loose-)?(skip-|disable-)?(ssl|tls|default-auth|plugin-dir|(get-)?server-public-key).*")
 
@@ -42,8 +43,11 @@ def _quote(value: str) -> str:
 
 
 def _unquote(text: str) -> str:
-    quoted = _QUOTED.fullmatch(text)
-    bare = quoted[2] if quoted else text.partition("#")[0].rstrip()
+    before_comment = _BEFORE_COMMENT.match(text)
+    assert before_comment
+    value = before_comment[0].rstrip()
+    is_quoted = len(value) > 1 and value[0] == value[-1] and value[0] in "\"'"
+    bare = value[1:-1] if is_quoted else value
     return re.sub(r"\\(.)", lambda escape: _ESCAPES.get(escape[1], escape[0]), bare)
 
 
@@ -57,8 +61,9 @@ def _read_text(name: str, path: str) -> str:
         raise Unusable(f"{name}: {shown} is not a readable file. Name a file with {_FORM}.") from None
     if len(content) > _SIZE_MAX:
         raise Unusable(f'{name}: "{path}" has over {_SIZE_MAX} bytes. Name a file with {_FORM}.')
-    is_utf16 = content[:2] in (b"\xff\xfe", b"\xfe\xff")
-    return content.decode("utf-16" if is_utf16 else "utf-8-sig", errors="surrogateescape")
+    if content[:2] in (b"\xff\xfe", b"\xfe\xff"):
+        return content.decode("utf-16", errors="replace")
+    return content.decode("utf-8-sig", errors="surrogateescape")
 
 
 def _parse(text: str) -> dict[str, str | None]:

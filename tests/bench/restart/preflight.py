@@ -32,8 +32,10 @@ def _naming_rights() -> Iterator[None]:
     try:
         yield
     except SqlError as error:
-        advice = f". The user needs {_RIGHTS} on the databases ticdc_drain_bench_*." if error.is_denial else ""
-        raise Unusable(f"{error}{advice}") from None
+        if not error.is_denial:
+            raise Unusable(str(error)) from None
+        raise Unusable(f"{error}. The user needs {_RIGHTS} on the databases ticdc_drain_bench_*, and downstream also "
+                       "on tidb_cdc.") from None
 
 
 def _other_architecture(program: Program) -> str:

@@ -82,10 +82,13 @@ def append_run(path: pathlib.Path, run: Run) -> None:
 def read_runs(path: pathlib.Path) -> list[Run]:
     """Raises ValueError if the file has another format."""
     with path.open(newline="", encoding="utf-8") as file:
-        header, *lines = list(csv.reader(file)) or [[]]
-    if header != [field.name for field in _FIELDS]:
+        try:
+            lines = list(csv.reader(file))
+        except csv.Error as error:
+            raise ValueError(str(error)) from None
+    if lines and lines[0] != [field.name for field in _FIELDS]:
         raise ValueError("its columns differ")
-    return [Run(*(_PARSERS[field.type](text) for field, text in zip(_FIELDS, line, strict=True))) for line in lines]
+    return [Run(*(_PARSERS[field.type](text) for field, text in zip(_FIELDS, line, strict=True))) for line in lines[1:]]
 
 
 # ---- the table

@@ -34,9 +34,15 @@ def test_a_bom_crlf_and_utf16_change_nothing(folder):
 def test_quotes_comments_and_escapes_are_read_as_the_client_does(folder):
     passwords = {"a b": "a b", "  a  ": "a", "a # comment": "a", "a#b": "a", "a=b": "a=b", "$a": "$a", "": "",
                  '"a#b"': "a#b", "'a#b' # comment": "a#b", '" a "': " a ", '"it\'s"': "it's", '""': "",
-                 r'"a\"b"': 'a"b', r"a\\b": "a\\b", r"a\sb\t": "a b\t", r"a\qb": r"a\qb", r'"a\\"': "a\\"}
+                 r'"a\"b"': 'a"b', r"a\\b": "a\\b", r"a\sb\t": "a b\t", r"a\qb": r"a\qb", r'"a\\"': "a\\",
+                 "it's#1": "it's#1", 'a"b#c"': 'a"b#c"', '"a"b"': 'a"b'}
     for written, meant in passwords.items():
         expect(written, read(folder, f"{GOOD}password = {written}\n").password, meant)
+
+
+def test_utf16_that_was_cut_is_still_read(folder):
+    (folder / "up.cnf").write_bytes(GOOD.encode("utf-16") + b"#")
+    expect("the login", read_login("UPSTREAM", str(folder / "up.cnf")), LOGIN)
 
 
 def test_other_groups_and_comments_are_ignored(folder):

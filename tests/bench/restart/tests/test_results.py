@@ -65,6 +65,14 @@ def test_a_foreign_header_or_a_cut_line_is_refused(folder):
         assert is_refused(path), text
 
 
+def test_an_empty_file_has_no_runs_and_a_huge_field_is_refused(folder):
+    path = folder / "runs.csv"
+    path.write_text("")
+    assert read_runs(path) == []
+    path.write_text("x" * 200000)
+    assert is_refused(path)
+
+
 # ---- the table
 
 def test_the_table_has_the_range_of_each_side():
