@@ -17,7 +17,6 @@ SPLIT_TABLE = TABLES[-1]  # it has several regions
 CLASSIC, NATIVE, UNDRAINABLE, MANAGED = FAMILIES = ("classic", "native", "undrainable", "managed")
 _SIMULATED = {CLASSIC: "C", NATIVE: "N1", UNDRAINABLE: "N0", MANAGED: "M"}
 _SIMULATOR = ["env", f"PYTHONPATH={HERE.parent / 'fakes'}", sys.executable, "-m", "ticdc_sim"]
-_GC_TTL_S = 600  # TiCDC's default would let a test cluster hold back TiDB's garbage collection for a day
 _PD_S = 5
 
 
@@ -71,7 +70,7 @@ class Program:
         config = ticdc.folder / "cdc.toml"
         config.write_text("\n".join(lines) + "\n", encoding="utf-8")
         command = [self.path, "server", "--pd", f"http://{self.pd}", "--config", str(config),
-                   "--cluster-id", ticdc.cluster_id, "--gc-ttl", str(_GC_TTL_S)]
+                   "--cluster-id", ticdc.cluster_id, "--gc-ttl", str(ticdc.gc_ttl_s)]
         if self.newarch:
             command.append("--newarch")
         return lambda address, name: [*command, "--addr", address, "--advertise-addr", address,

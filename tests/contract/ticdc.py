@@ -46,6 +46,7 @@ class Ticdc:
     def __init__(self, target, purpose="contract"):
         self.target = target
         self.cluster_id = f"drain-{purpose}-{uuid.uuid4().hex[:12]}"
+        self.gc_ttl_s = 600  # TiCDC's default would let a test cluster hold back TiDB's garbage collection for a day
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"ticdc-drain-{purpose}-"))
         self.captures = []
         self.command = None  # command(address, name) runs a capture

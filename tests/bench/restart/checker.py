@@ -18,6 +18,10 @@ class Damage:
     def keys(self) -> Keys:
         return self.missing | self.stale | self.extra
 
+    def within(self, tables: set[int]) -> "Damage":
+        kinds = (self.missing, self.stale, self.extra)
+        return Damage(*(frozenset(key for key in keys if key[0] in tables) for keys in kinds))
+
 
 def compare(upstream: Rows, downstream: Rows) -> Damage:
     common = upstream.keys() & downstream.keys()

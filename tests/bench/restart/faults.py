@@ -10,8 +10,10 @@ from marks import Mark
 class Fault:
     """The base holds nothing."""
 
-    # TiCDC's max-txn-row for a sick changefeed, if TiCDC's batches of 256 rows would turn the fault into a hang.
-    rows_per_batch: int | None = None
+    # TiCDC's max-txn-row for a sick changefeed. Its default batches can turn a slow sink into a hang.
+    rows_per_batch = 256
+    # TiCDC's worker-count. Its default of 16 in each pod and changefeed would exceed the limits of most servers.
+    connections = 4
     holds_ddls = False
 
     def hold_s(self, marks: set[Mark], now_s: float) -> float:
@@ -48,6 +50,7 @@ class SteadyLag(Fault):
 
     seconds: int
     rows_per_batch = 1
+    connections = 40  # each held row needs its own, or the rows of a moved table would queue behind them
 
     def hold_s(self, marks: set[Mark], now_s: float) -> float:
         return min(mark.written_s for mark in marks) + self.seconds - now_s

@@ -20,8 +20,11 @@ class Observations:
     arrivals: list[Arrival]
     sick_tables: frozenset[int]  # those that the fault had struck before the first stop, or was aimed at
     history: dict[tuple[int, int], list[float]]  # the writer's
-    damage: Damage
+    damage: Damage  # of the changefeeds that have caught up
     checker_works: bool
+    late: dict[str, str] = dataclasses.field(default_factory=dict)  # the states of the others
+    fault_has_struck: bool = True
+    crashes: int = 0
 
 
 def first_delays(arrivals: list[Arrival]) -> dict[Mark, float]:
@@ -85,6 +88,11 @@ def _judge(run: Run, seen: Observations) -> tuple[str, str]:
         return FAILED, "a pod that was reported as Drained had work at SIGTERM"
     if any(stop.work is None for stop in drained):
         return UNDECIDED, "the metrics of a Drained pod could not be read at SIGTERM"
+    if seen.late:
+        states = ", ".join(f"{name} ({state})" for name, state in seen.late.items())
+        return UNDECIDED, f"these changefeeds have not caught up, so their rows were not compared: {states}"
+    if not seen.fault_has_struck:
+        return UNDECIDED, "the fault has held no statement"
     if not seen.checker_works:
         return UNDECIDED, "the comparison did not find exactly the three planted rows"
     if not seen.arrivals:
@@ -97,6 +105,7 @@ def add_figures(run: Run, case: Case, seen: Observations) -> None:
     run.deletions_s = [stop.deletion_s - zero_s for stop in seen.stops]
     run.sigterms_s = [stop.sigterm_s - zero_s for stop in seen.stops]
     run.restart_s = seen.ready_s - zero_s
+    run.crashes = seen.crashes
     if case.sick_pod is not None:
         run.cure_s = seen.stops[case.sick_pod].exit_s - zero_s
     _add_delays(run, case, seen, zero_s)

@@ -37,6 +37,8 @@ _DEFAULT_ROUNDS = 3
 _DEFAULT_LIMIT_S = 15 * 60
 _OVERHEAD_S = 25  # of a run: its tables, its cluster, the comparison and the clean-up
 _STOP_S = 4  # of a healthy pod, on average over the sides
+# What the programs and servers around a run can cause. A wait that times out is an AssertionError.
+_FAILURES = (AssertionError, OSError, RuntimeError, subprocess.SubprocessError, ApiError, BadResponse, SqlError)
 
 
 def _estimate_s(case: Case) -> int:
@@ -56,27 +58,23 @@ def _announce(arguments: Arguments) -> None:
     check_interrupt()
 
 
-def _keep_logs(pods: Pods, folder: pathlib.Path) -> None:
-    shutil.copytree(pods.logs, folder, dirs_exist_ok=True)
-    say(f"  Its logs are in {folder}.")
-
-
 def _measure(setup: Setup, run: Run, logs: pathlib.Path) -> None:
     """Fills in the run. If it cannot be played to its end, it stays undecided."""
     case = CASES[run.case]
     with contextlib.ExitStack() as stack:
-        pods = None
         try:
             replication = stack.enter_context(new_replication(setup, case.layout.tables))
+            replication.ticdc.keeps_logs_in = logs
             pods = stack.enter_context(contextlib.closing(Pods(replication.ticdc, case, run.side)))
             observations = Play(case, replication, pods).run(coordinators_place=(run.round - 1) % len(PLACES))
-            run.load = os.getloadavg()[0]
-            add_figures(run, case, observations)
-        except (AssertionError, OSError, ApiError, BadResponse, SqlError) as error:
+        except _FAILURES as error:
             check_interrupt()
             run.problem = str(error)
-        if pods and (run.verdict != PASSED or os.environ.get("KEEP")):
-            _keep_logs(pods, logs)
+            return
+        run.load = os.getloadavg()[0]
+        add_figures(run, case, observations)
+        if run.verdict == PASSED and not os.environ.get("KEEP"):
+            replication.ticdc.keeps_logs_in = None
 
 
 def _describe(run: Run) -> str:
@@ -98,10 +96,14 @@ def _play_rounds(arguments: Arguments, setup: Setup, version: str, began_s: floa
         for side in sides[first:] + sides[:first]:
             say(f"Run {len(runs) + 1} of {rounds * len(sides)}: {side}")
             run = Run(began, architecture, version, sidecar, arguments.case, side, number)
-            _measure(setup, run, arguments.out / "logs" / f"{began}-{side}-{number}".replace(":", ""))
-            append_run(arguments.out / "runs.csv", run)
-            runs.append(run)
-            say(_describe(run))
+            try:
+                _measure(setup, run, arguments.out / "logs" / f"{began}-{side}-{number}".replace(":", ""))
+            finally:
+                # A run counts even if its clean-up has failed.
+                if run.verdict == PASSED or run.problem:
+                    append_run(arguments.out / "runs.csv", run)
+                    runs.append(run)
+                    say(_describe(run))
         next_round_ends_s = time.monotonic() + 1.1 * (time.monotonic() - round_began_s)
         if has_limit and number < rounds and next_round_ends_s > began_s + _DEFAULT_LIMIT_S:
             say(f"Another round would end after {_DEFAULT_LIMIT_S // 60} minutes. To play all, give RUNS={rounds}.")
@@ -137,7 +139,7 @@ def _run(words: list[str]) -> int:
     with contextlib.nullcontext(arguments.downstream) if arguments.downstream else mariadb() as downstream:
         _announce(arguments)
         setup = Setup(arguments.program, arguments.upstream, downstream)
-        version = check_replication(setup)
+        version = check_replication(setup, arguments.out / "logs" / "first-row")
         try:
             _play_rounds(arguments, setup, version, began_s, runs)
         finally:
@@ -146,10 +148,26 @@ def _run(words: list[str]) -> int:
     return _conclude(runs)
 
 
+def _interrupt(*_: object) -> None:
+    """A signal only sets a flag, so that it cannot cut a step of the clean-up in half."""
+    interrupted.set()
+    with contextlib.suppress(OSError):
+        os.write(sys.stdout.fileno(), b"\nCleaning up. That usually takes a few seconds.\n")
+
+
+def _messages(error: BaseException) -> list[str]:
+    """Several steps of a clean-up can fail, and each names what it has left."""
+    messages = [str(error)]
+    while error.__context__:
+        error = error.__context__
+        if isinstance(error, Unusable):
+            messages.insert(0, str(error))
+    return messages
+
+
 def main() -> int:
-    # A signal only sets a flag, so that it cannot cut a step of the clean-up in half.
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: interrupted.set())
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
+        signal.signal(number, _interrupt)
     # The proxy needs two files for each of several hundred connections.
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     try:
@@ -157,8 +175,9 @@ def main() -> int:
     except Interrupted:
         say("Interrupted. The processes, changefeeds and databases of the measurement are gone.")
         return 130
-    except (Unusable, AssertionError, BadResponse, SqlError) as error:
-        print(f"bench-restart: {error}", file=sys.stderr)
+    except (Unusable, *_FAILURES) as error:
+        for message in _messages(error):
+            print(f"bench-restart: {message}", file=sys.stderr)
         return 2
 
 

@@ -1,7 +1,6 @@
 """A MariaDB in a temporary folder, as the downstream. It needs no root, and listens only on loopback."""
 
 import contextlib
-import getpass
 import os
 import pathlib
 import secrets
@@ -55,7 +54,7 @@ def mariadb(name: str = "MariaDB") -> Iterator[Login]:
         (folder / "init.sql").write_text(f"CREATE USER bench IDENTIFIED BY '{login.password}';\n"
                                          "GRANT ALL ON *.* TO bench WITH GRANT OPTION;\n")
         log = stack.enter_context((folder / "log").open("wb"))
-        as_root = ["--user=root"] if getpass.getuser() == "root" else []
+        as_root = ["--user=root"] if os.geteuid() == 0 else []
         common = ["--no-defaults", f"--datadir={folder}/data", f"--tmpdir={folder}", *as_root, *_SETTINGS]
         if subprocess.run([installer, *common, "--skip-test-db"], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                           start_new_session=True, check=False).returncode:

@@ -9,7 +9,7 @@ from console import say
 from figures import Observations
 from pods import Pods
 from proxy import Sickness
-from replication import Replication
+from replication import Replication, changefeed_name
 from sql import run_sql
 from waiting import BadResponse, check_interrupt, interrupted
 from writer import Writer
@@ -39,11 +39,14 @@ class Play:
             self._sleep(case.tail_s)
             proxy.sickness = None
         self._writer.check()
-        damage = self._await_rows()
-        checker_works = finds_planted_damage(self._replication.database, self._writer.tables, damage)
+        damage, late = self._await_rows()
+        tables = [table for table in self._writer.tables
+                  if changefeed_name(case.layout.changefeed_of(table)) not in late]
+        damage = damage.within(set(tables))
+        checker_works = finds_planted_damage(self._replication.database, tables, damage)
         stops = [self._pods.stop_of(pod, uid) for pod, uid in self._uids.items()]
         return Observations(stops, ready_s, list(proxy.arrivals), sick_tables, self._writer.history, damage,
-                            checker_works)
+                            checker_works, late, proxy.has_held or not case.fault, self._pods.count_crashes())
 
     def _sleep(self, seconds: float) -> None:
         """The case's own times pass here, while the writer writes."""
@@ -88,20 +91,21 @@ class Play:
             say(f"  {' and '.join(pods)}: deleted, and Ready again after {time.monotonic() - began_s:.0f} s.")
         return time.time()
 
-    def _await_rows(self) -> Damage:
-        """A row that differs is lost only when its changefeed's checkpoint has passed the last write."""
+    def _await_rows(self) -> tuple[Damage, dict[str, str]]:
+        """Returns the rows that differ, and the states of the changefeeds whose rows may still come.
+
+        A row is lost only when its changefeed's checkpoint has passed the last write.
+        """
         last_write_s = pd.clock_s(self._replication.ticdc.target.pd) + _CLOCK_MARGIN_S
         deadline = time.monotonic() + _CATCH_UP_S
         while True:
             try:
-                behind = self._replication.behind(last_write_s)
+                late = self._replication.behind(last_write_s)
             except BadResponse as error:
-                behind = {"all": str(error)}
+                late = dict.fromkeys(self._replication.ticdc.changefeeds, str(error))
             damage = find_damage(self._replication.database, self._writer.tables)
-            if not damage.keys or not behind:
-                return damage
-            if time.monotonic() > deadline:
-                states = ", ".join(f"{name} ({state})" for name, state in behind.items())
-                raise TimeoutError(f"{len(damage.keys)} rows are late {_CATCH_UP_S} s after the repair. "
-                                   f"These changefeeds have not caught up: {states}")
+            if not damage.keys:
+                return damage, {}
+            if not late or time.monotonic() > deadline:
+                return damage, late
             self._sleep(1)

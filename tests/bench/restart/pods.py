@@ -6,15 +6,16 @@ right before SIGTERM, so a pod's work is not judged by its sidecar's word.
 
 import dataclasses
 import pathlib
+import shutil
 from typing import Any
 
-from capture import MAINTAINER_GAUGES, TABLE_GAUGES, Capture, total
+from capture import MAINTAINER_GAUGES, TABLE_GAUGES, Capture, request, total
 from cases import CURL_LOOP, PLACES, TICDC_DRAIN, WITH_SIDECARS, Case
 from drains import METRICS_HOOK
 from harness import FINAL, NAMESPACE
 from replication import BenchTicdc
 from rollout import Rollout
-from waiting import BadResponse, check_interrupt, interrupted, until
+from waiting import BadResponse, check_interrupt, until
 
 GRACE_S = 600
 _RESERVE_S = 30
@@ -90,17 +91,24 @@ class Pods(Rollout):
     def is_ready(self, pod: str) -> bool:
         """A pod without a sidecar is Ready when its TiCDC responds."""
         check_interrupt()
-        if self._has_sidecars:
-            return bool(super().is_ready(pod))
+        if pod not in self.pods and not self._has_sidecars:
+            return True
+        address = (self.pod(pod) or {}).get("status", {}).get("podIP")
+        port, path = (8320, "/readyz") if self._has_sidecars else (8300, "/status")
         try:
-            return pod not in self.pods or bool(self._capture(pod).get("/status"))
+            return bool(address) and request(f"{address}:{port}", "GET", path).status == 200
         except BadResponse:
             return False
 
     def close(self) -> None:
-        """The logs of a start that has failed stay, unless Ctrl-C was the cause."""
-        self.keep = self.keep and not interrupted.is_set()
+        """Gives the pods' logs to the TiCDC cluster, also after a start that has failed."""
+        shutil.copytree(self.logs, self._ticdc.folder, dirs_exist_ok=True)
+        self.keep = False
         super().close()
+
+    def _sanitizer_complaints(self) -> list[str]:
+        """The sidecars have no sanitizers, and a panic of TiCDC reads like their findings."""
+        return []
 
     # ---- the restart
 
@@ -127,6 +135,16 @@ class Pods(Rollout):
             now = self.pod(pod)
             return bool(now) and now["metadata"]["uid"] != old_uid and self.is_ready(pod)
         until(f"{pod} is Ready", is_ready, GRACE_S + self._case.replacement_s + _READINESS_S)
+
+    def count_crashes(self) -> int:
+        """Returns how often a TiCDC has ended without a signal from the kubelet or from the case."""
+        last_events: dict[str, str] = {}
+        crashes = 0
+        for entry in self.timeline():
+            if entry["container"] == "ticdc" and not entry["event"].startswith("prestop"):
+                crashes += entry["event"] == "exited" and last_events[entry["uid"]] == "started"
+                last_events[entry["uid"]] = entry["event"]
+        return crashes
 
     def stop_of(self, pod: str, uid: str) -> Stop:
         times = {entry["event"]: entry["t"] / 1000 for entry in self.timeline()

@@ -2,11 +2,13 @@
 
 import contextlib
 import math
+import pathlib
 import re
 from collections.abc import Iterator
 
 from capture import Capture
 from cases import Case, Layout
+from database import Database
 from option_file import Login
 from replication import BenchTicdc, Replication, Setup, new_replication
 from sql import SqlError, run_sql
@@ -74,14 +76,18 @@ def _check_architecture(program: Program, capture: Capture) -> None:
         raise Unusable(f"CDC={program.path} runs {found}. {_other_architecture(program)}")
 
 
+def _check_rights(database: Database) -> None:
+    table = database.table(0)
+    for login in (database.upstream, database.downstream):
+        run_sql(login, f"ALTER TABLE {table} ADD INDEX (mark); INSERT INTO {table} VALUES (0, 'old'); "
+                       f"UPDATE {table} SET mark = 'new' WHERE id = 0; DELETE FROM {table} WHERE id = 0")
+
+
 def _check_first_row(replication: Replication) -> None:
     """Row 1 is older than the changefeed, so only row 2 may arrive."""
     database = replication.database
     table = database.table(0)
     run_sql(database.upstream, f"INSERT INTO {table} VALUES (1, 'old')")
-    for login in (database.upstream, database.downstream):
-        run_sql(login, f"UPDATE {table} SET mark = 'none' WHERE id = 0; DELETE FROM {table} WHERE id = 0; "
-                       f"INSERT INTO {table} SELECT id, mark FROM {table} WHERE id = 0")
     try:
         replication.create_changefeeds(_ONE_TABLE)
     except BadResponse as error:
@@ -100,10 +106,13 @@ def _check_first_row(replication: Replication) -> None:
                        "that is neither the upstream, nor the sink of another changefeed.")
 
 
-def check_replication(setup: Setup) -> str:
-    """Replicates one row with one capture. Returns TiCDC's version."""
+def check_replication(setup: Setup, logs: pathlib.Path) -> str:
+    """Replicates one row with one capture. Returns TiCDC's version. After a failure, its log stays in logs."""
     with _naming_rights(), new_replication(setup, _ONE_TABLE.layout.tables) as replication:
+        _check_rights(replication.database)
+        replication.ticdc.keeps_logs_in = logs
         capture = _start_capture(replication.ticdc)
         _check_architecture(setup.program, capture)
         _check_first_row(replication)
+        replication.ticdc.keeps_logs_in = None
         return str(capture.get("/status")["version"])

@@ -105,7 +105,9 @@ class _Connection:
 
     async def _hold(self, packet: bytes, marks: set[Mark]) -> None:
         """Raises EOFError if TiCDC disconnects meanwhile."""
-        until_s = time.time() + self._hold_s(packet, marks)
+        hold_s = self._hold_s(packet, marks)
+        self._proxy.has_held |= hold_s > 0
+        until_s = time.time() + hold_s
         while self._proxy.sickness and time.time() < until_s:
             await asyncio.sleep(min(until_s - time.time(), 0.1))
             if self._reader.at_eof() or self._reader.exception():
@@ -167,6 +169,7 @@ class Proxy:
         self.port = 0  # at 127.0.0.1
         self.sickness: Sickness | None = None
         self.arrivals: list[Arrival] = []
+        self.has_held = False
         self.struck_tables: frozenset[int] = frozenset()
         self._listens = threading.Event()
         self._closes = threading.Event()

@@ -10,17 +10,19 @@ from collections.abc import Callable, Iterator
 
 import pd
 from cases import Case
+from console import say
 from database import Database, new_database
+from faults import Fault
 from option_file import Login
 from proxy import Proxy
 from sql import run_sql
 from targets import Program, Unusable
 from ticdc import DEFAULT_LEASE_S, Ticdc
-from waiting import POLL_S, until
+from waiting import POLL_S, interrupted, until
 
 _DEFAULT_BALANCE_S = 60
-_CONNECTIONS = 4  # of each changefeed in each pod. TiCDC's default of 16 would exceed the limits of most servers.
 _EXIT_S = 10
+_GC_TTL_S = 3600  # TiCDC fails a changefeed that lags by more, and a sick case can last half an hour
 _TSO_LOGICAL_BITS = 18
 _SYSTEM_TABLE = "tidb_cdc.ddl_ts_v1"  # the new architecture notes its DDLs there
 
@@ -57,7 +59,9 @@ class BenchTicdc(Ticdc):
 
     def __init__(self, program: Program) -> None:
         super().__init__(program, "bench")
+        self.gc_ttl_s = _GC_TTL_S
         self.pod_addresses: list[str] = []  # at which a kubelet may start captures
+        self.keeps_logs_in: pathlib.Path | None = None
 
     def remove_changefeeds(self) -> None:
         """close() does that later, because a running TiCDC would write its keys again."""
@@ -67,11 +71,22 @@ class BenchTicdc(Ticdc):
         deadline = time.monotonic() + _EXIT_S
         while _has_process(self.cluster_id) and time.monotonic() < deadline:
             time.sleep(POLL_S)
-        shutil.rmtree(self.folder)
         addresses = {*self.pod_addresses, *(capture.address for capture in self.captures)}
-        pd.remove_cluster(self.target.pd, self.cluster_id, addresses)
+        with contextlib.ExitStack() as stack:
+            stack.callback(shutil.rmtree, self.folder, ignore_errors=True)
+            stack.callback(self._keep_logs)
+            pd.remove_cluster(self.target.pd, self.cluster_id, addresses)
         if _has_process(self.cluster_id):
             raise Unusable(f"A TiCDC process is left. End it with: pkill -KILL -f {self.cluster_id}")
+
+    def _keep_logs(self) -> None:
+        logs = list(self.folder.glob("*.log"))
+        if not self.keeps_logs_in or not logs or interrupted.is_set():
+            return
+        self.keeps_logs_in.mkdir(parents=True, exist_ok=True)
+        for log in logs:
+            shutil.copy(log, self.keeps_logs_in)
+        say(f"  TiCDC's logs are in {self.keeps_logs_in}.")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -85,15 +100,15 @@ class Replication:
         tables = [*layout.tables, *(layout.later_tables if case.creates_tables else ())]
         for number in range(layout.changefeeds):
             rules = [self.database.table(table) for table in tables if layout.changefeed_of(table) == number]
-            rows_per_batch = case.fault.rows_per_batch if case.fault and number < layout.sick else None
-            self.ticdc.create(changefeed_name(number), rules, self._sink_uri(rows_per_batch))
+            fault = case.fault if case.fault and number < layout.sick else Fault()
+            self.ticdc.create(changefeed_name(number), rules, self._sink_uri(fault))
 
-    def _sink_uri(self, rows_per_batch: int | None) -> str:
+    def _sink_uri(self, fault: Fault) -> str:
         user = urllib.parse.quote(self.database.downstream.user, safe="", errors="surrogateescape")
         # With an empty time-zone, TiCDC sets none. A new MariaDB knows no zone by its name.
-        options = f"worker-count={_CONNECTIONS}&time-zone="
-        if rows_per_batch:
-            options += f"&max-txn-row={rows_per_batch}"
+        # The proxy would take the response to a PREPARE for a commit.
+        options = f"time-zone=&cache-prep-stmts=false&worker-count={fault.connections}"
+        options += f"&max-txn-row={fault.rows_per_batch}"
         return f"mysql://{user}:{self.proxy.passwords.substitute}@127.0.0.1:{self.proxy.port}/?{options}"
 
     def behind(self, time_s: float) -> dict[str, str]:

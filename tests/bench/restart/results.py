@@ -37,6 +37,7 @@ class Run:
     at_risk: int | None = None  # changefeeds that a report has marked
     damaged: int | None = None  # changefeeds
     unmarked: int | None = None  # damaged changefeeds that have no mark with an early enough checkpoint
+    crashes: int | None = None  # how often a TiCDC has ended by itself
     load: float | None = None  # the machine's load average at the end
     deletions_s: list[float] = dataclasses.field(default_factory=list)
     sigterms_s: list[float] = dataclasses.field(default_factory=list)
@@ -121,6 +122,7 @@ _COLUMNS: dict[str, Callable[[list[Run]], str]] = {
     "cure, s": lambda runs: span(run.cure_s for run in runs),
     "lost rows": lambda runs: span(run.lost for run in runs),
     "pauses": lambda runs: span(run.paused for run in runs) if any(run.paused for run in runs) else "",
+    "crashes": lambda runs: span(run.crashes for run in runs) if any(run.crashes for run in runs) else "",
     "reports": _count_reports,
 }
 

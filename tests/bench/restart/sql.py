@@ -50,9 +50,10 @@ class Session:
         with contextlib.suppress(BrokenPipeError):  # the client has ended, and its output says why
             self._client.stdin.write(f"{statements};\nSELECT '{_END}';\n".encode())
         deadline = time.monotonic() + seconds
-        output = bytearray()
+        output, readable = bytearray(), select.poll()
+        readable.register(self._client.stdout, select.POLLIN)
         while not output.endswith(f"{_END}\n".encode()):
-            if not select.select([self._client.stdout], [], [], max(deadline - time.monotonic(), 0))[0]:
+            if not readable.poll(1000 * max(deadline - time.monotonic(), 0)):
                 self._client.kill()
                 raise SqlError(self._login, f"no response within {seconds} s")
             part = self._client.stdout.read(65536)

@@ -36,7 +36,7 @@ def test_a_healthy_run_through_make_passes_with_a_table_a_csv_line_and_a_picture
 def test_a_lost_row_fails_a_run_with_sidecars_and_its_logs_are_kept(command):
     command.pd.lost_row = 4  # the writer never changes this row
     command.start(NEWARCH=1)
-    command.expect_end(1, "FAILED 1 of 1 runs", "Its logs are in")
+    command.expect_end(1, "FAILED 1 of 1 runs", "TiCDC's logs are in")
     run, = command.runs()
     expect("the run", (run.verdict, run.architecture, run.missing, run.stale, run.extra, run.damaged, run.unmarked),
            ("failed", "new", 1, 0, 0, 1, 1))

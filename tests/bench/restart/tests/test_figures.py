@@ -144,3 +144,14 @@ def test_a_changefeed_that_several_pods_pause_counts_once():
     pause = {"changefeeds": [{"changefeed": "default/bench-0"}, {"changefeed": "default/bench-1"}]}
     pausing = [dataclasses.replace(stop, report={**DRAINED, "pause": pause}) for stop in stops()]
     expect("the pauses", figures(stops=pausing).paused, 2)
+
+
+def test_a_fault_that_has_held_nothing_leaves_the_run_undecided():
+    expect("the verdict", figures(fault_has_struck=False).verdict, UNDECIDED)
+
+
+def test_a_late_changefeed_leaves_the_run_undecided_but_hides_no_loss_of_another():
+    late = {"bench-2": "stopped"}
+    run = figures(late=late)
+    expect("the run", (run.verdict, "bench-2 (stopped)" in run.problem, run.restart_s), (UNDECIDED, True, 55))
+    expect("the verdict beside a loss", figures(late=late, damage=LOSSES[0]).verdict, FAILED)
