@@ -2,7 +2,7 @@
 
 import dataclasses
 
-from faults import Backlog, Fault, Hang, LongDdl, SlowFlush, SteadyLag
+from faults import Backlog, Fault, Hang, LongDdl, SlowFlush
 
 NO_HOOK, CURL_LOOP, TICDC_DRAIN, NO_PAUSE = SIDES = ("no-hook", "curl-loop", "ticdc-drain", "no-pause")
 WITH_SIDECARS = (TICDC_DRAIN, NO_PAUSE)  # the latter has none of the case's settings
@@ -19,8 +19,7 @@ class Layout:
     changefeeds: int
     tables_each: int
     sick: int = 0  # the first changefeeds are the sick ones
-    busy: int = 0  # so many tables of a sick changefeed get writes, and its others get none
-    busy_writes_a_second: int = 4
+    busy: int = 0  # so many tables of a sick changefeed get four writes a second, and its others get none
 
     @property
     def tables(self) -> range:
@@ -41,13 +40,12 @@ class Layout:
     def writes_a_second(self, table: int) -> int:
         if table not in self.sick_tables:
             return 1
-        return self.busy_writes_a_second if table % self.tables_each < self.busy else 0
+        return 4 if table % self.tables_each < self.busy else 0
 
 
 MANY_TABLES = Layout(changefeeds=4, tables_each=30)
 SINGLE_TABLES = Layout(changefeeds=9, tables_each=1)
 ONE_SICK = Layout(changefeeds=4, tables_each=9, sick=1, busy=9)
-ONE_LAGS = Layout(changefeeds=4, tables_each=9, sick=1, busy=1, busy_writes_a_second=1)
 # The new architecture loses the rows of a busy table among idle tables. Even writes hide that loss.
 MOST_SICK = Layout(changefeeds=12, tables_each=6, sick=9, busy=1)
 
@@ -84,7 +82,6 @@ def _classic_cases() -> dict[str, Case]:
         "changefeed-backlog": Case(ONE_SICK, Backlog(), age_s=30),
         "slow-flush": Case(ONE_SICK, SlowFlush(), age_s=30),
         "long-ddl": Case(ONE_SICK, LongDdl(), age_s=30),
-        "steady-lag-30s": Case(ONE_LAGS, SteadyLag(30), age_s=35),
     }
 
 
@@ -100,7 +97,6 @@ def _pause_cases() -> dict[str, Case]:
         "late-replacement": dataclasses.replace(hang, stops=((FIRST,),), replacement_s=300),
         "crash": dataclasses.replace(hang, age_s=75, crash_s=60, stops=((FIRST,),), creates_tables=True),
         "new-tables": Case(MANY_TABLES, creates_tables=True, sides=hang.sides),
-        "steady-lag-20s": Case(ONE_LAGS, SteadyLag(20), age_s=25, sides=hang.sides),
     }
 
 

@@ -1,7 +1,6 @@
 """The faults of a sink. Each says for how long the proxy holds a statement. A repair ends every wait."""
 
 import collections
-import dataclasses
 import math
 
 from marks import Mark
@@ -12,8 +11,6 @@ class Fault:
 
     # TiCDC's max-txn-row for a sick changefeed. Its default batches can turn a slow sink into a hang.
     rows_per_batch = 256
-    # TiCDC's worker-count. Its default of 16 in each pod and changefeed would exceed the limits of most servers.
-    connections = 4
     holds_ddls = False
 
     def hold_s(self, marks: set[Mark], now_s: float) -> float:
@@ -42,18 +39,6 @@ class SlowFlush(Fault):
 
     def hold_s(self, marks: set[Mark], now_s: float) -> float:
         return 60 - now_s % 60
-
-
-@dataclasses.dataclass
-class SteadyLag(Fault):
-    """Each row arrives so much later, and the checkpoint keeps advancing."""
-
-    seconds: int
-    rows_per_batch = 1
-    connections = 40  # each held row needs its own, or the rows of a moved table would queue behind them
-
-    def hold_s(self, marks: set[Mark], now_s: float) -> float:
-        return min(mark.written_s for mark in marks) + self.seconds - now_s
 
 
 class LongDdl(Fault):

@@ -21,6 +21,7 @@ from ticdc import DEFAULT_LEASE_S, Ticdc
 from waiting import POLL_S, interrupted, until
 
 _DEFAULT_BALANCE_S = 60
+_CONNECTIONS = 4  # of each changefeed in each pod. TiCDC's default of 16 would exceed the limits of most servers.
 _EXIT_S = 10
 _GC_TTL_S = 3600  # TiCDC fails a changefeed that lags by more, and a sick case can last half an hour
 _TSO_LOGICAL_BITS = 18
@@ -107,8 +108,7 @@ class Replication:
         user = urllib.parse.quote(self.database.downstream.user, safe="", errors="surrogateescape")
         # With an empty time-zone, TiCDC sets none. A new MariaDB knows no zone by its name.
         # The proxy would take the response to a PREPARE for a commit.
-        options = f"time-zone=&cache-prep-stmts=false&worker-count={fault.connections}"
-        options += f"&max-txn-row={fault.rows_per_batch}"
+        options = f"time-zone=&cache-prep-stmts=false&worker-count={_CONNECTIONS}&max-txn-row={fault.rows_per_batch}"
         return f"mysql://{user}:{self.proxy.passwords.substitute}@127.0.0.1:{self.proxy.port}/?{options}"
 
     def behind(self, time_s: float) -> dict[str, str]:

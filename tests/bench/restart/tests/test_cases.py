@@ -4,7 +4,7 @@ import math
 import re
 
 from cases import CASES, HEALTHY, LEAD_S, PLACES, SIDES, Layout
-from faults import Backlog, Hang, LongDdl, SlowFlush, SteadyLag
+from faults import Backlog, Hang, LongDdl, SlowFlush
 from marks import Mark, find_marks
 from results import FIRST_SECOND
 from waiting import expect
@@ -69,11 +69,6 @@ def test_a_backlog_takes_two_seconds_for_each_row_of_the_fullest_table():
 
 def test_a_slow_flush_waits_for_the_next_full_minute():
     expect("the holds", [SlowFlush().hold_s(marks(0), now_s) for now_s in (121, 179.5, 180)], [59, 0.5, 60])
-
-
-def test_a_steady_lag_counts_from_the_oldest_write():
-    written = marks(0, written_ms=100_000) | marks(1, written_ms=104_000)
-    expect("the holds", [SteadyLag(30).hold_s(written, now_s) for now_s in (105, 130)], [25, 0])
 
 
 def test_only_a_long_ddl_holds_ddls_and_it_holds_no_row():

@@ -7,7 +7,7 @@ import os
 import signal
 import time
 
-from faults import Hang, LongDdl, SteadyLag
+from faults import Backlog, Hang, LongDdl
 from marks import Mark
 from proxy import Proxy, Sickness
 from servers import as_ticdc, new_user
@@ -173,11 +173,11 @@ def test_a_held_statement_is_dropped_when_its_sender_dies(database):
 
 def test_a_hold_ends_by_itself_after_its_time(database):
     with Sink(database) as sink:
-        sink.proxy.sickness = Sickness(SteadyLag(1), frozenset([SICK]))
+        sink.proxy.sickness = Sickness(Backlog(), frozenset([SICK]))
         mark = Mark(SICK, 1, int(time.time() * 1000))
         sink.connect().run(sink.write(mark))
         sink.expect(mark)
-        assert sink.proxy.arrivals[0].time_s >= mark.written_s + 1
+        assert sink.proxy.arrivals[0].time_s >= mark.written_s + 2
 
 
 def test_a_long_ddl_holds_an_index_and_no_row(database):
