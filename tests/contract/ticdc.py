@@ -169,14 +169,14 @@ class Ticdc:
         until("the drain call counts 0", lambda: self.drain(capture) == 0)
         until("the drained capture has no table", lambda: capture.tables() == 0)
 
-    def move(self, table, capture):
+    def move(self, table, capture, name=CHANGEFEED):
         """Requests the move of one table."""
         if self.target.family == CLASSIC:
             body = {"table_id": table, "capture_id": capture.id}
-            self.api().call("POST", f"/api/v1/changefeeds/{CHANGEFEED}/tables/move_table", body, 202)
+            self.api().call("POST", f"/api/v1/changefeeds/{name}/tables/move_table", body, 202)
         else:
             query = f"{self.scope}&tableID={table}&targetNodeID={capture.id}"
-            self.api().call("POST", f"/api/v2/changefeeds/{CHANGEFEED}/move_table?{query}")
+            self.api().call("POST", f"/api/v2/changefeeds/{name}/move_table?{query}")
 
     def arrange(self, counts):
         """Moves tables until each capture has its count, and none is under way."""

@@ -31,6 +31,8 @@ class Play:
         case, proxy = self._case, self._replication.proxy
         self._start_replication()
         order = self._pods.in_order(coordinators_place)
+        if case.sick_pod is not None:
+            self._pods.give_a_table(order[case.sick_pod])
         with self._writer:
             self._sleep(case.lead_s - case.age_s)
             self._make_sick(order)

@@ -123,6 +123,14 @@ class Pods(Rollout):
         others.insert(coordinators_place, next(pod for pod in self.pods if pod not in others))
         return others
 
+    def give_a_table(self, pod: str) -> None:
+        """TiCDC places the table of a changefeed with a single table at random, so a pod can get none."""
+        capture, name = self._capture(pod), self._ticdc.changefeeds[0]
+        if capture.tables():
+            return
+        self._ticdc.move(max(self._ticdc.placement(name).values())[0], capture, name)
+        until(f"{pod} has a table", lambda: self._ticdc.placement(name)[capture])
+
     def pid_of(self, pod: str) -> int:
         return int(self.kube_sim("GET", f"/sim/pods/{NAMESPACE}/{pod}")["containers"]["ticdc"]["pid"])
 
