@@ -24,6 +24,7 @@ DESCRIPTION = "The rows' delay in a rolling restart of three TiCDC pods, with an
 WIDTH, HEIGHT = 820, 370
 LEFT, RIGHT, PANEL_GAP = 56, 16, 44
 PLOT_TOP, PLOT_BOTTOM = 40, 220
+LABELS_TOP = {NO_HOOK: 55, TICDC_DRAIN: 71}
 BARS_TOP = {NO_HOOK: 274, TICDC_DRAIN: 306}
 BARS_HEIGHT = 24
 
@@ -63,7 +64,7 @@ def scale_of(runs: list[Run], panels: int) -> Scale:
     width = (WIDTH - LEFT - RIGHT - PANEL_GAP * (panels - 1)) / panels
     longest_s = max(run.restart_s or 0 for run in runs)
     worst_s = max(run.worst_delay_s or 0 for run in runs)
-    return Scale(width, *axis(1.25 * longest_s + 1, 10, 8), *axis(1.25 * worst_s + 1, 2, 5))
+    return Scale(width, *axis(1.25 * longest_s + 1, 10, 8), *axis(1.3 * worst_s + 1, 1, 4))
 
 
 def text(x: float, y: float, words: str, color: str, attributes: str = "") -> str:
@@ -89,12 +90,10 @@ def curve(scale: Scale, run: Run) -> str:
             ' stroke-opacity="0.8" stroke-linejoin="round"/>')
 
 
-def curve_label(scale: Scale, side: str, runs: list[Run]) -> list[str]:
-    """Names the curves of one side, above their worst delay."""
-    worst = [run.worst_delay_s or 0 for run in runs]
-    y = scale.y(max(worst))
-    return [text(scale.width, y - 19, f"{SIDES[side]} ticdc-drain", COLORS[side], f"{BOLD} {RIGHT_ALIGNED}"),
-            text(scale.width, y - 4, f"at worst {span(worst, 1)} s", COLORS[side], RIGHT_ALIGNED)]
+def curve_label(scale: Scale, side: str, runs: list[Run]) -> str:
+    """Names the curves of one side, in the room above them."""
+    words = f"{SIDES[side]} ticdc-drain: at worst {span((run.worst_delay_s for run in runs), 1)} s"
+    return text(scale.width, LABELS_TOP[side], words, COLORS[side], f"{BOLD} {RIGHT_ALIGNED}")
 
 
 def restart_bars(scale: Scale, side: str, runs: list[Run]) -> list[str]:
@@ -117,7 +116,7 @@ def panel(scale: Scale, architecture: str, all_runs: list[Run]) -> list[str]:
     for side in SIDES:
         if runs := [run for run in all_runs if (run.architecture, run.side) == (architecture, side)]:
             shapes += [curve(scale, run) for run in runs]
-            shapes += curve_label(scale, side, runs)
+            shapes.append(curve_label(scale, side, runs))
             shapes += restart_bars(scale, side, runs)
     return shapes
 

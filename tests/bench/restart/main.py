@@ -27,7 +27,7 @@ from play import Play
 from pods import Pods
 from preflight import check_login, check_replication
 from replication import Setup, new_replication
-from results import FAILED, PASSED, UNDECIDED, Run, append_run, read_runs, table
+from results import FAILED, PASSED, UNDECIDED, Run, append_run, read_runs, span, table
 from sql import SqlError
 from targets import Unusable
 from waiting import BadResponse, Interrupted, check_interrupt, interrupted
@@ -80,7 +80,8 @@ def _measure(setup: Setup, run: Run, logs: pathlib.Path) -> None:
 def _describe(run: Run) -> str:
     if run.verdict != PASSED:
         return f"  {run.verdict.upper()}: {run.problem}."
-    return f"  {run.lost} of {run.rows} rows are lost. The comparison found a planted missing, stale and extra row."
+    delay = span([run.worst_delay_s], 1) or "?"
+    return f"  Worst delay: {delay} s. Lost rows: {run.lost} of {run.rows}. The comparison has passed its self-test."
 
 
 def _play_rounds(arguments: Arguments, setup: Setup, version: str, began_s: float, runs: list[Run]) -> None:
@@ -112,6 +113,9 @@ def _play_rounds(arguments: Arguments, setup: Setup, version: str, began_s: floa
 
 def _summarize(runs: list[Run], out: pathlib.Path) -> None:
     say(f"\nTiCDC {runs[0].ticdc}, {runs[0].architecture} architecture, case {runs[0].case}:\n\n{table(runs)}\n")
+    load, cores = max(run.load or 0 for run in runs), len(os.sched_getaffinity(0))
+    if load > 2 * cores:
+        say(f"WARNING: the load reached {load:.0f} on {cores} cores, so these delays and durations may be too high.")
     say(f"Each run is a line of {out / 'runs.csv'}.")
     if pictured := pictured_runs(read_runs(out / "runs.csv")):
         (out / "restart.svg").write_text(draw(pictured) + "\n", encoding="utf-8")

@@ -26,7 +26,8 @@ def check_login(login: Login) -> None:
     try:
         run_sql(login, "SELECT 1")
     except SqlError as error:
-        raise Unusable(f"{error}. Check the host, port, user and password in its file.") from None
+        named = f"{login.user} at {login.host}:{login.port}"
+        raise Unusable(f"{error}. Check the host, port, user and password in its file, which names {named}.") from None
 
 
 @contextlib.contextmanager
@@ -49,7 +50,8 @@ def _other_architecture(program: Program) -> str:
 def _last_error(ticdc: BenchTicdc) -> str:
     lines = [line.strip() for path in ticdc.folder.glob("*.log")
              for line in path.read_text(errors="replace").splitlines() if line.strip()]
-    errors = [line for line in lines if re.search(r"error|unknown|fatal|panic", line, re.IGNORECASE)]
+    # A line that begins with a dash belongs to the help text, which cdc prints beside an error.
+    errors = [line for line in lines if re.search(r"^(?!-).*(error|unknown|fatal|panic)", line, re.IGNORECASE)]
     return (errors or lines or ["it printed nothing"])[-1][:300]
 
 

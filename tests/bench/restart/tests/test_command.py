@@ -20,7 +20,7 @@ def expect_processes_were_seen(command, *programs):
 
 def test_a_healthy_run_through_make_passes_with_a_table_a_csv_line_and_a_picture(command):
     command.start(through_make=True, DOWNSTREAM="")
-    command.expect_end(0, "That takes about", "WARNING", "Run 1 of 1: ticdc-drain", "found a planted", "PASSED")
+    command.expect_end(0, "That takes about", "WARNING", "Run 1 of 1: ticdc-drain", "passed its self-test", "PASSED")
     run, = command.runs()
     expect("the run", (run.verdict, run.architecture, run.ticdc, run.lost, run.duplicates),
            ("passed", "classic", "v8.5.0", 0, 0))

@@ -116,13 +116,13 @@ def test_a_later_command_without_a_healthy_measurement_leaves_the_picture():
 def test_each_architecture_gets_a_panel_with_its_own_curves():
     classic, new = panels([measured(), measured(side=NO_HOOK), measured(architecture="classic")])
     expect("the curves", [len(panel.findall(f"{_SVG}polyline")) for panel in (classic, new)], [1, 2])
-    assert "Classic TiCDC" in classic.itertext() and "without ticdc-drain" in new.itertext()
+    assert "Classic TiCDC" in classic.itertext() and "without ticdc-drain" in "".join(new.itertext())
 
 
 def test_one_architecture_gets_one_wide_panel():
     wide, = panels([measured()])
     narrow = panels([measured(), measured(architecture="classic")])[1]
-    assert "TiCDC's new architecture" in wide.itertext() and "at worst 1.5 s" in wide.itertext()
+    assert "TiCDC's new architecture" in wide.itertext() and "at worst 1.5 s" in "".join(wide.itertext())
     assert points(wide)[-1][0] > 2 * points(narrow)[-1][0]
 
 
