@@ -176,6 +176,8 @@ struct td_guard_clocks {
 struct td_stall_clocks {
 	/* When a list of the captures last showed no destination. */
 	int64_t alone_ms;
+	/* When such a list last showed a capture that does not respond, or that stops first. */
+	int64_t peer_leaving_ms;
 	/* Since when standstills or DDLs have withheld the drain of a terminating pod. */
 	int64_t withheld_ms;
 };

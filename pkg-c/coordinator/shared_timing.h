@@ -12,6 +12,9 @@
 #define TD_STANDSTILL_MS 60000
 /* Moving: work of a stalled changefeed gets this long to leave. */
 #define TD_LEAVE_MS 20000
+/* MovingOwnership, Moving: a checkpoint that advances differs between two lists that are this far
+ * apart, because TiKV advances it every second. */
+#define TD_SECOND_LIST_MS 1500
 /* Any state of a drain: a changefeed that has lost this much time has stalled. It is over a minute,
  * because storage sinks often write once a minute. */
 #define TD_STALL_MS 70000

@@ -6,14 +6,25 @@
 
 #include "coordinator/core_state.h"
 
-/* Records whether a new list of the captures shows a destination. */
+/* Records whether a new list of the captures shows a destination, or a capture that leaves. */
 void td_stalls_observe_peers(struct td_core *core);
 
 /* Schedules the lists of checkpoints, for the clock and for the report, and the lists of the
  * captures that may take over. */
 void td_stalls_watch(struct td_core *core);
 
-/* True if no work leaves, and all that is left belongs to stalled, paused or failed changefeeds. */
+/* True if the pod does not wait for a changefeed that has stood still since before its drain
+ * (health/checkpoints.h). That holds for a terminating classic pod: its stop loses no rows, and
+ * each second of waiting puts off the restart of a sick pod, to which drains move healthy tables.
+ */
+bool td_core_leaves_standstills(const struct td_core *core);
+
+/* True while such a pod puts off its resignation, which stops all checkpoints for a while. Healthy
+ * changefeeds must advance first, or they would seem to have stood still since before the drain. */
+bool td_stalls_delay_resignation(const struct td_core *core);
+
+/* True if all work that is left belongs to stalled, paused or failed changefeeds, and has had its
+ * time to leave. */
 bool td_stalls_hold_all_work(const struct td_core *core);
 
 /* True if the capture's own tables have stalled, or the guard withholds its drain for good. Only

@@ -72,14 +72,16 @@ static void assess_standstill(struct td_driver *driver, const struct td_capture_
 	struct td_standstill *standstill = &driver->standstill;
 	struct td_loop *loop = driver->context->loop;
 	int64_t to_wall_ms = td_loop_wall_ms(loop) - td_loop_now_ms(loop);
+	const struct td_assessed_drain drain = {
+		.began_wall_ms = td_core_status(core).desired->since_ms + to_wall_ms,
+		.leaves_standstills = td_core_leaves_standstills(core)};
 
 	if (td_core_standstill_ms(core) < TD_REPLICATING_MS)
 		standstill->since_wall_ms = 0;
 	else if (!standstill->since_wall_ms)
 		/* Convert the time only once. Rounding would otherwise change the message. */
 		standstill->since_wall_ms = td_core_work_left_ms(core) + to_wall_ms;
-	td_standstill_assess(standstill, load, &driver->health.listed,
-			     td_core_status(core).desired->since_ms + to_wall_ms);
+	td_standstill_assess(standstill, load, &driver->health.listed, drain);
 }
 
 /* Adds what health/ makes of a read of the metrics to the response. */

@@ -1,6 +1,6 @@
-/* Follows the changefeeds' checkpoints over successive lists, and defines what "still" and
- * "stalled" mean for the sidecar and the controller. Only lists count as evidence, never the time
- * that passes without them. This module does no I/O. */
+/* Follows the changefeeds' checkpoints over successive lists, and defines what "still",
+ * "stalled" and "stands still" mean for the sidecar and the controller. Only lists count as
+ * evidence, never the time that passes without them. This module does no I/O. */
 #ifndef TD_HEALTH_CHECKPOINTS_H
 #define TD_HEALTH_CHECKPOINTS_H
 
@@ -99,6 +99,18 @@ bool td_checkpoint_is_still(const struct td_checkpoints *checkpoints,
  * that time, and has been watched for TD_REPLICATING_MS. */
 bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
 			      const struct td_checkpoint *checkpoint);
+
+/* True if the checkpoint "stands still": it is TD_REPLICATING_MS old, and the same in two lists
+ * that are TD_SECOND_LIST_MS apart. Its age alone could be a steady lag, or a wrong clock.
+ *
+ * This is the quickest verdict, so it also holds for a sink that flushes rarely. Only the classic
+ * architecture acts on it, because a stop loses no rows there, and may be the cure. */
+bool td_checkpoint_stands_still(const struct td_checkpoints *checkpoints,
+				const struct td_checkpoint *checkpoint);
+
+/* True if the checkpoint is older than wall_ms, and no later list has seen it advance. A drain that
+ * began at that time has then not caused its rest. */
+bool td_checkpoint_has_rested_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);
 
 /* True if a checkpoint of the last list is stalled. */
 bool td_checkpoints_any_stalled(const struct td_checkpoints *checkpoints);

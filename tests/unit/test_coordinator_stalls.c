@@ -57,6 +57,102 @@ static void a_count_of_one_is_no_queue_without_another_drain(void **state)
 	script_until(&s, TD_STATE_UNDRAINABLE, 22000);
 }
 
+static void delete_classic_pod_beside_standstill(struct script *s)
+{
+	script_begin(s, TD_FAMILY_CLASSIC);
+	s->health = (struct td_capture_health){.is_classic = true, .has_resting_tables = true, .is_any_still = true};
+	s->stalled_changefeeds = "default/orders";
+}
+
+static void a_classic_pod_leaves_a_standstill_although_its_tables_keep_leaving(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_classic_pod_beside_standstill(&s);
+	script_delete(&s);
+	for (int i = 0; i < 3; i++) {
+		script_pass(&s, 450);
+		assert_int_equal(s.core.state, TD_STATE_MOVING);
+		s.counts.dispatchers--;
+	}
+	script_until(&s, TD_STATE_UNDRAINABLE, 900);
+	assert_int_equal(s.core.ending, TD_ENDING_WORK_STALLED);
+	assert_true(s.asked[TD_REQUEST_DRAIN] > 0);
+}
+
+static void with_hold_or_for_a_request_a_classic_pod_waits_for_a_standstill(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int is_request = 0; is_request <= 1; is_request++) {
+		delete_classic_pod_beside_standstill(&s);
+		s.goal =
+			(struct td_desired){.since_ms = s.now_ms, .requested = is_request, .waits_for_stalled = !is_request};
+		s.goal.pod_terminating = s.goal.hook_waits = !is_request;
+		script_want(&s);
+		script_pass(&s, 60000);
+		assert_int_equal(s.core.state, TD_STATE_MOVING);
+		assert_false(td_core_leaves_standstills(&s.core));
+	}
+}
+
+static void a_classic_pod_outwaits_the_lease_of_a_crashed_capture_but_not_a_hung_capture(void **state)
+{
+	struct script s;
+
+	(void)state;
+	delete_classic_pod_beside_standstill(&s);
+	s.others.has_unresponsive = true;
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 30000), 20000, 22500);
+
+	delete_classic_pod_beside_standstill(&s);
+	s.others.has_unresponsive = true;
+	script_delete(&s);
+	script_pass(&s, 2000);
+	s.others.has_unresponsive = false;
+	script_pass(&s, 15000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING);
+}
+
+static void of_two_classic_pods_only_the_first_leaves_a_standstill_at_once(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int is_second = 0; is_second <= 1; is_second++) {
+		delete_classic_pod_beside_standstill(&s);
+		s.goal.peers_terminating = 1;
+		s.others.has_terminating = true;
+		s.others.has_earlier_deadline = is_second;
+		script_delete(&s);
+		script_pass(&s, 15000);
+		assert_int_equal(s.core.state, is_second ? TD_STATE_MOVING : TD_STATE_UNDRAINABLE);
+	}
+}
+
+static void a_classic_owner_resigns_when_its_checkpoints_have_advanced_or_had_time_to(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int advances = 0; advances <= 1; advances++) {
+		delete_classic_pod_beside_standstill(&s);
+		s.status.is_coordinator = true;
+		s.others = (struct td_peers){.registered = true, .coordinator = "mine", .available = 2};
+		script_delete(&s);
+		script_pass(&s, 600);
+		assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+		s.health.has_resting_tables = !advances;
+		script_pass(&s, 400);
+		assert_int_equal(s.asked[TD_REQUEST_RESIGN], advances);
+		script_pass(&s, 800);
+		assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
+	}
+}
+
 static void delete_owner(struct script *s)
 {
 	script_begin(s, TD_FAMILY_CLASSIC);
@@ -331,6 +427,11 @@ int main(void)
 		cmocka_unit_test(the_wait_counts_from_when_work_last_left),
 		cmocka_unit_test(other_waits_go_on_beside_stalled_work),
 		cmocka_unit_test(a_count_of_one_is_no_queue_without_another_drain),
+		cmocka_unit_test(a_classic_pod_leaves_a_standstill_although_its_tables_keep_leaving),
+		cmocka_unit_test(with_hold_or_for_a_request_a_classic_pod_waits_for_a_standstill),
+		cmocka_unit_test(a_classic_pod_outwaits_the_lease_of_a_crashed_capture_but_not_a_hung_capture),
+		cmocka_unit_test(of_two_classic_pods_only_the_first_leaves_a_standstill_at_once),
+		cmocka_unit_test(a_classic_owner_resigns_when_its_checkpoints_have_advanced_or_had_time_to),
 		cmocka_unit_test(an_emptied_owner_stops_in_office),
 		cmocka_unit_test(an_owner_goes_as_soon_as_its_healthy_tables_have_left),
 		cmocka_unit_test(an_owner_keeps_tables_that_are_not_known_to_be_stalled),

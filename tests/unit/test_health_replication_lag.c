@@ -181,6 +181,32 @@ static void a_changefeed_that_has_rested_since_before_the_restart_counts_as_a_st
 	}
 }
 
+static void only_a_classic_pod_does_not_wait_for_a_changefeed_that_stands_still(void **state)
+{
+	(void)state;
+	for (int is_classic = 0; is_classic <= 1; is_classic++) {
+		begin();
+		test.catch_up.is_classic = is_classic;
+		assert_false(is_over(5, 4, -15));
+		assert_false(is_over(6, 5, -15));
+		assert_int_equal(is_over(7, 6, -15), is_classic);
+	}
+}
+
+static void a_classic_pod_waits_for_a_young_rest_and_for_a_backlog_that_advances(void **state)
+{
+	(void)state;
+	begin();
+	test.catch_up.is_classic = true;
+	assert_false(is_over(5, 4, -1));
+	assert_false(is_over(8, 7, -1));
+	assert_true(is_over(9, 8, -1));
+	begin();
+	test.catch_up.is_classic = true;
+	for (int64_t now_s = 5; now_s < 30; now_s += 2)
+		assert_false(is_over(now_s, now_s - 1, now_s / 2 - 20));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -198,6 +224,8 @@ int main(void)
 		cmocka_unit_test(without_a_stall_a_changefeed_that_rests_is_waited_for),
 		cmocka_unit_test(lists_that_fail_are_awaited_as_long_as_a_stall_takes),
 		cmocka_unit_test(a_changefeed_that_has_rested_since_before_the_restart_counts_as_a_stall),
+		cmocka_unit_test(only_a_classic_pod_does_not_wait_for_a_changefeed_that_stands_still),
+		cmocka_unit_test(a_classic_pod_waits_for_a_young_rest_and_for_a_backlog_that_advances),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,8 @@
 
 #define DRAIN_MS 100000
 
+static const struct td_assessed_drain request = {.began_wall_ms = DRAIN_MS};
+
 static void the_core_counts_from_when_work_last_left(void **state)
 {
 	struct script s;
@@ -39,7 +41,7 @@ static void assess(struct td_standstill *standstill, struct td_capture_load load
 	static const struct td_dispatcher_counts dispatchers[4];
 
 	load.dispatchers = dispatchers;
-	td_standstill_assess(standstill, &load, checkpoints, DRAIN_MS);
+	td_standstill_assess(standstill, &load, checkpoints, request);
 }
 
 static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **state)
@@ -125,7 +127,7 @@ static void all_work_is_stalled_only_if_each_part_is_known_to_be(void **state)
 			list[1].checkpoint_wall_ms += i == ADVANCES;
 			td_checkpoints_add_list(&checkpoints, list, i == UNLISTED ? 1 : 2, at_ms, at_ms);
 		}
-		td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+		td_standstill_assess(&standstill, &load, &checkpoints, request);
 		assert_int_equal(standstill.is_all_stalled, i == STALLED);
 		td_checkpoints_done(&checkpoints);
 	}
@@ -172,10 +174,56 @@ static void paused_and_failed_work_counts_as_stalled_but_not_after_a_single_empt
 	(void)state;
 	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
 		td_checkpoints_add_list(&checkpoints, lists[i].listed, lists[i].listed != NULL, DRAIN_MS, DRAIN_MS);
-		td_standstill_assess(&standstill, &load, &checkpoints, DRAIN_MS);
+		td_standstill_assess(&standstill, &load, &checkpoints, request);
 		assert_int_equal(standstill.is_all_stalled, lists[i].is_all_stalled);
 	}
 	td_checkpoints_done(&checkpoints);
+}
+
+/* Lists a changefeed twice a second from the deletion on. Returns when its table first counts as stalled, or -1. */
+static int64_t stalled_after_ms(int64_t first_lag_ms, int64_t advances_until_ms, bool is_listed)
+{
+	static const char *const name = "default/orders";
+	static const struct td_dispatcher_counts dispatchers = {.all = 1};
+	const struct td_capture_load load = {.counts.dispatchers = 1,
+					     .changefeeds[TD_WORK_DISPATCHERS] = &name,
+					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
+					     .dispatchers = &dispatchers};
+	const struct td_assessed_drain deletion = {.began_wall_ms = 10 * DRAIN_MS, .leaves_standstills = true};
+	struct td_checkpoints checkpoints = {0};
+	struct td_standstill standstill = {0};
+	int64_t after_ms = 0;
+
+	for (; after_ms <= 60000; after_ms += 500) {
+		int64_t now_ms = deletion.began_wall_ms + after_ms;
+		int64_t value_ms = deletion.began_wall_ms + td_min_ms(after_ms, advances_until_ms) - first_lag_ms;
+		const struct td_changefeed listed = {.name = name, .checkpoint_wall_ms = value_ms};
+
+		td_checkpoints_add_list(&checkpoints, &listed, is_listed, now_ms, now_ms);
+		td_standstill_assess(&standstill, &load, &checkpoints, deletion);
+		if (standstill.is_all_stalled)
+			break;
+	}
+	td_checkpoints_done(&checkpoints);
+	return standstill.is_all_stalled ? after_ms : -1;
+}
+
+static void a_classic_deletion_leaves_only_what_has_stood_still_since_before_it(void **state)
+{
+	(void)state;
+	/* An old hang needs a second list, and a young hang must also become 10 s old. */
+	assert_int_equal(stalled_after_ms(60000, 0, true), 1500);
+	assert_int_equal(stalled_after_ms(3000, 0, true), 7000);
+	/* A steady lag, and a clock that is five minutes off in either direction. */
+	assert_int_equal(stalled_after_ms(30000, 60000, true), -1);
+	assert_int_equal(stalled_after_ms(300000, 60000, true), -1);
+	assert_int_equal(stalled_after_ms(-300000, 60000, true), -1);
+	/* The drain's own moves stop the checkpoint for a minute, also beside such a lag or clock. */
+	assert_int_equal(stalled_after_ms(2000, 500, true), -1);
+	assert_int_equal(stalled_after_ms(30000, 500, true), -1);
+	assert_int_equal(stalled_after_ms(300000, 500, true), -1);
+	/* A new owner lists no changefeed at first. */
+	assert_int_equal(stalled_after_ms(2000, 60000, false), 20000);
 }
 
 int main(void)
@@ -187,6 +235,7 @@ int main(void)
 		cmocka_unit_test(all_work_is_stalled_only_if_each_part_is_known_to_be),
 		cmocka_unit_test(a_drain_begins_with_its_first_request),
 		cmocka_unit_test(paused_and_failed_work_counts_as_stalled_but_not_after_a_single_empty_list),
+		cmocka_unit_test(a_classic_deletion_leaves_only_what_has_stood_still_since_before_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

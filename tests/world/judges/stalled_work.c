@@ -2,6 +2,8 @@
  *
  *  - It may stop when all its work is stalled or paused, or a changefeed has fallen 70 s further behind.
  *    While work keeps leaving, only changefeeds aboard count. A classic pod gets 20 s more after another has gone.
+ *  - A classic pod may also stop when all its work is paused, or has stood still since before its deletion. Such a
+ *    checkpoint is 10 s old, and has been the same for 1.5 s.
  *  - In the new architecture, it may also stop when its own tables have stalled. If its drain is withheld, it may stop beside
  *    a stall in another pod, or after 70 s of standstills or DDLs, but not within 20 s of another pod's drain.
  *  - It may not with onTimeout=Hold, or without a destination. lost_rows.c says which pods it must outlast.
@@ -34,6 +36,7 @@ static struct stalled_pod {
 	int64_t free_ms;	      /* neither had done so for longer than a sidecar needs to notice that */
 	int64_t peer_drain_ms;	      /* its sidecar could see the drain of another terminating pod */
 	int64_t lowest_lag_ms[FEEDS]; /* since the pod began to stop */
+	int64_t still_ms[FEEDS];      /* the changefeed had stood still since before a classic pod's deletion */
 	const char *cause;	      /* as of may_stop_ms */
 	bool has_warning;
 	bool stopped_beside[FEEDS];
@@ -80,6 +83,22 @@ static bool may_be_stalled(const struct pod *pod, int feed)
 static bool may_be_stalled_or_paused(const struct pod *pod, int feed)
 {
 	return is_paused(feed) || may_be_stalled(pod, feed);
+}
+
+/* A rest that began later can come from the pod's own resignation or moves. */
+static bool has_stood_still_since_deletion(const struct pod *pod, int feed)
+{
+	int64_t rest_ms = later(sim_now_ms() - pod->deleted_ms - SLACK_MS, SECOND);
+
+	if (!pod_is_terminating(pod) || world.traits.hides_checkpoints)
+		return false;
+	return has_stood_still(feed, STILL_MS - SLACK_MS, rest_ms);
+}
+
+/* The sidecar's last list can be a few seconds older than its last read of the metrics. */
+static bool may_stand_still_or_be_paused(const struct pod *pod, int feed)
+{
+	return may_be_stalled_or_paused(pod, feed) || is_recent(state_of(pod)->still_ms[feed], READ_MS);
 }
 
 bool may_have_own_stall(const struct pod *pod)
@@ -297,18 +316,22 @@ static const char *find_lasting_guard(const struct pod *pod)
 	return NULL;
 }
 
+static bool holds_only_stalled_work(const struct pod *pod)
+{
+	if (world.ticdc.arch == CLASSIC)
+		return holds_only(pod, may_stand_still_or_be_paused);
+	return has_paused(pod, PAUSE_MS - SLACK_MS) && holds_only(pod, may_be_stalled_or_paused);
+}
+
 static const char *find_stall(const struct pod *pod)
 {
-	/* TiCDC's balancer refills an owner every minute, so its work never pauses. */
-	bool has_stayed = has_paused(pod, PAUSE_MS - SLACK_MS) || is_spared_owner(pod);
-
 	if (has_hold(pod) || !has_destination(pod))
 		return NULL;
 	if (may_have_own_stall(pod))
 		return "gate: opened because the pod's own tables had stalled";
 	if (find_lasting_guard(pod))
 		return find_lasting_guard(pod);
-	if (has_stayed && holds_only(pod, may_be_stalled_or_paused))
+	if (holds_only_stalled_work(pod))
 		return "gate: opened because only stalled work was left";
 	if (may_stop_for_lag(pod))
 		return "gate: opened because a changefeed fell behind";
@@ -328,8 +351,11 @@ static bool is_clearly_guarded(const struct pod *pod)
 
 static void note_cause(const struct pod *pod, struct stalled_pod *state)
 {
-	const char *cause = find_stall(pod);
+	const char *cause;
 
+	for (int feed = 0; feed < FEEDS; feed++)
+		note_if(world.ticdc.arch == CLASSIC && has_stood_still_since_deletion(pod, feed), &state->still_ms[feed]);
+	cause = find_stall(pod);
 	if (!cause)
 		return;
 	state->cause = cause;
@@ -509,7 +535,8 @@ const char *admit_stop_for_stall(const struct pod *pod)
 	if (!is_recent(state->may_stop_ms, READ_MS))
 		return NULL;
 	for (int feed = 0; feed < FEEDS; feed++) {
-		bool has_lagged = can_list_checkpoints() && is_recent(lagged_ms[feed], READ_MS);
+		bool has_lagged =
+			can_list_checkpoints() && is_recent(later(lagged_ms[feed], state->still_ms[feed]), READ_MS);
 		bool may_run_ddls = may_wait_for_ddls(pod) && piece_of(feed, 0)->at == pod->capture;
 		bool is_closing = has_open_pause(feed) && is_paused(feed) && holds_work_of(pod, feed);
 
