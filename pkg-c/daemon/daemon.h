@@ -27,9 +27,9 @@ struct td_shared_state {
 	/* Which kind of drain API the local TiCDC has. The readiness check detects it. */
 	enum td_family family;
 	struct td_core_snapshot process;
-	/* The last valid settings file. */
+	/* The settings in use: the last valid file, and the known keys of later files. */
 	struct td_settings_text settings;
-	/* The last settings file with which TiCDC could be reached. If it is empty, the
+	/* The last settings with which TiCDC could be reached. If they are empty, the
 	 * command-line options say how to connect. */
 	struct td_settings_text connection_settings;
 	/* The pod's namespace, or "" if it was never read. */

@@ -315,10 +315,9 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append_metric(&out, "ticdc_drain_kept", "gauge",
 			  "1 while a DrainRequest keeps this pod, and its restart is not due yet.",
 			  state.is_kept) &&
-	    append_metric(
-		    &out, "ticdc_drain_settings_ok", "gauge",
-		    "0 while the settings file is wrong, and the previous settings stay in use.",
-		    state.settings_are_valid) &&
+	    append_metric(&out, "ticdc_drain_settings_ok", "gauge",
+			  "0 while the settings file is wrong, or has an unknown key.",
+			  state.settings_are_valid) &&
 	    append_protection(&out, &state) && append_state(&out, state.core) &&
 	    append_remaining(&out, "ticdc_drain_changefeeds_left",
 			     "Changefeeds that this pod's process runs, at its last answer.",

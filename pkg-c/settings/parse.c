@@ -1,7 +1,8 @@
-/* Applies the pairs of a YAML document to a configuration, and stops at the first error. libyaml
- * gives every value as a string, so 10 and "10" mean the same. */
+/* Applies the pairs of a YAML document to a configuration. It skips unknown keys, and stops at the
+ * first error. libyaml gives every value as a string, so 10 and "10" mean the same. */
 #include "settings/parse.h"
 
+#include "base/json.h"
 #include "base/memory.h"
 
 #include <string.h>
@@ -10,6 +11,12 @@
 #define SYNTAX_HINT                                                                                \
 	"every line must read NAME: VALUE, with a space after the colon and no tab before the "    \
 	"name"
+
+/* What the pairs that have been read so far amount to. */
+struct result {
+	struct td_config config;
+	struct td_settings_keys keys;
+};
 
 /* Turns libyaml's error into a message with the line number and a fix. */
 static enum td_error_code describe_syntax_error(const yaml_parser_t *parser, const char *text,
@@ -53,39 +60,67 @@ static bool is_null(const yaml_node_t *node)
 	return found && node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 }
 
-static enum td_error_code apply_pair(struct td_config *config, yaml_document_t *document,
+/* Returns "" for a key that is no text, so that such a key counts as unknown. */
+static const char *name_of(const yaml_node_t *key)
+{
+	const char *name = scalar_text(key);
+
+	return name ? name : "";
+}
+
+static enum td_error_code describe_line(size_t line, const struct td_error *cause,
+					struct td_error *err)
+{
+	/* The file names an option without its leading dashes, so the message does, too. */
+	const char *message = cause->text + strspn(cause->text, "-");
+
+	return td_error_set(err, cause->code, "line %zu: %s", line, message);
+}
+
+static enum td_error_code apply_value(struct result *result, const char *name,
+				      const yaml_node_t *value, struct td_error *err)
+{
+	const char *text = scalar_text(value);
+
+	if (!text)
+		return td_error_set(err, TD_ERR_INVALID,
+				    "%s must be a string or a number, not a list or a mapping",
+				    name);
+	if (is_null(value))
+		text = NULL;
+	json_object_set_new(result->keys.known, name, text ? td_json_string(text) : json_null());
+	return td_config_set(&result->config, name, text, err);
+}
+
+static enum td_error_code apply_pair(struct result *result, yaml_document_t *document,
 				     const yaml_node_pair_t *first, const yaml_node_pair_t *pair,
 				     struct td_error *err)
 {
 	const yaml_node_t *key = yaml_document_get_node(document, pair->key);
 	const yaml_node_t *value = yaml_document_get_node(document, pair->value);
-	const char *name = scalar_text(key) ? scalar_text(key) : "";
-	const char *text = scalar_text(value);
+	const char *name = name_of(key);
 	size_t line = key->start_mark.line + 1;
-	enum td_error_code code;
 	struct td_error cause;
 
+	if (td_config_check_key(name, &cause) != TD_OK) {
+		if (result->keys.unknown.code == TD_OK)
+			(void)describe_line(line, &cause, &result->keys.unknown);
+		return TD_OK;
+	}
 	for (; first < pair; first++) {
 		const yaml_node_t *earlier = yaml_document_get_node(document, first->key);
 
-		if (strcmp(scalar_text(earlier), name) == 0)
+		if (strcmp(name_of(earlier), name) == 0)
 			return td_error_set(err, TD_ERR_INVALID,
 					    "line %zu: %s is already in line %zu: keep one of them",
 					    line, name, earlier->start_mark.line + 1);
 	}
-	if (text)
-		code = td_config_set(config, name, is_null(value) ? NULL : text, &cause);
-	else
-		code = td_error_set(&cause, TD_ERR_INVALID,
-				    "%s must be a string or a number, not a list or a mapping",
-				    name);
-	if (code == TD_OK)
-		return TD_OK;
-	/* The file names an option without its leading dashes, so the message does, too. */
-	return td_error_set(err, code, "line %zu: %s", line, cause.text + strspn(cause.text, "-"));
+	if (apply_value(result, name, value, &cause) != TD_OK)
+		return describe_line(line, &cause, err);
+	return TD_OK;
 }
 
-static enum td_error_code apply_document(struct td_config *config, yaml_document_t *document,
+static enum td_error_code apply_document(struct result *result, yaml_document_t *document,
 					 struct td_error *err)
 {
 	const yaml_node_t *root = yaml_document_get_root_node(document);
@@ -98,13 +133,13 @@ static enum td_error_code apply_document(struct td_config *config, yaml_document
 				    root->start_mark.line + 1);
 	first = root->data.mapping.pairs.start;
 	for (const yaml_node_pair_t *pair = first; pair < root->data.mapping.pairs.top; pair++)
-		if (apply_pair(config, document, first, pair, err) != TD_OK)
+		if (apply_pair(result, document, first, pair, err) != TD_OK)
 			return err->code;
 	return TD_OK;
 }
 
 /* Applies the stream's only document. A second document is an error. */
-static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *parser,
+static enum td_error_code apply_stream(struct result *result, yaml_parser_t *parser,
 				       const char *text, struct td_error *err)
 {
 	bool is_at_end = false;
@@ -127,24 +162,52 @@ static enum td_error_code apply_stream(struct td_config *config, yaml_parser_t *
 				"line %zu: a second YAML document begins: remove the line \"---\"",
 				root->start_mark.line + 1);
 		else if (root)
-			(void)apply_document(config, &document, err);
+			(void)apply_document(result, &document, err);
 		yaml_document_delete(&document);
 	}
+	return err->code;
+}
+
+/* The caller frees both members of *ret, also after an error. */
+static enum td_error_code parse_text(struct result *ret, const struct td_config *options,
+				     const char *text, size_t len, struct td_error *err)
+{
+	yaml_parser_t parser;
+
+	td_config_copy(&ret->config, options);
+	ret->keys.known = json_object();
+	td_error_clear(&ret->keys.unknown);
+	if (!yaml_parser_initialize(&parser))
+		td_oom();
+	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
+	(void)apply_stream(ret, &parser, text, err);
+	yaml_parser_delete(&parser);
+	return err->code;
+}
+
+enum td_error_code td_settings_parse_keys(struct td_settings_keys *ret,
+					  const struct td_config *options, const char *text,
+					  size_t len, struct td_error *err)
+{
+	struct result result;
+
+	(void)parse_text(&result, options, text, len, err);
+	td_config_done(&result.config);
+	*ret = result.keys;
 	return err->code;
 }
 
 enum td_error_code td_settings_parse(struct td_config *ret, const struct td_config *options,
 				     const char *text, size_t len, struct td_error *err)
 {
-	yaml_parser_t parser;
+	struct result result;
 
-	td_config_copy(ret, options);
-	if (!yaml_parser_initialize(&parser))
-		td_oom();
-	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
-	(void)apply_stream(ret, &parser, text, err);
-	yaml_parser_delete(&parser);
-	if (err->code != TD_OK)
-		td_config_done(ret);
+	if (parse_text(&result, options, text, len, err) == TD_OK)
+		*err = result.keys.unknown;
+	json_decref(result.keys.known);
+	if (err->code == TD_OK)
+		*ret = result.config;
+	else
+		td_config_done(&result.config);
 	return err->code;
 }

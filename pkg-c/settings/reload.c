@@ -53,6 +53,53 @@ static bool is_same_text(const struct td_settings_text *a, const struct td_setti
 	return a->len == b->len && memcmp(a->text, b->text, a->len) == 0;
 }
 
+/* Sets *ret to the known keys of a file, and the keys in use that the file lacks. Returns false if
+ * these make no valid settings file, as when they exceed its size limit.
+ *
+ * The text is JSON, which is also YAML. Its keys are sorted, so that merging the same file again
+ * gives the same text, and causes no further restart. */
+static bool merge_keys(struct td_settings_text *ret, const struct td_config *options, json_t *known,
+		       const struct td_settings_text *in_use)
+{
+	struct td_settings_keys merged;
+	struct td_config config;
+	struct td_error err;
+
+	(void)td_settings_parse_keys(&merged, options, in_use->text, in_use->len, &err);
+	json_object_update(merged.known, known);
+	ret->len = json_dumpb(merged.known, ret->text, TD_FILE_MAX, JSON_SORT_KEYS);
+	json_decref(merged.known);
+	if (ret->len > TD_FILE_MAX)
+		return false;
+	ret->text[ret->len] = '\0';
+	if (td_settings_parse(&config, options, ret->text, ret->len, &err) != TD_OK)
+		return false;
+	td_config_done(&config);
+	return true;
+}
+
+/* Sets *ret to the text that is in use after a file with this content. Returns false if the file is
+ * refused. *err has the file's fault, so it can be set although the result is true. */
+static bool resolve_text(struct td_settings_text *ret, const struct td_config *options,
+			 const struct td_settings_text *content,
+			 const struct td_settings_text *in_use, struct td_error *err)
+{
+	struct td_settings_keys keys;
+	bool is_usable =
+		td_settings_parse_keys(&keys, options, content->text, content->len, err) == TD_OK;
+
+	*ret = *content;
+	if (is_usable && keys.unknown.code != TD_OK) {
+		*err = keys.unknown;
+		is_usable = merge_keys(ret, options, keys.known, in_use);
+	}
+	json_decref(keys.known);
+	if (err->code != TD_OK)
+		td_snprintf_utf8(err->text, sizeof(err->text), "%s, %s", options->settings,
+				 err->text);
+	return is_usable;
+}
+
 void td_settings_restore(struct td_config *ret, const struct td_config *options,
 			 const struct td_settings_text *text)
 {
@@ -66,13 +113,13 @@ void td_settings_load(struct td_config *ret, const struct td_config *options,
 		      struct td_settings_text *in_use)
 {
 	struct td_settings_text current;
+	struct td_settings_text next;
 	struct td_error err;
 
 	if (read_text(&current, options->settings, &err) == TD_OK &&
-	    td_settings_parse(ret, options, current.text, current.len, &err) == TD_OK)
-		*in_use = current;
-	else
-		td_settings_restore(ret, options, in_use);
+	    resolve_text(&next, options, &current, in_use, &err))
+		*in_use = next;
+	td_settings_restore(ret, options, in_use);
 }
 
 static void on_change(void *userdata)
@@ -89,8 +136,9 @@ static void check_file(void *userdata)
 	struct td_settings_file *file = userdata;
 	const struct td_settings_file_options *options = &file->options;
 	struct td_settings_text current;
-	struct td_config config;
+	struct td_settings_text next;
 	struct td_error err;
+	bool is_usable;
 
 	td_file_watch_free(file->watch);
 	file->watch = td_file_watch_new(options->loop, options->config->settings, on_change, file);
@@ -103,19 +151,16 @@ static void check_file(void *userdata)
 	if (is_same_text(&current, &file->checked))
 		return;
 	file->checked = current;
-	if (err.code == TD_OK) {
-		if (td_settings_parse(&config, options->config, current.text, current.len, &err) ==
-		    TD_OK)
-			td_config_done(&config);
-		else
-			td_snprintf_utf8(err.text, sizeof(err.text), "%s, %s",
-					 options->config->settings, err.text);
-	}
+	is_usable = err.code == TD_OK &&
+		    resolve_text(&next, options->config, &current, options->in_use, &err);
 	file->is_valid = err.code == TD_OK;
-	if (!file->is_valid)
+	/* After a restart the next daemon checks the file again, and reports its unknown key. */
+	if (!is_usable)
 		options->refused(&err, options->userdata);
-	else if (!is_same_text(&current, options->in_use))
+	else if (!is_same_text(&next, options->in_use))
 		options->changed(options->userdata);
+	else if (!file->is_valid)
+		options->partly_applied(&err, options->userdata);
 }
 
 struct td_settings_file *td_settings_file_new(const struct td_settings_file_options *options)

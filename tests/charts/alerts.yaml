@@ -167,7 +167,7 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainwrongsettings
-              summary: "The sidecar of a TiCDC pod has rejected its new settings, and keeps the previous ones. Labels: namespace=db pod=ticdc-0"
+              summary: "The sidecar of a TiCDC pod has rejected some or all of its new settings. Labels: namespace=db pod=ticdc-0"
               description: "The event WrongSettings says what is wrong: kubectl describe pod -n db ticdc-0"
 
   - name: new pods would get no sidecar in minutes 2 to 4, while two controllers overlap

@@ -60,6 +60,27 @@ def scenario_wrong_settings_leave_the_old_ones():
         assert '"event":"gate_opened"' not in cluster.log_of(stop.pod)
 
 
+def scenario_unknown_key_in_the_settings_blocks_no_known_key():
+    """The switch arrives beside an unknown key. It outlasts a misspelling of its own key, and the daemon's crash."""
+    with cluster_of("N1", early_allowed=True) as cluster:
+        stop = Stop(cluster)
+
+        def warnings_about(key):
+            events = [event for event in cluster.events() if event["involvedObject"].get("uid") == stop.uid]
+            return [event["message"] for event in events if event["reason"] == "WrongSettings" and key in event["message"]]
+
+        set_and_wait(cluster, stop.pod, "newer-key: {a: [1]}\nmax-drain-seconds: 0\n")
+        message, = wait_for("an event names the key", lambda: warnings_about('line 1: there is no setting "newer-key"'), 15)
+        assert "The known keys are applied" in message, message
+        assert settings_ok(cluster, stop.pod) == "0"
+        cluster.set_settings("max-drain-second: 90\n")
+        wait_for("an event names the misspelled key", lambda: warnings_about('"max-drain-second"'), 15)
+        before = daemon_of(cluster, stop.pod)
+        os.kill(before, signal.SIGKILL)
+        wait_for("it runs again", lambda: daemon_of(cluster, stop.pod) not in (0, before) and cluster.is_ready(stop.pod), 15)
+        stop.delete().undrained("TimedOut", "maxDrainSeconds is 0", timeout=10)
+
+
 def scenario_settings_that_lead_to_no_ticdc():
     """Nothing is wrong with their form. What has led to TiCDC still does, also for a daemon that starts again, and a drain goes on."""
     with cluster_of("N1", grace=120, tls=True, password="\ufeffright", sim_args=("--move-ms", "3000")) as cluster:

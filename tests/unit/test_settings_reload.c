@@ -10,6 +10,8 @@
 
 #define GOOD "log-level: debug\n"
 #define WRONG "log-level: loud\n"
+#define UNKNOWN "newer-key: 1\n"
+#define NO_LIMIT (-1)
 
 struct test {
 	char folder[64], path[96];
@@ -18,7 +20,9 @@ struct test {
 	struct td_settings_text in_use;
 	struct td_loop *loop;
 	struct td_settings_file *file;
-	int changes, refusals;
+	/* The limit of the running daemon in seconds, or NO_LIMIT. */
+	int64_t limit;
+	int changes, refusals, unknown_keys;
 	char refusal[sizeof(((struct td_error *)0)->text)];
 };
 
@@ -68,6 +72,14 @@ static void on_refused(const struct td_error *err, void *userdata)
 	(void)snprintf(test->refusal, sizeof(test->refusal), "%s", err->text);
 }
 
+static void on_partly_applied(const struct td_error *err, void *userdata)
+{
+	struct test *test = userdata;
+
+	test->unknown_keys++;
+	(void)snprintf(test->refusal, sizeof(test->refusal), "%s", err->text);
+}
+
 /* Ends the previous daemon with its loop, and returns the loop of the next. */
 static struct td_loop *new_loop(struct test *test)
 {
@@ -86,15 +98,17 @@ static const char *start(struct test *test)
 							 .in_use = &test->in_use,
 							 .changed = on_changed,
 							 .refused = on_refused,
+							 .partly_applied = on_partly_applied,
 							 .userdata = test};
 	struct td_config config;
 
 	td_settings_load(&config, &test->options, &test->in_use);
 	(void)snprintf(level, sizeof(level), "%s", config.log_level);
+	test->limit = config.max_drain_seconds.is_set ? config.max_drain_seconds.value : NO_LIMIT;
 	td_config_done(&config);
 	test->file = td_settings_file_new(&options);
 	assert_non_null(test->file);
-	test->changes = test->refusals = 0;
+	test->changes = test->refusals = test->unknown_keys = 0;
 	return level;
 }
 
@@ -117,6 +131,14 @@ static void says(const struct test *test, int changes, int refusals, bool is_rig
 	assert_int_equal(test->changes, changes);
 	assert_int_equal(test->refusals, refusals);
 	assert_int_equal(td_settings_file_is_valid(test->file), is_right);
+}
+
+static void warns_of_a_key(const struct test *test, const char *message)
+{
+	says(test, 0, 0, false);
+	assert_int_equal(test->unknown_keys, 1);
+	assert_non_null(strstr(test->refusal, test->path));
+	assert_non_null(strstr(test->refusal, message));
 }
 
 static void run(void (*body)(struct test *test))
@@ -253,6 +275,132 @@ static void file_that_cannot_be_watched_is_looked_at(void **state)
 	run(look_without_watch);
 }
 
+/* Mounts the text, expects a restart, and returns the log level of the next daemon. */
+static const char *restart_with(struct test *test, const char *text)
+{
+	const char *level;
+
+	mount_text(test, text);
+	run_for(test, 2000);
+	assert_int_equal(test->changes, 1);
+	level = start(test);
+	run_for(test, 60000);
+	assert_int_equal(test->changes, 0);
+	return level;
+}
+
+static void start_beside_unknown_keys(struct test *test)
+{
+	static const char *const unknown[][2] = {
+		{UNKNOWN, "line 1: there is no setting \"newer-key\""},
+		{"newer-key:\n", "line 1: there is no setting \"newer-key\""},
+		{"newer-key:\n  log-level: loud\n", "line 1: there is no setting \"newer-key\""},
+		{"newer-key: &a [*a, \"\\0\"]\n", "line 1: there is no setting \"newer-key\""},
+		{UNKNOWN UNKNOWN "other-key: 1\n", "line 1: there is no setting \"newer-key\""},
+		{"? [a]\n: b\n", "line 1: there is no setting \"\""},
+		{"logLevel: error\n", "line 1: misspelled setting: write log-level"},
+		{"gate-port: none\n", "line 1: gate-port is not allowed in this file"},
+	};
+
+	for (size_t i = 0; i < COUNT(unknown); i++) {
+		char text[200];
+
+		(void)snprintf(text, sizeof(text), "%smax-drain-seconds: 0\n", unknown[i][0]);
+		test->in_use = (struct td_settings_text){0};
+		mount_text(test, text);
+		assert_string_equal(start(test), "warn");
+		assert_int_equal(test->limit, 0);
+		run_for(test, 60000);
+		warns_of_a_key(test, unknown[i][1]);
+	}
+}
+
+static void unknown_key_at_the_start_blocks_no_known_key(void **state)
+{
+	(void)state;
+	run(start_beside_unknown_keys);
+}
+
+static void keep_absent_keys(struct test *test)
+{
+	mount_text(test, GOOD "max-drain-seconds: 90\n");
+	start(test);
+	assert_string_equal(restart_with(test, "max-drain-second: 5\n"), "debug");
+	assert_int_equal(test->limit, 90);
+	warns_of_a_key(test, "line 1: there is no setting \"max-drain-second\"");
+
+	/* A value is also kept if it came from a file with an unknown key. */
+	assert_string_equal(restart_with(test, UNKNOWN "max-drain-seconds: 0\n"), "debug");
+	assert_string_equal(restart_with(test, UNKNOWN "log-level: error\n"), "error");
+	assert_string_equal(start(test), "error");
+	assert_int_equal(test->limit, 0);
+
+	/* A key with null is not absent, so it returns to its argument. */
+	assert_string_equal(restart_with(test, UNKNOWN "log-level: null\n"), "warn");
+	assert_int_equal(test->limit, 0);
+
+	assert_string_equal(restart_with(test, GOOD), "debug");
+	assert_int_equal(test->limit, NO_LIMIT);
+	says(test, 0, 0, true);
+	assert_int_equal(test->unknown_keys, 0);
+}
+
+static void absent_key_keeps_its_value_until_the_file_is_corrected(void **state)
+{
+	(void)state;
+	run(keep_absent_keys);
+}
+
+static void refuse_beside_an_unknown_key(struct test *test)
+{
+	static const char *const wrong[][2] = {
+		{UNKNOWN WRONG "max-drain-seconds: 0\n", "line 2: log-level must be"},
+		{"max-drain-seconds: 0\n" WRONG UNKNOWN, "line 2: log-level must be"},
+		{UNKNOWN "log-level: [info]\n", "line 2: log-level must be a string"},
+		{UNKNOWN GOOD GOOD, "line 3: log-level is already in line 2"},
+		{UNKNOWN "---\n" GOOD, "line 3: a second YAML document"},
+	};
+
+	mount_text(test, UNKNOWN GOOD "max-drain-seconds: 90\n");
+	start(test);
+	for (size_t i = 0; i < COUNT(wrong); i++) {
+		mount_text(test, wrong[i][0]);
+		assert_string_equal(start(test), "debug");
+		assert_int_equal(test->limit, 90);
+		run_for(test, 60000);
+		says(test, 0, 1, false);
+		assert_int_equal(test->unknown_keys, 0);
+		assert_non_null(strstr(test->refusal, wrong[i][1]));
+	}
+}
+
+static void wrong_value_beside_an_unknown_key_refuses_the_whole_file(void **state)
+{
+	(void)state;
+	run(refuse_beside_an_unknown_key);
+}
+
+static void keep_too_much(struct test *test)
+{
+	char text[TD_FILE_MAX];
+
+	(void)snprintf(text, sizeof(text), GOOD "pod-selector: a=%016000d\n", 0);
+	mount_text(test, text);
+	start(test);
+	(void)snprintf(text, sizeof(text), UNKNOWN "max-drain-seconds: \"%01000d\"\n", 0);
+	mount_text(test, text);
+	run_for(test, 60000);
+	says(test, 0, 1, false);
+	assert_non_null(strstr(test->refusal, "there is no setting \"newer-key\""));
+	assert_string_equal(start(test), "debug");
+}
+
+static void file_is_refused_if_the_kept_keys_do_not_fit_beside_it(void **state)
+{
+	(void)state;
+	run(keep_too_much);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -260,6 +408,10 @@ int main(void)
 		cmocka_unit_test(wrong_file_is_told_once_and_the_old_settings_stay),
 		cmocka_unit_test(wrong_file_at_the_start_leaves_the_options),
 		cmocka_unit_test(file_that_cannot_be_watched_is_looked_at),
+		cmocka_unit_test(unknown_key_at_the_start_blocks_no_known_key),
+		cmocka_unit_test(absent_key_keeps_its_value_until_the_file_is_corrected),
+		cmocka_unit_test(wrong_value_beside_an_unknown_key_refuses_the_whole_file),
+		cmocka_unit_test(file_is_refused_if_the_kept_keys_do_not_fit_beside_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
