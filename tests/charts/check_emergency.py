@@ -9,6 +9,7 @@ from rendering import read
 
 OFF, LIMIT = "max-drain-seconds: 0\n", "max-drain-seconds: 90\n"
 SWITCHED = f"# before the switch: {LIMIT}{OFF}"
+UNKNOWN_KEY = "the settings file has an unknown key. The known keys are applied"
 URL = "http://localhost:8321/stop"
 # The canned API has no exec. So this kubectl runs the script on a made-up /proc, and notes the signal in a file.
 KUBECTL = """#!/bin/sh
@@ -171,6 +172,40 @@ class OffAndOn(Emergency):
         self.api.metrics.clear()
         self.pod["spec"]["containers"][-1]["image"] = "ticdc-drain:0.8.0"
         self.assertIn("0.9.0 or later: ticdc-0\n", self.call("off", 1))
+
+    def warn_after_a_change(self, time, message):
+        """The settings were changed at noon, and the sidecar of ticdc-1 has sent this Event about them."""
+        writer = {"manager": "on-call", "operation": "Update", "time": "2026-01-01T12:00:00Z",
+                  "fieldsV1": {"f:data": {"f:settings.yaml": {}}}}
+        self.release["metadata"]["managedFields"] = [writer]
+        self.api.metrics["http:ticdc-1:8320"] = "ticdc_drain_settings_ok 0\n"
+        self.api.add("events", time, reason="WrongSettings", lastTimestamp=f"2026-01-01T{time}Z", message=message,
+                     involvedObject={"uid": self.ticdc_pods()[1]["metadata"]["uid"]})
+
+    def test_only_a_current_event_confirms_the_switch_beside_an_unknown_key(self):
+        self.warn_after_a_change("11:59:59", UNKNOWN_KEY)
+        self.warn_after_a_change("12:00:01", "ticdc-drain cannot use its new settings file")
+        self.assertIn("refuse their settings: ticdc-1", self.call("off", 1))
+        self.warn_after_a_change("12:00:02", UNKNOWN_KEY)
+        for way in 0, 1:
+            self.assertRegex(self.call("off", way=way), "NOTE .* have applied the switch.*: ticdc-1\n")
+        self.api.metrics["http:ticdc-0:8320"] = "ticdc_drain_settings_ok 0\n"
+        self.assertIn("refuse their settings: ticdc-0\n", self.call("off", 1))
+
+    def test_on_fails_beside_an_unknown_key(self):
+        """It removes the limit's line, and the sidecar then keeps the limit of 0."""
+        self.data["settings.yaml"] = "newer-key: 1\n" + OFF
+        self.warn_after_a_change("12:00:02", UNKNOWN_KEY)
+        self.assertRegex(self.call("on", 1), "the drains can stay off(?s:.*)NOT complete")
+
+    def test_unknown_keys_of_any_form_do_not_block_the_switch(self):
+        for text in "logLevel: info\n", "max_drain_seconds: 0\n", "tls1.3:\n- a\n", f"drain:\n  {OFF}":
+            self.data["settings.yaml"] = text + LIMIT
+            self.call("off")
+            self.assertEqual(self.data["settings.yaml"], text + SWITCHED)
+            self.data["settings.yaml"] = text
+            self.call("off")
+            self.assertEqual(self.data["settings.yaml"], text + OFF)
 
     def test_a_damaged_template_does_not_block_the_switch(self):
         self.data["sidecartemplate.yaml"] = "{"

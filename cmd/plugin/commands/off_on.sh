@@ -103,9 +103,14 @@ advise_suspension() {
     "may still finish, so check later that the drains are off: $plugin status"
 }
 
-# A sidecar that refuses any line of its settings ignores the switch, too.
+# A sidecar that refuses its settings ignores the switch, too. If it only warns of an unknown key,
+# its Event confirms the switch a few seconds after the delivery, so this waits for ten seconds.
 end_switch() {
-  findings=$(check_settings_are_accepted) || has_failed=yes
+  for pause in 0 2 3 5; do
+    sleep "$pause"
+    findings=$(check_settings_are_accepted) || has_failed=yes
+    has_wrong "$findings" || break
+  done
   [ -z "$findings" ] || say "$findings"
   ! has_wrong "$findings" || has_failed=yes
   [ -z "$has_failed" ] || die "The switch is NOT complete. Fix the problem above, and repeat:" \

@@ -46,5 +46,7 @@ PHRASE_WEBHOOK_PODS="its webhook's pods"
 PHRASE_WEBHOOK_ADDS='the webhook adds the sidecar'
 # In status.c:
 PHRASE_DRAINS_OFF='drains are off (maxDrainSeconds=0); '
+# In daemon.c:
+PHRASE_UNKNOWN_KEY='the settings file has an unknown key'
 # Only up to 0.5.0, whose message names no log:
 OLD_PHRASE_NO_TICDC='no TiCDC in this pod'

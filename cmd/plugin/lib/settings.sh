@@ -6,14 +6,24 @@ DRAINS_OFF='switched off (maxDrainSeconds=0), so a deleted pod stops with its wo
 
 FORMER_LIMIT_MARK='# before the switch: '
 
+SETTINGS_EVENT_QUERY='go-template=
+{{range .items}}<name>{{.involvedObject.uid}}<name>{{.lastTimestamp}}<text>{{.message}}<end>{{end}}'
+
 # Prints the sidecars' settings, as a document. The sidecar alone needs no such ConfigMap.
 read_settings() {
   document get configmap "$release" --ignore-not-found -o 'jsonpath={.data.settings\.yaml}'
 }
 
+# Prints the settings on stdin without the keys other than max-drain-seconds, whose nested values
+# could look like a limit. It does not take apart settings that are written in braces.
+drop_other_keys() {
+  awk '/^[A-Za-z0-9_]/ { is_other = !/^max-drain-seconds[ \t]*:/ } !is_other'
+}
+
 # Prints each value of max-drain-seconds in the settings on stdin.
 print_limits() {
-  sed 's/#.*//' | tr -d "\"' \t\r{}" | tr , '\n' | sed -n 's/^max-drain-seconds://p'
+  sed 's/#.*//' | tr -d "\"'" | drop_other_keys | tr -d ' \t\r{}' | tr , '\n' |
+    sed -n 's/^max-drain-seconds://p'
 }
 
 # True if the settings on stdin set the limit to 0. With a second limit, the file is refused.
@@ -55,7 +65,18 @@ how_to_store_limit() (
   how_to_override "$settings"
 )
 
-# Prints POD|refused if the pod's sidecar refuses its settings, or POD|unread if its metric is out
+# Prints POD|known-keys if the sidecar has applied the known keys of the current settings, and
+# POD|refused otherwise. The metric is 0 in both cases, so only an Event tells them apart.
+print_refusal() (
+  warnings=$(say "$warnings" | grep -F "|$PHRASE_UNKNOWN_KEY")
+  if pod_has_warning "$settings_changed"; then
+    say "$pod_name|known-keys"
+  else
+    say "$pod_name|refused"
+  fi
+)
+
+# Prints a refusal if the pod's sidecar warns of its settings, or POD|unread if its metric is out
 # of reach. An Event expires, and outlasts a correction, so it only stands in for that metric.
 print_settings_problem() (
   pod_has_sidecar && ! pod_is_terminating || return 0
@@ -67,10 +88,10 @@ print_settings_problem() (
   fi
   case $(say "$metrics" | grep '^ticdc_drain_settings_ok ') in
     *' 1') ;;
-    *' 0') say "$pod_name|refused" ;;
+    *' 0') print_refusal ;;
     *)
       if pod_has_warning "$settings_changed"; then
-        say "$pod_name|refused"
+        print_refusal
       elif [ -n "$port" ]; then
         say "$pod_name|unread"
       fi
@@ -90,7 +111,7 @@ check_settings() (
 check_settings_are_accepted() (
   find_api_root
   selection=reason=WrongSettings
-  warnings=$(query "$WARNING_QUERY" get events --field-selector "$selection" 2>/dev/null)
+  warnings=$(query "$SETTINGS_EVENT_QUERY" get events --field-selector "$selection" 2>/dev/null)
   settings_changed=$(rows writer "$release" | cut -d '|' -f 4 | sort | tail -n 1)
   problems=$(for_each_pod "$(targeted_pods)" print_settings_problem)
   unread_pods=$(say "$problems" | grep '|unread$')
@@ -98,10 +119,23 @@ check_settings_are_accepted() (
     say "NOTE   cannot tell whether the sidecars of these pods accept their settings, because" \
       "that metric could not be read through pods/proxy: $(names_of "$unread_pods")"
   fi
-  refusing_pods=$(say "$problems" | grep '|refused$')
+  # The command off writes a known key, so an unknown key does not keep it from a sidecar.
+  warning_pods=$(say "$problems" | grep '|known-keys$')
+  if [ "$command" = off ] && [ -n "$warning_pods" ]; then
+    say "NOTE   the sidecars of these pods have applied the switch, but warn of an unknown key:" \
+      "$(names_of "$warning_pods")$BREAK$(how_to_correct_settings "$warning_pods")"
+    problems=$(say "$problems" | grep -v '|known-keys$')
+  fi
+  refusing_pods=$(say "$problems" | grep -E '[|](refused|known-keys)$')
   [ -n "$refusing_pods" ] || return 0
   say "WRONG  the sidecars of these pods refuse their settings:" \
-    "$(names_of "$refusing_pods")${BREAK}Correct the Helm value, or the edit of the ConfigMap" \
-    "$release, that the line settings_refused names:" \
-    "$kubectl logs ${refusing_pods%%|*} -c ticdc-drain"
+    "$(names_of "$refusing_pods")${BREAK}From 0.14.0 on, they refuse only the key if it is" \
+    "unknown. But absent keys then keep their last values, so the drains can stay" \
+    "off.$BREAK$(how_to_correct_settings "$refusing_pods")"
 )
+
+# how_to_correct_settings ROWS: each row begins with the name of a pod whose sidecar warns.
+how_to_correct_settings() {
+  say "Correct the Helm value, or the edit of the ConfigMap $release, that the line" \
+    "settings_refused names: $kubectl logs ${1%%|*} -c ticdc-drain"
+}
