@@ -51,11 +51,12 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 {
 	struct td_census *census = userdata;
 	struct td_census_capture capture = {.checkpoints = new_checkpoints(load)};
+	bool lacks_tables = load->gaps.missing & TD_METRIC_TABLES;
 
 	memcpy(capture.id, load->status.id, sizeof(capture.id));
 	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
 		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
-	if (load->is_classic)
+	if (load->is_classic && !lacks_tables)
 		td_strv_add(&capture.managers, load->changefeeds[TD_WORK_DISPATCHERS],
 			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
 	else

@@ -11,7 +11,8 @@ struct td_census_capture {
 	/* The capture's pod, or its address if no pod is known to have it. */
 	char pod[TD_ADDRESS_MAX];
 	/* The sorted names of the changefeeds with a maintainer, and with a dispatcher manager. In
-	 * the classic architecture, tables take the place of the manager. */
+	 * the classic architecture, tables take the place of the manager, or the processor if the
+	 * metric of tables is missing. */
 	struct td_strv maintainers;
 	struct td_strv managers;
 	/* The wall time of the capture's own checkpoint, by the changefeed's name. */

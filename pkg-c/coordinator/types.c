@@ -29,9 +29,14 @@ uint32_t td_work_total(const struct td_work_counts *counts)
 	return counts->maintainers + counts->dispatchers;
 }
 
-bool td_work_counts_nonzero(const struct td_work_counts *counts)
+bool td_work_counts_show_work(const struct td_work_counts *counts)
 {
 	return counts->maintainers || counts->dispatchers || counts->triggers;
+}
+
+bool td_work_counts_nonzero(const struct td_work_counts *counts)
+{
+	return td_work_counts_show_work(counts) || counts->may_hide_work;
 }
 
 uint32_t td_work_counts_tables(const struct td_work_counts *counts)

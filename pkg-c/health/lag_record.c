@@ -9,6 +9,8 @@
 
 /* A lag that has changed by at most this much counts as steady. */
 #define STEADY_MS 5000
+/* The metrics without which no lag can be called harmless. */
+#define VERDICT_METRICS (TD_METRIC_TABLES | TD_METRIC_CHECKPOINTS | TD_METRIC_MOVES)
 
 /* A lag that the drain has not caused. */
 struct prior_lag {
@@ -194,6 +196,7 @@ void td_lag_record_add_load(struct td_lag_record *record, const struct td_captur
 			    int64_t wall_ms)
 {
 	record->has_load = true;
+	record->missing_metrics = load->gaps.missing;
 	for (size_t i = 0; i < record->count; i++) {
 		record->at[i].is_aboard = false;
 		record->at[i].is_leaving = false;
@@ -302,7 +305,9 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 	const char *name = changefeed->name;
 	bool has_stopped = td_checkpoints_show_stopped(&watch->listed, name);
 	bool may_be_aboard = changefeed->is_aboard || !record->has_load;
+	bool is_blind = record->missing_metrics & VERDICT_METRICS;
 	struct td_lagging_changefeed *entry;
+	bool stops_amid_work;
 	bool is_still;
 
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */
@@ -319,11 +324,12 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 	entry = td_lagging_list_add(list, name, oldest_tso(changefeed), false);
 	if (changefeed->was_paused_first)
 		return;
+	stops_amid_work = (may_be_aboard && is_still) || has_unfinished_moves(changefeed, watch);
 	if (hangs_since_before_drain(changefeed, watch)) {
 		entry->is_at_risk = true;
 		/* An entry that can leave this list could not take its verdict back. */
 		entry->is_undecided = !changefeed->has_lagged && !changefeed->has_stalled;
-	} else if ((may_be_aboard && is_still) || has_unfinished_moves(changefeed, watch)) {
+	} else if (is_blind || stops_amid_work) {
 		entry->is_at_risk = true;
 		entry->is_undecided = true;
 	}
@@ -333,10 +339,11 @@ void td_lag_record_judge(struct td_lag_record *record, const struct td_drain_wat
 			 bool metrics_fail, struct td_lagging_list *ret)
 {
 	bool is_unreadable = metrics_fail && !record->has_load;
+	bool may_be_any = is_unreadable || (record->missing_metrics & TD_METRIC_TABLES);
 
 	td_lagging_list_done(ret);
 	for (size_t i = 0; i < record->count; i++)
-		if (record->at[i].was_aboard || is_unreadable)
+		if (record->at[i].was_aboard || may_be_any)
 			judge(record, &record->at[i], watch, ret);
 	td_lagging_list_sort(ret);
 }

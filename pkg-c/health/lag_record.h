@@ -5,6 +5,7 @@
  *
  * A drain's own moves hold checkpoints back, so a lag alone is no risk. A changefeed is at risk if
  * it has stood still since before the drain began, or if it lags and the pod stops amid its work.
+ * If a missing metric could hide either, every changefeed aboard that has lagged is at risk.
  */
 #ifndef TD_HEALTH_LAG_RECORD_H
 #define TD_HEALTH_LAG_RECORD_H
@@ -22,6 +23,8 @@ struct td_lag_record {
 	bool has_begun;
 	/* True if the metrics have shown which changefeeds are aboard. */
 	bool has_load;
+	/* The set of enum td_metric that the last read was missing. */
+	unsigned missing_metrics;
 	/* The changefeeds that the lists or the metrics have shown, sorted by name. */
 	struct td_recorded_changefeed *at;
 	size_t count;

@@ -28,11 +28,19 @@ void td_stuck_probe_done(struct td_stuck_probe *probe)
 	*probe = (struct td_stuck_probe){0};
 }
 
+/* True unless the metrics show that the capture has no table 0. */
+static bool may_have_trigger(const struct td_capture_load *load)
+{
+	return load->counts.triggers || (load->gaps.missing & TD_METRIC_TRIGGERS);
+}
+
 /* True if the changefeed's table 0 may be executing a DDL. The metric also counts the DDLs of other
  * tables, so it says nothing once the capture has no table 0. */
 static bool may_run_ddl(const struct td_capture_load *load, const char *changefeed)
 {
-	return load->counts.triggers &&
+	if (!may_have_trigger(load))
+		return false;
+	return (load->gaps.missing & TD_METRIC_DDLS) ||
 	       td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed);
 }
 
@@ -118,7 +126,7 @@ static void maybe_begin_wait(struct td_stuck_probe *probe, const struct td_captu
 {
 	if (!probe->is_closing || probe->overdue_ms || may_run_ddl(load, probe->suspect))
 		return;
-	probe->overdue_ms = now_ms + (load->counts.triggers ? PATIENCE_MS : STOPPED_PATIENCE_MS);
+	probe->overdue_ms = now_ms + (may_have_trigger(load) ? PATIENCE_MS : STOPPED_PATIENCE_MS);
 }
 
 void td_stuck_probe_observe(struct td_stuck_probe *probe, struct td_ticdc_client *ticdc,

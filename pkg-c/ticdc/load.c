@@ -5,7 +5,9 @@
  * /status still shows it, the metrics came from that same process.
  *
  * /status also shows whether TiCDC runs its classic or its new architecture, whose metrics differ.
- * A classic /status lacks the liveness, so a third request reads that. */
+ * A classic /status lacks the liveness, so a third request reads that.
+ *
+ * If a metric is missing, its witnesses (metrics.c) name the changefeeds in its place. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "ticdc/call.h"
@@ -125,6 +127,59 @@ static uint32_t count_pairs(const struct td_capture_load *load)
 	return pairs;
 }
 
+/* Lists the changefeeds with a maintainer. A changefeed has a single maintainer, so their witnesses
+ * can also count them. */
+static void list_maintainers(struct load_call *op)
+{
+	const struct td_ticdc_metrics *metrics = &op->metrics;
+	const char ***names = &op->names[TD_WORK_MAINTAINERS];
+	size_t *count = &op->load.changefeed_counts[TD_WORK_MAINTAINERS];
+
+	if (op->load.gaps.missing & TD_METRIC_MAINTAINERS) {
+		*names = sort_unique_names(&metrics->witnessed_maintainers,
+					   metrics->witnessed_maintainer_count, count);
+		op->load.counts.maintainers = (uint32_t)*count;
+	} else {
+		*names = sort_unique_names(&metrics->names[TD_WORK_MAINTAINERS],
+					   metrics->name_counts[TD_WORK_MAINTAINERS], count);
+	}
+	op->load.changefeeds[TD_WORK_MAINTAINERS] = *names;
+}
+
+/* Lists the changefeeds with tables. Only dispatchers give a changefeed a checkpoint in this
+ * process, so the checkpoints show tables that no metric counts. */
+static void list_tables(struct load_call *op)
+{
+	const struct td_ticdc_metrics *metrics = &op->metrics;
+	const char ***names = &op->names[TD_WORK_DISPATCHERS];
+	size_t *count = &op->load.changefeed_counts[TD_WORK_DISPATCHERS];
+
+	if (op->load.gaps.missing & TD_METRIC_TABLES) {
+		*names = sort_unique_names(&metrics->checkpoint_names,
+					   metrics->checkpoints.len / sizeof(int64_t), count);
+		op->load.counts.may_hide_work = *count > 0;
+	} else {
+		*names = sort_unique_names(&metrics->names[TD_WORK_DISPATCHERS],
+					   metrics->name_counts[TD_WORK_DISPATCHERS], count);
+	}
+	op->load.changefeeds[TD_WORK_DISPATCHERS] = *names;
+}
+
+static void list_managers(struct load_call *op)
+{
+	const struct td_ticdc_metrics *metrics = &op->metrics;
+	enum td_metric metric = op->load.is_classic ? TD_METRIC_TABLES : TD_METRIC_MANAGERS;
+	size_t *count = &op->load.manager_count;
+
+	if (op->load.gaps.missing & metric)
+		op->manager_names = sort_unique_names(&metrics->witnessed_managers,
+						      metrics->witnessed_manager_count, count);
+	else
+		op->manager_names =
+			sort_unique_names(&metrics->manager_names, metrics->manager_count, count);
+	op->load.manager_changefeeds = op->manager_names;
+}
+
 static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 {
 	bool has_new_id = strcmp(op->id, op->load.status.id) != 0;
@@ -143,20 +198,16 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 			err->cause = TD_ERROR_CAUSE_ID_CHANGED;
 		return;
 	}
-	for (int work = 0; work < TD_WORK_COUNT; work++) {
-		op->names[work] =
-			sort_unique_names(&op->metrics.names[work], op->metrics.name_counts[work],
-					  &op->load.changefeed_counts[work]);
-		op->load.changefeeds[work] = op->names[work];
-	}
+	op->load.is_classic = is_classic;
+	op->load.gaps = td_ticdc_metrics_find_gaps(&op->metrics, is_classic);
+	list_maintainers(op);
+	list_tables(op);
+	list_managers(op);
 	op->ddl_names = sort_unique_names(&op->metrics.ddl_names, op->metrics.ddl_count,
 					  &op->load.ddl_count);
 	op->load.ddl_changefeeds = op->ddl_names;
-	op->load.is_classic = is_classic;
-	op->manager_names = sort_unique_names(&op->metrics.manager_names, op->metrics.manager_count,
-					      &op->load.manager_count);
-	op->load.manager_changefeeds = op->manager_names;
-	op->load.has_processors = op->metrics.seen[TD_SERIES_TABLES];
+	op->load.has_processors =
+		op->metrics.seen[TD_SERIES_TABLES] || op->metrics.seen[TD_SERIES_PROCESSOR_WITNESS];
 	op->load.moves = (const void *)op->metrics.moves.data;
 	op->load.move_count = op->metrics.moves.len / sizeof(*op->load.moves);
 	op->load.slowest_tables = (const void *)op->metrics.slowest_tables.data;

@@ -38,6 +38,13 @@ enum td_ticdc_series {
 	TD_SERIES_OPERATORS,
 	/* The ID of each changefeed's slowest table, which a classic owner sets every 10 s. */
 	TD_SERIES_SLOWEST_TABLES,
+	/* The next three are only witnesses (td_ticdc_metrics_find_gaps()), and their values are
+	 * not read. This one has a series for each processor of a classic process. */
+	TD_SERIES_PROCESSOR_WITNESS,
+	/* This one has a series for each maintainer, until that has closed. */
+	TD_SERIES_MAINTAINER_WITNESS,
+	/* This one has the same series as TD_SERIES_OPERATORS. */
+	TD_SERIES_OPERATOR_WITNESS,
 	/* A metric that every TiCDC process exports. A scrape without it is incomplete. */
 	TD_SERIES_OWNERSHIP,
 	/* The number of dispatchers (replication tasks) ever registered. TiCDC's new architecture
@@ -71,6 +78,11 @@ struct td_ticdc_metrics {
 	/* Another such list, of the changefeeds that have a dispatcher manager. */
 	struct td_buf manager_names;
 	size_t manager_count;
+	/* Two more such lists stand in for a missing metric. The first has the changefeeds that
+	 * other metrics show to have a maintainer here. The second has those that they show to be
+	 * open here, in a dispatcher manager or a processor. */
+	struct td_buf witnessed_maintainers, witnessed_managers;
+	size_t witnessed_maintainer_count, witnessed_manager_count;
 	/* An array of struct td_move_count. */
 	struct td_buf moves;
 	/* An array of struct td_slowest_table. */
@@ -89,5 +101,12 @@ void td_ticdc_metrics_feed(struct td_ticdc_metrics *metrics, const char *bytes, 
  * TiCDC's classic architecture has no dispatchers, so its table count goes in ret->dispatchers. */
 const char *td_ticdc_metrics_finish(const struct td_ticdc_metrics *metrics, bool is_classic,
 				    struct td_work_counts *ret);
+
+/* Finds the metrics that a trusted response lacks. */
+struct td_metric_gaps td_ticdc_metrics_find_gaps(const struct td_ticdc_metrics *metrics,
+						 bool is_classic);
+
+/* Returns the name of the metric in TiCDC's latest known version. */
+const char *td_ticdc_metric_name(enum td_metric metric, bool is_classic);
 
 #endif

@@ -470,12 +470,12 @@ static void it_is_remembered_when_the_sidecar_is_started_again(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.counts = (struct td_work_counts){3, 200, 3, 200, 0};
+	s.counts = (struct td_work_counts){3, 200, 3, 200, 0, false};
 	script_drain(&s);
 	script_pass(&s, 1000);
 	td_core_snapshot(&s.core, &memory);
 	td_core_init(&s.core, &memory, s.now_ms);
-	s.counts = (struct td_work_counts){0, 7, 0, 7, 0};
+	s.counts = (struct td_work_counts){0, 7, 0, 7, 0, false};
 	script_delete(&s);
 	script_until(&s, TD_STATE_MOVING, 20000);
 	script_pass(&s, 2000);

@@ -20,6 +20,7 @@ static struct {
 	int64_t listed_ms, own_ms;
 	bool has_maintainer, has_tables, has_moves, is_paused, metrics_fail;
 	enum td_liveness liveness;
+	unsigned missing;
 } test;
 
 static void begin(int64_t lag_ms)
@@ -42,6 +43,7 @@ static void read_metrics(void)
 	const struct td_move_count moves = {"orders", test.has_moves};
 	const struct td_capture_load load = {
 		.status.liveness = (int)test.liveness,
+		.gaps.missing = test.missing,
 		.changefeeds = {&test.name, &test.name},
 		.changefeed_counts = {[TD_WORK_MAINTAINERS] = test.has_maintainer, [TD_WORK_DISPATCHERS] = test.has_tables},
 		.dispatchers = &dispatchers,
@@ -375,6 +377,21 @@ static void a_steady_lag_may_rest_for_a_few_seconds_before_the_drain(void **stat
 	}
 }
 
+static void a_missing_metric_calls_no_lag_harmless(void **state)
+{
+	static const unsigned missing[] = {0, TD_METRIC_TABLES, TD_METRIC_CHECKPOINTS, TD_METRIC_MOVES};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(missing); i++) {
+		begin(30000);
+		test.missing = missing[i];
+		test.has_tables = missing[i] != TD_METRIC_TABLES;
+		for (int second = 0; second < 5; second++)
+			observe(1000);
+		expect(TSO(START_MS - 30000) + LOGICAL, missing[i] != 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -396,6 +413,7 @@ int main(void)
 		cmocka_unit_test(a_process_that_joins_a_drain_counts_a_lag_from_its_request),
 		cmocka_unit_test(a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused),
 		cmocka_unit_test(a_steady_lag_may_rest_for_a_few_seconds_before_the_drain),
+		cmocka_unit_test(a_missing_metric_calls_no_lag_harmless),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -20,6 +20,7 @@ struct example {
 	const char *tables; /* NULL: WITHOUT_TABLE_0 */
 	struct seconds ddl, list_fails, metrics_fail;
 	int leaves_s;
+	unsigned missing;
 	bool is_queued, has_items, has_table_0_stopped;
 	bool has_alters; /* other tables run a DDL for 2 s in every 8 s */
 };
@@ -41,6 +42,7 @@ static void read_metrics(struct peer *peer, struct td_stuck_probe *probe, const 
 	bool is_altering = example->has_alters && second % 8 < 2;
 	uint32_t maintainers = example->has_items + !has_left;
 	const struct td_capture_load load = {.status = {.id = ID, .liveness = example->is_queued ? TD_ALIVE : TD_DRAINING},
+					     .gaps.missing = example->missing,
 					     .counts.maintainers = maintainers,
 					     .counts.triggers =
 						     example->has_items + !(has_left || example->has_table_0_stopped),
@@ -111,6 +113,9 @@ static void a_maintainer_is_stuck_only_if_all_signs_agree_for_long_enough(void *
 		{"it leaves soon after an election", NEVER_S, .has_table_0_stopped = true, .list_fails = {4, 14},
 		 .leaves_s = 17},
 		{"it leaves, and another stays", NEVER_S, .has_items = true, .leaves_s = 12},
+		{"without their metric, a DDL may be running", NEVER_S, .missing = TD_METRIC_DDLS},
+		{"without its metric, table 0 may be running a DDL", NEVER_S, .missing = TD_METRIC_TRIGGERS,
+		 .has_table_0_stopped = true, .ddl = {0, WATCHED_S}},
 		{"only its rows are blocked", NEVER_S, .tables = WITH_TABLE_0},
 		{"the drain is queued", NEVER_S, .is_queued = true},
 		{"the list of tables fails", NEVER_S, .list_fails = {0, WATCHED_S}},

@@ -82,7 +82,7 @@ static const struct td_lease_view *write_lease(struct test *test, struct td_leas
 
 static void one_write_changes_holder_and_record(void **state)
 {
-	struct td_drain_state record = {.target = "a", .start_wall_ms = 1700000000000, .initial = {3, 50, 3, 0, 0}};
+	struct td_drain_state record = {.target = "a", .start_wall_ms = 1700000000000, .initial = {3, 50, 3, 0, 0, false}};
 	struct test test = {.version = 0};
 	struct td_lease *other;
 

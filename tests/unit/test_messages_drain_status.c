@@ -66,7 +66,7 @@ static void messages_fit_with_the_longest_names(void **state)
 
 		core.desired.requested = true;
 		core.since.no_destination_ms = 1;
-		core.counts = core.initial = (struct td_work_counts){UINT32_MAX, UINT32_MAX, 0, 0, 0};
+		core.counts = core.initial = (struct td_work_counts){UINT32_MAX, UINT32_MAX, 0, 0, 0, false};
 		(void)strcpy(core.peers.slot_pod, LONG_POD);
 		core.peers.slot_pod_stays = true;
 		for (int family = 0; family < TD_FAMILY_COUNT; family++) {

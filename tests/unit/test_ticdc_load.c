@@ -172,11 +172,88 @@ static void a_dispatcher_manager_counts_until_it_is_removed(void **state)
 	peer_run(peer);
 }
 
+#define SERIES(name, value) "ticdc_" name "{changefeed='a',namespace='default'} " #value "\n"
+#define CLASSIC_MARKERS "ticdc_owner_ownership_counter 0\n"
+#define MARKERS(registered) CLASSIC_MARKERS "ticdc_dispatcher_event_collector_registered_dispatcher_count " #registered "\n"
+#define PROCESSOR SERIES("processor_schema_storage_gc_ts", 4e+17)
+#define MAINTAINERS(count) SERIES("changefeed_maintainer_counter", count)
+#define TABLES(count) SERIES("dispatchermanager_table_dispatcher_count", count)
+#define TRIGGERS(count) SERIES("dispatchermanager_table_trigger_dispatcher_count", count)
+#define DDLS SERIES("ddl_exec_running", 0)
+#define OWN_CHECKPOINT CHECKPOINT("a", "4e+17")
+#define NO_CHECKPOINT CHECKPOINT("a", "1.8446744073709552e+19")
+#define MANAGER MANAGERS("a", 1)
+
+struct gap_case {
+	const char *claim;
+	const char *metrics;
+	unsigned missing;
+	uint32_t maintainers;
+	size_t managers;
+	bool is_classic, may_hide_work;
+};
+
+static const struct gap_case *gap_case;
+
+static void check_gaps(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	assert_int_equal(err->code, TD_OK);
+	if (load->gaps.missing != gap_case->missing)
+		fail_msg("%s: the set %u is missing", gap_case->claim, load->gaps.missing);
+	assert_int_equal(load->counts.maintainers, gap_case->maintainers);
+	assert_int_equal(load->changefeed_counts[TD_WORK_MAINTAINERS], gap_case->maintainers);
+	assert_int_equal(load->manager_count, gap_case->managers);
+	assert_int_equal(load->counts.may_hide_work, gap_case->may_hide_work);
+	on_load(load, err, userdata);
+}
+
+static void an_absent_metric_is_missing_only_beside_a_witness(void **state)
+{
+	static const struct gap_case cases[] = {
+		{"no classic changefeed runs", CLASSIC_MARKERS, .is_classic = true},
+		{"a processor has no tables", CLASSIC_MARKERS PROCESSOR SERIES("processor_num_of_tables", 0),
+		 .is_classic = true},
+		{"a processor lacks its count", CLASSIC_MARKERS PROCESSOR, TD_METRIC_TABLES, .managers = 1,
+		 .is_classic = true},
+		{"no changefeed has ever run", MARKERS(0), .missing = 0},
+		{"all changefeeds are paused", MARKERS(9) MAINTAINERS(0) MANAGERS("a", 0) DDLS, .missing = 0},
+		{"the first sink is being opened", MARKERS(0) TABLES(0) TRIGGERS(0) CHECKPOINT("a", "0"), .missing = 0},
+		{"no maintainer has ever been here", MARKERS(9) TABLES(2) TRIGGERS(0) OWN_CHECKPOINT DDLS MANAGER,
+		 .managers = 1},
+		{"a checkpoint shows tables", MARKERS(9) TRIGGERS(0) OWN_CHECKPOINT DDLS MANAGER, TD_METRIC_TABLES,
+		 .managers = 1, .may_hide_work = true},
+		{"or their end", MARKERS(9) TRIGGERS(0) NO_CHECKPOINT DDLS MANAGER, TD_METRIC_TABLES, .managers = 1},
+		{"a trigger shows a maintainer", MARKERS(9) TABLES(0) TRIGGERS(1) OWN_CHECKPOINT DDLS MANAGER,
+		 TD_METRIC_MAINTAINERS, 1, .managers = 1},
+		{"a closing maintainer has no trigger", MARKERS(9) SERIES("maintainer_checkpoint_ts", 0),
+		 TD_METRIC_MAINTAINERS, .maintainers = 1},
+		{"a maintainer has a trigger", MARKERS(9) MAINTAINERS(1) TABLES(0) OWN_CHECKPOINT DDLS MANAGER,
+		 TD_METRIC_TRIGGERS, 1, .managers = 1},
+		{"a manager is open while it has series", MARKERS(9) TABLES(0) TRIGGERS(0) NO_CHECKPOINT DDLS,
+		 TD_METRIC_MANAGERS, .managers = 1},
+		{"tables have a checkpoint and a sink", MARKERS(9) TABLES(2) TRIGGERS(0) MANAGER,
+		 TD_METRIC_CHECKPOINTS | TD_METRIC_DDLS, .managers = 1},
+		{"a move has begun", MARKERS(9) SERIES("maintainer_total_operator_count", 3), .missing = TD_METRIC_MOVES},
+	};
+	struct peer *peer = *state;
+
+	for (gap_case = cases; gap_case < cases + COUNT(cases); gap_case++) {
+		const struct rule classic[] = {METRICS_OF(gap_case->metrics), AFTER(ID, ""), LIVENESS_OF(ID, "0"), {0}};
+		const struct rule native[] = {METRICS_OF(gap_case->metrics), AFTER(ID, ",'liveness':0"), {0}};
+
+		peer->rules = gap_case->is_classic ? classic : native;
+		assert_non_null(td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID,
+						  check_gaps, peer));
+		peer_run(peer);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(a_process_is_read_whole_or_not_at_all),
 		peer_test(dispatchers_are_counted_for_each_changefeed),
+		peer_test(an_absent_metric_is_missing_only_beside_a_witness),
 		peer_test(a_process_may_hold_10000_changefeeds),
 		peer_test(a_dispatcher_manager_counts_until_it_is_removed),
 		peer_test(a_table_counts_once_until_both_of_its_dispatchers_have_left),

@@ -84,27 +84,31 @@ def _process(capture):
 
 
 def _dispatchers(cluster, capture):
-    running = [cf for cf in cluster.changefeeds.values() if cf.running() and cluster.placed]
+    with_dispatchers = {key[0] for key in capture.dispatchers | capture.triggers}
+    # A manager creates its series together, and deletes them when it has closed (NewDispatcherManager, cleanMetrics).
+    opened = [cf for cf in cluster.changefeeds.values() if (cf.running() and cluster.placed) or cf.id in with_dispatchers]
     crowd = [(f"another-{i}", 0) for i in range((cluster.faults.find("crowd") or {}).get("changefeeds", 0))]
     yield ("ticdc_changefeed_maintainer_counter", "gauge", "The counter of changefeed maintainer",
            [("", labels(cf), pauses.maintainer_count(cluster, capture, cf)) for cf in sorted(capture.maintainer_labels)])
+    yield ("ticdc_maintainer_checkpoint_ts", "gauge", "checkpoint ts of maintainer",
+           [("", labels(cf), 0) for cf in sorted(capture.maintainer_labels) if pauses.maintainer_count(cluster, capture, cf)])
     yield ("ticdc_dispatchermanagermanager_event_dispatcher_manager_count", "gauge", "The number of event dispatcher managers",
            [("", labels(cf.id), 1) for cf in pauses.with_manager(cluster, capture)])
     yield ("ticdc_ddl_exec_running", "gauge", "Total count of running ddl.",
-           [("", labels(cf.id), int(closing.runs_ddl(cluster, cf, capture))) for cf in running])
+           [("", labels(cf.id), int(closing.runs_ddl(cluster, cf, capture))) for cf in opened])
     tables, triggers = _counts(capture.dispatchers, 2), _counts(capture.triggers, 1)
-    checkpoints = {cf.id: _NO_CHECKPOINT for cf in running}
+    checkpoints = {cf.id: _NO_CHECKPOINT for cf in opened}
     checkpoints.update((name, float(int(ms) << 18)) for name, ms in own_checkpoints.of(cluster, capture).items())
     yield ("ticdc_dispatchermanager_checkpoint_ts", "gauge", "The checkpoint of a changefeed's dispatchers here",
            [("", labels(name), tso) for name, tso in checkpoints.items()])
     yield ("ticdc_dispatchermanager_checkpoint_ts_lag", "gauge", "Checkpoint ts lag of event dispatcher manager(changefeed) in seconds",
            [("", labels(cf.id), _lag_seconds(cluster, checkpoints.get(cf.id, _NO_CHECKPOINT))) for cf in pauses.with_manager(cluster, capture)
             if not cf.pause.has_closed_manager])
-    kinds = [(cf.id, mode) for cf in running for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
+    kinds = [(cf.id, mode) for cf in opened for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
     yield ("ticdc_dispatchermanager_table_dispatcher_count", "gauge", "The number of table event dispatchers",
            _by_type(kinds + [k for k in tables if k not in kinds] + crowd, tables))
     yield ("ticdc_dispatchermanager_table_trigger_dispatcher_count", "gauge", "The number of table trigger event dispatchers",
-           _by_type([k for k in kinds if k[0] in capture.maintainer_labels] + [k for k in triggers if k not in kinds], triggers))
+           _by_type(kinds + [k for k in triggers if k not in kinds], triggers))
     yield ("ticdc_dispatcher_event_collector_registered_dispatcher_count", "gauge",
            "The number of registered dispatchers in event collector", [("", {}, capture.dispatchers_ever)])
 
@@ -116,9 +120,10 @@ def _lag_seconds(cluster, tso):
 def _moves(cluster, capture):
     """claim_a_maintainer_counts_its_unfinished_moves. TiCDC exports a series only from its first operator on."""
     unfinished = Counter((op.changefeed.id, op.span.mode, op.kind) for op in cluster.span_operators.values())
-    yield ("ticdc_maintainer_created_count", "gauge", "number of created operators",
-           [("", {**labels(cf.id), "mode": _MODES[mode], "type": kind}, unfinished[cf.id, mode, kind] + cf.abandoned_operators[mode, kind])
-            for cf in cluster.changefeeds.values() if cf.id in capture.maintainers for mode, kind in sorted(cf.operator_kinds)])
+    samples = [("", {**labels(cf.id), "mode": _MODES[mode], "type": kind}, unfinished[cf.id, mode, kind] + cf.abandoned_operators[mode, kind])
+               for cf in cluster.changefeeds.values() if cf.id in capture.maintainers for mode, kind in sorted(cf.operator_kinds)]
+    yield "ticdc_maintainer_created_count", "gauge", "number of created operators", samples
+    yield "ticdc_maintainer_total_operator_count", "gauge", "number of total operators", [(suffix, names, 1) for suffix, names, _ in samples]
 
 
 def _counts(keys, mode_at):
@@ -144,6 +149,8 @@ def _classic(cluster, capture):
     namespaces = {cf.id: cf.keyspace for cf in cluster.changefeeds.values()}
     yield ("ticdc_processor_num_of_tables", "gauge", "number of synchronized table of processor",
            [("", labels(cf, namespaces.get(cf, "default")), count) for (cf, _), count in sorted(tables.items())])
+    yield ("ticdc_processor_schema_storage_gc_ts", "gauge", "the TS of the currently maintained oldest snapshot in SchemaStorage",
+           [("", labels(cf, namespaces.get(cf, "default")), 0) for cf, _ in sorted(tables)])
     if capture.coordinator:
         yield ("ticdc_scheduler_slow_table_id", "gauge", "The table ID of the slowest table",
                [("", labels(cf, namespaces.get(cf, "default")), table) for cf, table in _slowest_tables(cluster).items()])
