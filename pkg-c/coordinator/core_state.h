@@ -164,6 +164,15 @@ struct td_proof {
 	int64_t proven_ms;
 };
 
+/* What is known about the metrics of the local process, as sets of enum td_metric.
+ * missing_metrics.c updates it. */
+struct td_known_metrics {
+	/* The metrics that any read has shown. */
+	unsigned seen;
+	/* The metrics that are absent although TiCDC has a use for them. */
+	unsigned missing;
+};
+
 /* The order in which pods stop. guard.c updates it. */
 struct td_guard_clocks {
 	/* When peers.first_to_stop was last confirmed. */
@@ -387,6 +396,8 @@ struct td_core {
 	bool has_slot;
 	/* True if each changefeed was paused or finished in TiCDC's last list of them. */
 	bool all_paused;
+	/* The states in TiCDC's last list of the checkpoints. */
+	struct td_changefeed_states changefeed_states;
 	/* The changefeed whose Kafka sink seemed blocked at the last look, or "". */
 	char blocked_changefeed[TD_NAME_MAX];
 	/* The pod of an election's winner that was unregistered at the last look, or "". */
@@ -407,6 +418,7 @@ struct td_core {
 	struct td_guard_clocks guard;
 	struct td_hand_off hand_off;
 	struct td_mark_clocks marks;
+	struct td_known_metrics metrics;
 	struct td_drain_pace pace;
 	struct td_peer_loss peer_loss;
 	struct td_proof proof;

@@ -7,6 +7,7 @@
 #include "coordinator/guard.h"
 #include "coordinator/hand_off.h"
 #include "coordinator/marks.h"
+#include "coordinator/missing_metrics.h"
 #include "coordinator/pace.h"
 #include "coordinator/peer_loss.h"
 #include "coordinator/proof.h"
@@ -82,8 +83,10 @@ static void note_progress(struct td_core *core)
 		core->refusal.since_ms = 0;
 }
 
-static void store_counts(struct td_core *core, const struct td_work_counts *counts)
+static void store_counts(struct td_core *core, const struct td_work_counts *read)
 {
+	const struct td_work_counts completed = td_missing_metrics_complete(core, read);
+	const struct td_work_counts *counts = &completed;
 	uint32_t work_before = td_work_total(&core->counts);
 
 	if (td_work_total(counts) < work_before)
@@ -253,6 +256,7 @@ static void store_response(struct td_core *core, const struct td_response *respo
 {
 	td_peer_loss_observe(core, response);
 	td_wave_observe(core, response);
+	td_missing_metrics_observe(core, response);
 	switch (response->kind) {
 	case TD_REQUEST_STATUS:
 		store_status(core, &response->status);

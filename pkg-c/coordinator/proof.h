@@ -2,7 +2,9 @@
  *
  * First the capture's metrics must show no work. Then TiCDC must respond to a new drain request
  * that no work remains. Both are needed: TiCDC does not count all work (docs/internals/ticdc.md),
- * and an empty capture can get new work until TiCDC treats it as drained. */
+ * and an empty capture can get new work until TiCDC treats it as drained.
+ *
+ * A missing metric shows no empty capture: see missing_metrics.h. */
 #ifndef TD_COORDINATOR_PROOF_H
 #define TD_COORDINATOR_PROOF_H
 

@@ -170,6 +170,8 @@ struct td_response {
 	struct td_capture_status status;
 	/* The result of TD_REQUEST_COUNTS: the work that the capture's metrics show. */
 	struct td_work_counts counts;
+	/* For TD_REQUEST_COUNTS: the metrics that the read lacks. */
+	struct td_metric_gaps gaps;
 	/* For TD_REQUEST_COUNTS and TD_REQUEST_MOVE: the capture has tables of a changefeed whose
 	 * wave may begin, or goes on. */
 	bool has_wave_tables;
@@ -182,6 +184,8 @@ struct td_response {
 	const char *stalled_changefeeds;
 	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS returns it, too. */
 	struct td_capture_health health;
+	/* For TD_REQUEST_CHECKPOINTS: the states of the listed changefeeds. */
+	struct td_changefeed_states states;
 	/* The result of TD_REQUEST_WINNER: that winner's pod. NULL or "" if there is none. */
 	const char *winner;
 	/* The result of TD_REQUEST_SHARING: whether TiCDC's enable_data_sharing is on. */

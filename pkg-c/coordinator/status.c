@@ -14,6 +14,7 @@ struct td_core_status td_core_status(const struct td_core *core)
 		.counts = core->counts,
 		.initial = core->initial,
 		.initial_known = core->initial_known,
+		.missing_metrics = core->metrics.missing,
 		.was_proven_empty = core->proof.proven_ms != 0,
 		.health = &core->health,
 		.peers = &core->peers,

@@ -18,6 +18,8 @@ struct td_core_status {
 	struct td_work_counts counts;
 	struct td_work_counts initial;
 	bool initial_known;
+	/* A set of enum td_metric (missing_metrics.h). */
+	unsigned missing_metrics;
 	/* True if this drain has verified at any time that the capture is empty. */
 	bool was_proven_empty;
 	const struct td_capture_health *health;

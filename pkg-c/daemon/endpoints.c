@@ -113,9 +113,11 @@ static bool append_version(struct td_buf *out, const char *version)
 static bool append_remaining(struct td_buf *out, const char *name, const char *help,
 			     const struct td_core *core, uint32_t remaining)
 {
+	const struct td_core_status drain = td_core_status(core);
+	bool is_known = drain.initial_known && (remaining || !drain.counts.may_hide_work);
+
 	return append_header(out, name, "gauge", help) &&
-	       (!td_core_status(core).initial_known ||
-		td_buf_append_format(out, "%s %u\n", name, remaining));
+	       (!is_known || td_buf_append_format(out, "%s %u\n", name, remaining));
 }
 
 static bool append_state(struct td_buf *out, const struct td_core *core)

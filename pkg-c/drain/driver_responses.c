@@ -53,8 +53,15 @@ void td_driver_on_response(const struct td_response *response, const struct td_e
 	td_driver_deliver(driver, &adjusted);
 }
 
-static void remember_changefeeds(struct td_driver *driver, const struct td_capture_load *load)
+/* The sidecar's own moves are limited by the numbers of tables. So without those numbers, no
+ * changefeed is remembered to have tables, and only TiCDC moves them. */
+static void remember_changefeeds(struct td_driver *driver, const struct td_capture_load *read)
 {
+	struct td_capture_load movable = *read;
+	const struct td_capture_load *load = &movable;
+
+	if (read->gaps.missing & TD_METRIC_TABLES)
+		movable.changefeed_counts[TD_WORK_DISPATCHERS] = 0;
 	for (int work = 0; work < TD_WORK_COUNT; work++) {
 		td_strv_done(&driver->changefeeds[work]);
 		td_strv_add(&driver->changefeeds[work], load->changefeeds[work],
@@ -128,15 +135,33 @@ void td_driver_on_load(const struct td_capture_load *load, const struct td_error
 
 	response.refused = err->sys_errno == ECONNREFUSED;
 	if (!response.error) {
+		struct td_capture_load known = *load;
+
+		/* The core has more witnesses of a missing metric than a single read. */
+		known.gaps.missing |=
+			load->gaps.absent & td_core_status(&driver->core).missing_metrics;
 		response.status = load->status;
 		response.counts = load->counts;
+		response.gaps = load->gaps;
 		td_managed_mode_apply_liveness(&driver->managed, load->status.id, &response.status);
-		remember_changefeeds(driver, load);
+		remember_changefeeds(driver, &known);
 		response.has_wave_tables = td_wave_plan_has_tables(&driver->wave_plan);
-		judge_load(driver, load, &response);
+		judge_load(driver, &known, &response);
 	}
 	td_driver_deliver(driver, &response);
 	judge_lags(driver);
+}
+
+static struct td_changefeed_states find_states(const struct td_changefeed *changefeeds,
+					       size_t count)
+{
+	struct td_changefeed_states states = {0};
+
+	for (size_t i = 0; i < count; i++) {
+		states.has_normal |= strcmp(changefeeds[i].state, "normal") == 0;
+		states.has_warning |= strcmp(changefeeds[i].state, "warning") == 0;
+	}
+	return states;
 }
 
 void td_driver_on_checkpoints(const struct td_changefeed *changefeeds, size_t count,
@@ -153,6 +178,8 @@ void td_driver_on_checkpoints(const struct td_changefeed *changefeeds, size_t co
 	if (td_drain_watch_add_list(&driver->health, changefeeds, count, err, now_ms, wall_ms))
 		response.error = NULL;
 	td_drain_watch_judge(&driver->health, &response.health);
+	if (err->code == TD_OK)
+		response.states = find_states(changefeeds, count);
 	if (err->code == TD_OK && td_core_can_lose_rows(core))
 		td_lag_record_add_list(&driver->lag_record, changefeeds, count, wall_ms);
 	td_driver_deliver(driver, &response);

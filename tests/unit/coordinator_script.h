@@ -23,6 +23,8 @@ struct script {
 	/* What is true. */
 	struct td_capture_status status;
 	struct td_work_counts counts;
+	struct td_metric_gaps gaps;
+	struct td_changefeed_states states;
 	bool has_wave_tables;
 	const char *stuck_changefeed, *blocked_changefeed, *stalled_changefeeds;
 	struct td_capture_health health;
@@ -81,6 +83,8 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.covers_all = !s->has_more_tables,
 		.status = s->status,
 		.counts = s->counts,
+		.gaps = s->gaps,
+		.states = s->states,
 		.has_wave_tables = s->has_wave_tables,
 		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
 		.stalled_changefeeds = s->stalled_changefeeds,

@@ -1,0 +1,36 @@
+/* Keeps a metric that TiCDC has renamed from counting as zero.
+ *
+ * A healthy TiCDC omits a metric that it has no use for, so an absent metric is "missing" only if
+ * a witness contradicts it. Other metrics can be witnesses (ticdc/metrics.c). The metric of tables
+ * has two more: TiCDC counts work in the capture, or it lists a running changefeed, for which every
+ * capture has a series. Those two do not count once the process has shown the metric.
+ *
+ * While a metric of work is missing, the drain goes by TiCDC's count. That count stands in for the
+ * tables, and the capture may hide work until TiCDC confirms the drain. The rest of the core sees
+ * only the completed counts, so no proof needs a case of its own. */
+#ifndef TD_COORDINATOR_MISSING_METRICS_H
+#define TD_COORDINATOR_MISSING_METRICS_H
+
+#include "coordinator/core_state.h"
+
+/* Records what a response says about the metrics. Call it before the response is stored. */
+void td_missing_metrics_observe(struct td_core *core, const struct td_response *response);
+
+/* Returns the counts of a read of the metrics, with what stands in for a missing metric. */
+struct td_work_counts td_missing_metrics_complete(const struct td_core *core,
+						  const struct td_work_counts *read);
+
+/* Schedules the list of changefeeds, for as long as the metric of tables has never been seen. */
+void td_missing_metrics_watch(struct td_core *core);
+
+/* True if the last read shows no tables only because their metric is absent, and the list of
+ * changefeeds has yet to explain that, or has just contradicted it. */
+bool td_missing_metrics_cast_doubt(const struct td_core *core);
+
+/* True if the drain goes by TiCDC's count, and that has not fallen for a minute. */
+bool td_missing_metrics_count_rests(const struct td_core *core);
+
+/* True if the metric of tables is missing, and TiCDC has given no count in its place. */
+bool td_core_lacks_table_count(const struct td_core *core);
+
+#endif
