@@ -7,6 +7,7 @@
 #include "controller/dry_run.h"
 #include "controller/changefeed_watch.h"
 #include "controller/draining_watch.h"
+#include "controller/metrics_watch.h"
 #include "controller/previewer.h"
 #include "controller/plan/history.h"
 #include "controller/plan/ledger.h"
@@ -23,6 +24,7 @@ struct td_observer {
 	const struct td_ticdc_probe *probe;
 	const struct td_draining_watch *draining_watch;
 	const struct td_changefeed_watch *changefeed_watch;
+	const struct td_metrics_watch *metrics_watch;
 	const struct td_dry_run *dry_run;
 	const struct td_previewer *previewer;
 	/* The version of the sidecar that this controller was installed with. The controller

@@ -34,7 +34,8 @@ check_conditions() {
 }
 
 message_has_warning() {
-  contains "$message" "$PHRASE_WRONG_ROWS" || contains "$message" "$PHRASE_WOULD_WAIT"
+  contains "$message" "$PHRASE_WRONG_ROWS" || contains "$message" "$PHRASE_WOULD_WAIT" ||
+    contains "$message" "$PHRASE_MISSING_METRICS"
 }
 
 # True if the release has arrived before TiCDC. With a wrong selector the state would be Stalled.

@@ -34,6 +34,8 @@ PHRASE_WRONG_ROWS='risk wrong rows'
 PHRASE_RUN_HELM=' Run: helm '
 # In marked_pod.c:
 PHRASE_CANNOT_CANCEL='TiCDC cannot cancel the drain'
+# In missing_metrics.c:
+PHRASE_MISSING_METRICS='Metrics are missing in '
 # In missing_values.c:
 PHRASE_COMMAND_BELOW='The command below'
 # In outcome.c:

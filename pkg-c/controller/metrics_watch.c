@@ -1,0 +1,119 @@
+/* Implements metrics_watch.h. */
+#include "controller/metrics_watch.h"
+
+#include "api/pod_endpoint.h"
+#include "base/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PERIOD_MS 600000
+/* A read is repeated sooner if it may have come just before TiCDC created a series. */
+#define DOUBT_PERIOD_MS 60000
+
+struct td_watched_metrics {
+	char capture[TD_ID_MAX];
+	int64_t due_ms;
+	/* The result of the last successful read. */
+	unsigned missing;
+	bool is_classic;
+};
+
+static struct td_watched_metrics *find(const struct td_metrics_watch *watch, const char *capture)
+{
+	for (size_t i = 0; i < watch->count; i++)
+		if (strcmp(watch->captures[i].capture, capture) == 0)
+			return &watch->captures[i];
+	return NULL;
+}
+
+static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	struct td_metrics_watch *watch = userdata;
+	struct td_watched_metrics *entry = find(watch, watch->capture);
+	bool is_in_doubt = load && (load->gaps.missing || (load->gaps.absent & TD_METRIC_TABLES));
+	int64_t now_ms = td_loop_now_ms(watch->queue->context->loop);
+
+	watch->call = NULL;
+	td_queue_add(watch->queue);
+	if (!entry)
+		return;
+	entry->due_ms = now_ms + (is_in_doubt ? DOUBT_PERIOD_MS : PERIOD_MS);
+	if (err->code != TD_OK)
+		return;
+	entry->missing = load->gaps.missing;
+	entry->is_classic = load->is_classic;
+}
+
+/* Returns the ID of the capture in a Ready pod, or "". */
+static const char *capture_of(const struct td_metrics_watch *watch,
+			      const struct td_pod_snapshot *pod)
+{
+	if (!pod->ready || pod->terminating)
+		return "";
+	return td_ticdc_probe_process(watch->probe, pod->uid).id;
+}
+
+/* Adds the captures that are new, and forgets those that have gone. */
+static void follow_captures(struct td_metrics_watch *watch, const struct td_snapshot *snapshot)
+{
+	struct td_watched_metrics *captures = td_alloc(snapshot->count * sizeof(*captures));
+	size_t count = 0;
+
+	for (size_t i = 0; i < snapshot->count; i++) {
+		const char *capture = capture_of(watch, &snapshot->pods[i]);
+		const struct td_watched_metrics *known = find(watch, capture);
+
+		if (!capture[0])
+			continue;
+		captures[count] =
+			known ? *known : (struct td_watched_metrics){.due_ms = TD_NEVER_MS};
+		(void)td_strlcpy_utf8(captures[count].capture, TD_ID_MAX, capture);
+		count++;
+	}
+	free(watch->captures);
+	watch->captures = captures;
+	watch->count = count;
+}
+
+static void start_read(struct td_metrics_watch *watch, const char *pod, const char *capture)
+{
+	const struct td_context *context = watch->queue->context;
+	struct td_pod_endpoint storage;
+	const struct td_ticdc_endpoint endpoint =
+		td_remote_endpoint(context->config, td_informer_get(context->pods, pod), &storage);
+
+	(void)td_strlcpy_utf8(watch->capture, sizeof(watch->capture), capture);
+	watch->call = td_ticdc_get_load(context->ticdc, &endpoint, capture, on_load, watch);
+}
+
+void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_snapshot *snapshot,
+			  struct td_clock *clock)
+{
+	follow_captures(watch, snapshot);
+	/* A read of a process that hangs must not hold up the others once its pod has gone. */
+	if (!find(watch, watch->capture))
+		watch->call = td_ticdc_cancel(watch->call);
+	for (size_t i = 0; i < snapshot->count && !watch->call; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+		const struct td_watched_metrics *entry = find(watch, capture_of(watch, pod));
+
+		if (entry && td_clock_reached_or_wake(clock, entry->due_ms))
+			start_read(watch, pod->name, entry->capture);
+	}
+}
+
+void td_metrics_watch_report(const struct td_metrics_watch *watch,
+			     const struct td_snapshot *snapshot, struct td_missing_metrics *ret)
+{
+	*ret = (struct td_missing_metrics){0};
+	for (size_t i = 0; i < snapshot->count && !ret->metrics; i++) {
+		const struct td_pod_snapshot *pod = &snapshot->pods[i];
+		const struct td_watched_metrics *entry = find(watch, capture_of(watch, pod));
+
+		if (entry && entry->missing)
+			*ret = (struct td_missing_metrics){.pod = pod->name,
+							   .metrics = entry->missing,
+							   .is_classic = entry->is_classic};
+	}
+}

@@ -1,0 +1,29 @@
+/* Reads the metrics of each TiCDC process when it is new, and every ten minutes, so that the status
+ * warns of a missing metric from the first upgraded pod on. An idle sidecar reads no metrics, and
+ * the controller's dry run tests a single pod. */
+#ifndef TD_CONTROLLER_METRICS_WATCH_H
+#define TD_CONTROLLER_METRICS_WATCH_H
+
+#include "controller/ticdc_probe.h"
+
+/* To initialize the struct, set `queue` and `probe`, and zero the rest. */
+struct td_metrics_watch {
+	struct td_queue *queue;
+	const struct td_ticdc_probe *probe;
+	/* An entry for each capture that the last survey has shown in a Ready pod. */
+	struct td_watched_metrics *captures;
+	size_t count;
+	/* The read that is under way, or NULL, and its capture. */
+	struct td_ticdc_call *call;
+	char capture[TD_ID_MAX];
+};
+
+/* Starts the next read that is due. There is one read at a time, because it is costly for TiCDC. */
+void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_snapshot *snapshot,
+			  struct td_clock *clock);
+
+/* Finds the first pod whose process was missing a metric. Zeroes *ret if there is none. */
+void td_metrics_watch_report(const struct td_metrics_watch *watch,
+			     const struct td_snapshot *snapshot, struct td_missing_metrics *ret);
+
+#endif
