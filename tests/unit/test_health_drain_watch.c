@@ -355,6 +355,30 @@ static void the_lag_of_any_running_changefeed_counts(void **state)
 	assert_int_equal(test.health.worst_lag.lag_ms, 0);
 }
 
+static void a_standstill_counts_as_unfinished_moves_while_their_metric_is_missing(void **state)
+{
+	static const struct {
+		unsigned missing;
+		int64_t age_ms;
+		const char *moving;
+	} cases[] = {
+		{0, 20000, ""}, {TD_METRIC_MOVES, 0, ""}, {TD_METRIC_MOVES, 20000, ORDERS}, {TD_METRIC_DDLS, 20000, ORDERS}};
+	static const char *const name = ORDERS;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_capture_load load = {.gaps.missing = cases[i].missing,
+						     .changefeeds[TD_WORK_MAINTAINERS] = &name,
+						     .changefeed_counts[TD_WORK_MAINTAINERS] = 1};
+
+		begin(cases[i].age_ms);
+		td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
+		td_drain_watch_add_load(&test.watch, &load, test.now_ms, test.now_ms);
+		assert_true(list(1, &no_error));
+		assert_string_equal(test.health.moving, cases[i].moving);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -378,6 +402,7 @@ int main(void)
 		cmocka_unit_test(the_clock_begins_again_when_a_changefeed_resumes),
 		cmocka_unit_test(a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier),
 		cmocka_unit_test(the_lag_of_any_running_changefeed_counts),
+		cmocka_unit_test(a_standstill_counts_as_unfinished_moves_while_their_metric_is_missing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
