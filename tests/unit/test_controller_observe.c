@@ -92,6 +92,7 @@ static struct td_pod_snapshot observe_after(enum td_action action, const char *t
 	struct td_queue queue = {.context = &caches.context};
 	const struct td_draining_watch watch = {0};
 	const struct td_changefeed_watch changefeed_watch = {0};
+	const struct td_metrics_watch metrics_watch = {0};
 	const struct td_previewer previewer = {.queue = &queue};
 	struct td_observer observer = {
 		.context = &caches.context, .draining_watch = &watch, .previewer = &previewer, .made_with = "drain/1"};
@@ -105,6 +106,7 @@ static struct td_pod_snapshot observe_after(enum td_action action, const char *t
 	caches_start(&caches);
 	caches.context.config = &config;
 	observer.changefeed_watch = &changefeed_watch;
+	observer.metrics_watch = &metrics_watch;
 	observer.templates = caches.templates;
 	observer.prechecks = td_prechecks_new(&queue, caches.templates, "");
 	observer.probe = td_ticdc_probe_new(&queue);

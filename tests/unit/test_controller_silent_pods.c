@@ -20,6 +20,7 @@ static struct fixture {
 	struct td_queue queue;
 	struct td_draining_watch draining_watch;
 	struct td_changefeed_watch changefeed_watch;
+	struct td_metrics_watch metrics_watch;
 	struct td_previewer previewer;
 	struct td_observer observer;
 	struct td_stored_status stored;
@@ -56,6 +57,7 @@ static void start(const char *report)
 		.probe = td_ticdc_probe_new(&fixture.queue),
 		.draining_watch = &fixture.draining_watch,
 		.changefeed_watch = &fixture.changefeed_watch,
+		.metrics_watch = &fixture.metrics_watch,
 		.previewer = &fixture.previewer,
 		.made_with = "drain/1",
 	};

@@ -10,6 +10,8 @@
 #define OPEN_DRAINED "'phase':'Drained','captureID':'old','podUID':'u-0'"
 #define OPEN_DRAINING "'phase':'Draining','captureID':'old','podUID':'u-0','tables':'8/18'"
 #define METRICS                                                                                                             \
+	"ticdc_ddl_exec_running{namespace=\"default\",changefeed=\"a\"} 0\n"                                                \
+	"ticdc_dispatchermanager_checkpoint_ts{namespace=\"default\",changefeed=\"a\"} 0\n"                                 \
 	"ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"                                                  \
 	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
