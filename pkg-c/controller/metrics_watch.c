@@ -8,7 +8,8 @@
 #include <string.h>
 
 #define PERIOD_MS 600000
-/* A read is repeated sooner if it may have come just before TiCDC created a series. */
+/* A read is repeated sooner if it has failed, or may have come just before TiCDC created a series.
+ */
 #define DOUBT_PERIOD_MS 60000
 
 struct td_watched_metrics {
@@ -31,7 +32,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 {
 	struct td_metrics_watch *watch = userdata;
 	struct td_watched_metrics *entry = find(watch, watch->capture);
-	bool is_in_doubt = load && (load->gaps.missing || (load->gaps.absent & TD_METRIC_TABLES));
+	bool is_in_doubt = !load || load->gaps.missing || (load->gaps.absent & TD_METRIC_TABLES);
 	int64_t now_ms = td_loop_now_ms(watch->queue->context->loop);
 
 	watch->call = NULL;
@@ -107,6 +108,8 @@ void td_metrics_watch_report(const struct td_metrics_watch *watch,
 			     const struct td_snapshot *snapshot, struct td_missing_metrics *ret)
 {
 	*ret = (struct td_missing_metrics){0};
+	if (!watch->count)
+		return;
 	for (size_t i = 0; i < snapshot->count && !ret->metrics; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 		const struct td_watched_metrics *entry = find(watch, capture_of(watch, pod));

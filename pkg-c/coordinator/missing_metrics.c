@@ -63,6 +63,15 @@ void td_missing_metrics_observe(struct td_core *core, const struct td_response *
 		core->changefeed_states = response->states;
 }
 
+/* True if a classic owner's count leaves out no changefeed, as far as its last list shows. */
+static bool counts_all_changefeeds(const struct td_core *core)
+{
+	const struct td_changefeed_states *states = &core->changefeed_states;
+
+	return states->has_any && !states->has_warning &&
+	       !td_core_is_failing(core, TD_REQUEST_CHECKPOINTS);
+}
+
 /* True if TiCDC's last response confirms the drain, and is none of the zeros that are known to come
  * too early (docs/internals/ticdc.md). */
 static bool is_confirmed(const struct td_core *core)
@@ -71,7 +80,7 @@ static bool is_confirmed(const struct td_core *core)
 		return false;
 	if (core->family != TD_FAMILY_CLASSIC)
 		return core->status.liveness == TD_STOPPING;
-	return !core->changefeed_states.has_warning && !td_core_has_version_conflict(core);
+	return counts_all_changefeeds(core) && !td_core_has_version_conflict(core);
 }
 
 /* True if the capture has been proven empty, and TiCDC has counted no work since. A request that
@@ -116,14 +125,15 @@ bool td_missing_metrics_cast_doubt(const struct td_core *core)
 	return awaits_list || should_show_tables(core);
 }
 
-bool td_missing_metrics_count_rests(const struct td_core *core)
+bool td_missing_metrics_count_rests(const struct td_core *core, bool is_counted)
 {
 	/* The waits for another pod's drain, and for a destination, are no rest. */
 	int64_t waited_ms = td_max_ms(core->pace.work_left_ms, core->stalls.alone_ms);
 	int64_t since_ms = td_max_ms(core->last.progress_ms, waited_ms);
+	enum td_request_kind kind = is_counted ? TD_REQUEST_DRAIN : TD_REQUEST_COUNTS;
 
 	return core->counts.may_hide_work &&
-	       td_observed_for(core, TD_REQUEST_DRAIN, since_ms, TD_STANDSTILL_MS);
+	       td_observed_for(core, kind, since_ms, TD_STANDSTILL_MS);
 }
 
 bool td_core_lacks_table_count(const struct td_core *core)

@@ -27,8 +27,9 @@ void td_missing_metrics_watch(struct td_core *core);
  * changefeeds has yet to explain that, or has just contradicted it. */
 bool td_missing_metrics_cast_doubt(const struct td_core *core);
 
-/* True if the drain goes by TiCDC's count, and that has not fallen for a minute. */
-bool td_missing_metrics_count_rests(const struct td_core *core);
+/* True if the drain goes by TiCDC's count, and that has not fallen for a minute. is_counted is
+ * false if the drain request, which returns that count, is withheld. */
+bool td_missing_metrics_count_rests(const struct td_core *core, bool is_counted);
 
 /* True if the metric of tables is missing, and TiCDC has given no count in its place. */
 bool td_core_lacks_table_count(const struct td_core *core);

@@ -155,7 +155,7 @@ void td_driver_on_load(const struct td_capture_load *load, const struct td_error
 static struct td_changefeed_states find_states(const struct td_changefeed *changefeeds,
 					       size_t count)
 {
-	struct td_changefeed_states states = {0};
+	struct td_changefeed_states states = {.has_any = count > 0};
 
 	for (size_t i = 0; i < count; i++) {
 		states.has_normal |= strcmp(changefeeds[i].state, "normal") == 0;

@@ -62,6 +62,8 @@ struct td_ticdc_metrics {
 	char error[160];
 	bool seen[TD_SERIES_COUNT];
 	int64_t sum[TD_SERIES_COUNT];
+	/* True if the names are those of a TiCDC that is older than its metric of DDLs. */
+	bool is_before_ddl_metric;
 	/* Two lists of changefeeds: those with a maintainer on this TiCDC process, and those with
 	 * tables on it. The entries are NUL-terminated "keyspace/name" strings. A name can occur
 	 * twice, because the redo log has a separate Prometheus series. */

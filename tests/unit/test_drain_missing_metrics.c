@@ -13,6 +13,7 @@ static void begin_without_tables(struct script *s, enum td_family family)
 	s->counts = (struct td_work_counts){0};
 	s->gaps.absent = TD_METRIC_TABLES;
 	s->health.is_classic = family == TD_FAMILY_CLASSIC;
+	s->states.has_any = true;
 	s->shares_data = false;
 }
 
@@ -151,6 +152,36 @@ static void a_zero_that_is_known_to_come_early_proves_nothing(void **state)
 	}
 }
 
+static void a_classic_zero_proves_nothing_without_a_list_of_changefeeds(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int list_fails = 0; list_fails <= 1; list_fails++) {
+		begin_without_tables(&s, TD_FAMILY_CLASSIC);
+		s.gaps.missing = TD_METRIC_TABLES;
+		s.states.has_any = list_fails;
+		s.fails[TD_REQUEST_CHECKPOINTS] = list_fails ? "500" : NULL;
+		s.left = 0;
+		script_delete(&s);
+		script_until(&s, TD_STATE_UNDRAINABLE, 75000);
+		assert_int_equal(s.core.proof.proven_ms, 0);
+	}
+}
+
+static void a_classic_pod_beside_a_mark_that_stays_waits_only_a_minute(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_without_tables(&s, TD_FAMILY_CLASSIC);
+	s.gaps.missing = TD_METRIC_TABLES;
+	s.others.has_marked = true;
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 80000), 60000, 65000);
+	expect_message(&s, "cannot count its work while another pod is drained");
+}
+
 static void a_pod_without_a_destination_is_not_proven_empty(void **state)
 {
 	struct script s;
@@ -245,6 +276,8 @@ int main(void)
 		cmocka_unit_test(a_queued_count_is_no_work),
 		cmocka_unit_test(a_queued_drain_beside_a_running_changefeed_keeps_waiting),
 		cmocka_unit_test(a_zero_that_is_known_to_come_early_proves_nothing),
+		cmocka_unit_test(a_classic_zero_proves_nothing_without_a_list_of_changefeeds),
+		cmocka_unit_test(a_classic_pod_beside_a_mark_that_stays_waits_only_a_minute),
 		cmocka_unit_test(a_pod_without_a_destination_is_not_proven_empty),
 		cmocka_unit_test(an_owner_that_does_not_resign_is_not_proven_empty),
 		cmocka_unit_test(a_maintainer_may_outlast_its_witness),

@@ -233,6 +233,9 @@ static void an_absent_metric_is_missing_only_beside_a_witness(void **state)
 		 TD_METRIC_MANAGERS, .managers = 1},
 		{"tables have a checkpoint and a sink", MARKERS(9) TABLES(2) TRIGGERS(0) MANAGER,
 		 TD_METRIC_CHECKPOINTS | TD_METRIC_DDLS, .managers = 1},
+		{"v8.5.5 has no metric of DDLs",
+		 MARKERS(9) SERIES("dispatchermanager_table_event_dispatcher_count", 2) TRIGGERS(0) OWN_CHECKPOINT MANAGER,
+		 .managers = 1},
 		{"a move has begun", MARKERS(9) SERIES("maintainer_total_operator_count", 3), .missing = TD_METRIC_MOVES},
 	};
 	struct peer *peer = *state;
