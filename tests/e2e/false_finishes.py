@@ -24,6 +24,7 @@ class Row:
     seconds: int = 9  # in which somebody who believed it would have let go
     sim: tuple = ()
     from_the_start: bool = True  # else the lie begins when work has begun to leave
+    sidecar: tuple = ()
 
 
 ROWS = {
@@ -51,7 +52,9 @@ ROWS = {
     "placed_nowhere": Row("listed under node ''", (("spans_nowhere", {"capture": "mine"}), ("freeze", {"work": "dispatchers"}))),
     "redo": Row("only mode 0 has left", (("freeze", {"work": "dispatchers", "mode": 1}),), sim=("--redo", "6")),
     "maintainers": Row("only tables have left", (("freeze", {"work": "maintainers"}),)),
-    "warning": Row("changefeeds that warn are not counted", (("backoff", {"changefeeds": 10, "ms": 20000}),), "C", TABLES, True),
+    # These changefeeds also stand still, and a classic pod only waits for them with Hold.
+    "warning": Row("changefeeds that warn are not counted", (("backoff", {"changefeeds": 10, "ms": 20000}),), "C", TABLES, True,
+                   sidecar=("--on-timeout", "Hold")),
     "old_replica": Row("tables that close are not counted, as by a new owner", (("replica_linger", {"capture": "mine", "ms": 20000}), ("early_zero", {})),
                        "C", TABLES, True, 7),
     "moves_of_others": Row("somebody else's moves never arrive", (("unrelated_moves", {"capture": "mine"}),)),
@@ -86,7 +89,7 @@ def set_faults(cluster, stop, faults):
 
 
 def play(row):
-    with cluster_of(row.family, grace=150, sim_args=row.sim or SLOW) as cluster:
+    with cluster_of(row.family, grace=150, sim_args=row.sim or SLOW, sidecar_args=row.sidecar) as cluster:
         stop = Stop(cluster)
         if row.from_the_start:
             set_faults(cluster, stop, row.faults)
