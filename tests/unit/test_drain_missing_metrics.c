@@ -50,6 +50,7 @@ static void a_drain_waits_while_the_count_falls(void **state)
 		}
 		script_leave_nothing(&s);
 		script_until(&s, TD_STATE_EMPTY, 4000);
+		expect_message(&s, "pod is empty: it holds no changefeeds or tables");
 		expect_message(&s, *family == TD_FAMILY_CLASSIC ? "(ticdc_processor_num_of_tables)"
 								: "(ticdc_dispatchermanager_table_dispatcher_count)");
 	}
