@@ -74,7 +74,7 @@ def scenario_stall_of_a_classic_owner_that_exits_late():
         stop = Stop(cluster, cluster.ticdc_owner_pod())
         cluster.fault("exits_late", capture=stop.id, ms=10000)
         hang_kafka(stop)
-        is_let_go(stop.delete(), f"may cure: default/{SICK}. ", 100)
+        is_let_go(stop.delete(), f"stood still or were not running: default/{SICK}. ", 100)
         assert stop.stop()["truth"]["dispatchers"] == stop.before["dispatchers"] // 2, stop.stop()
         assert not cluster.judge()["resigns"]
 
