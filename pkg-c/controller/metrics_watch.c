@@ -32,7 +32,8 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 {
 	struct td_metrics_watch *watch = userdata;
 	struct td_watched_metrics *entry = find(watch, watch->capture);
-	bool is_in_doubt = !load || load->gaps.missing || (load->gaps.absent & TD_METRIC_TABLES);
+	bool is_in_doubt =
+		err->code != TD_OK || load->gaps.missing || (load->gaps.absent & TD_METRIC_TABLES);
 	int64_t now_ms = td_loop_now_ms(watch->queue->context->loop);
 
 	watch->call = NULL;
