@@ -28,7 +28,8 @@ def test_a_healthy_run_through_make_passes_with_a_table_a_csv_line_and_a_picture
     assert run.rows > 120 and 0 < run.worst_delay_s < run.restart_s, run
     assert all(deletion < sigterm for deletion, sigterm in zip(run.deletions_s, run.sigterms_s, strict=True)), run
     assert re.search(r"(?m)^side +runs +worst delay.*\nticdc-drain +1 +[\d.]+ +0 +\d+ +0 +3 Drained$", command.said())
-    assert "with ticdc-drain" in ElementTree.parse(command.out / "restart.svg").getroot().itertext()
+    labels = ElementTree.parse(command.out / "restart.svg").getroot().itertext()
+    assert any(label.startswith("with ticdc-drain: at worst") for label in labels)
     expect("the databases of the check and the run", len(command.created_databases("UPSTREAM")), 2)
     expect_processes_were_seen(command, "mariadbd", "kube_sim", "fake_cdc.py", "ticdc-drain-sidecar")
 
