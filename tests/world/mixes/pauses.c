@@ -524,6 +524,7 @@ static void play(int value_s)
 				       .has_no_slow_joins = true,
 				       .slowest_move_ms = SECONDS(2),
 				       .latency_ms = 20,
+				       .has_steady_latency = scenario->is_healthy,
 				       .grace_s = 600};
 	world.traits.has_one_downstream = sim_chance(500);
 	world.traits.has_idle_controller = sim_chance(500) || (fault && fault->strike == kill_controller);
