@@ -57,6 +57,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "sink_is_unreachable": {"changefeeds"},
     "manager_stays": {"changefeeds", "closed"},
     "table_does_not_start": {"changefeeds"},
+    "checkpoint_jumps": {"changefeed", "ms"},  # see own_checkpoints.py
     "waits_at_barrier": {"changefeeds", "unix_ms"},  # see own_checkpoints.py
     "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py
     "long_ddl": {"changefeeds"},  # this and the next two: see closing.py

@@ -5,10 +5,11 @@ Each is named in faults.KNOBS. Those of at_once() act when they are set; the oth
 
 from functools import partial
 
-from . import stalls
+from . import own_checkpoints, stalls
 from .capture import new_id
 
-AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "deadlock", "balance_together", "version")
+AT_ONCE = ("coordinator_failover", "etcd_pause", "id_change", "fence", "rest", "lease_lost", "lose", "deadlock", "balance_together", "version",
+           "checkpoint_jumps")
 # vanish: its node is dead, and no packet gets a reply. freeze: the kernel still accepts connections, and SIGTERM does nothing.
 # refuse: its port is closed.
 LOSSES = ("vanish", "freeze", "refuse")
@@ -26,6 +27,9 @@ def at_once(cluster, fault):
         return
     if fault["name"] == "rest":
         cluster.pause(cluster.changefeeds[fault["changefeed"]], fault.get("state", "stopped"), fault.get("ms"))
+        return
+    if fault["name"] == "checkpoint_jumps":
+        own_checkpoints.jump(cluster.changefeeds[fault["changefeed"]], fault["ms"])
         return
     if fault["name"] == "balance_together":
         for changefeed in cluster.changefeeds.values():

@@ -6,6 +6,10 @@ process holds the changefeed's checkpoint back. A paused changefeed keeps it unt
 
 The fault waits_at_barrier puts a sync point, or a DDL over several tables, at `unix_ms`. No table passes it before all
 tables of its changefeed have reached it (shouldBlock in basic_dispatcher.go), so healthy processes stand still, too.
+
+The fault checkpoint_jumps moves a changefeed's checkpoint `ms` ahead, past its hung tables (connection_hangs in
+stalls.py). Only their process still shows how far they are, until they flush or restart. In TiCDC, a stale copy of a
+watermark does that (collectComponentStatusWhenChanged in dispatcher_manager.go).
 """
 
 from . import stalls
@@ -23,12 +27,19 @@ def of(cluster, capture):
     return found
 
 
+def jump(changefeed, span_ms):
+    changefeed.jumped_from_ms = changefeed.jumped_from_ms or changefeed.checkpoint_ms
+    changefeed.checkpoint_ms += span_ms
+
+
 def without_barriers(cluster, capture):
     """Returns the checkpoints that this process would have if its tables waited for no others."""
     names = {name for name, _, mode, _ in capture.dispatchers if not mode} | {name for name, _ in capture.triggers}
     hung = stalls.hung_in(cluster, capture)
-    found = {name: changefeed.checkpoint_ms if name in hung else stalls.local_checkpoint_ms(cluster, changefeed)
+    found = {name: stalls.local_checkpoint_ms(cluster, changefeed)
              for name, changefeed in cluster.changefeeds.items() if name in names}
+    for name in hung & found.keys():
+        found[name] = cluster.changefeeds[name].jumped_from_ms or cluster.changefeeds[name].checkpoint_ms
     for key, operator in cluster.span_operators.items():
         is_scanning_here = operator.destination == capture.id and key in capture.dispatchers
         if is_scanning_here and not operator.span.mode:
@@ -44,6 +55,8 @@ def step(cluster, waiting, advancing, upstream_ms):
     """
     sick = stalls.stalled(cluster)
     for name, changefeed in cluster.changefeeds.items():
+        if name not in sick:
+            changefeed.jumped_from_ms = 0
         is_current = upstream_ms - stalls.local_checkpoint_ms(cluster, changefeed) <= _CURRENT_MS
         runs_ahead = name in waiting and (is_current or name in sick)
         catches_up = name in advancing and changefeed.ahead_ms
