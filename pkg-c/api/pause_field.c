@@ -43,7 +43,8 @@ static bool read_entry(const json_t *entry, struct td_pause *ret)
 	*ret = (struct td_pause){.checkpoint_tso = (uint64_t)tso,
 				 .paused_wall_ms = read_time(entry, "pauseTime"),
 				 .attempts = read_count(entry, "attempts"),
-				 .attempt_wall_ms = read_time(entry, "attemptTime")};
+				 .attempt_wall_ms = read_time(entry, "attemptTime"),
+				 .is_repeated = json_is_true(json_object_get(entry, "repeated"))};
 	for (enum td_pause_state state = 0; state < TD_PAUSE_STATE_COUNT; state++)
 		if (td_json_string_equals(entry, "state", td_pause_state_name(state)))
 			ret->state = state;
@@ -138,6 +139,7 @@ static json_t *new_entry(const struct td_pause *pause)
 	set_if_present(entry, "message", new_text(pause->message));
 	set_if_present(entry, "attempts", pause->attempts ? json_integer(pause->attempts) : NULL);
 	set_if_present(entry, "attemptTime", new_time(pause->attempt_wall_ms));
+	set_if_present(entry, "repeated", pause->is_repeated ? json_true() : NULL);
 	return entry;
 }
 

@@ -1,5 +1,6 @@
-/* Reads from the metrics of all captures which changefeeds they still run. TiCDC shows the state
- * "stopped" when a pause begins, so only a census shows that it has finished. */
+/* Reads from the metrics of all captures which changefeeds they still run, and how far they are.
+ * TiCDC shows the state "stopped" when a pause begins, so only a census shows that it has finished.
+ * And only a census shows that a changefeed's checkpoint has jumped past a table. */
 #ifndef TD_AUTOPAUSE_CENSUS_H
 #define TD_AUTOPAUSE_CENSUS_H
 
@@ -8,15 +9,22 @@
 
 struct td_census_capture {
 	char id[TD_ID_MAX];
-	/* The capture's pod, or its address if no pod is known to have it. */
+	/* The capture's pod, or its address if no pod is known to have it. Until the census has
+	 * ended, the ID stands in. */
 	char pod[TD_ADDRESS_MAX];
 	/* The sorted names of the changefeeds with a maintainer, and with a dispatcher manager. In
 	 * the classic architecture, tables take the place of the manager, or the processor if the
 	 * metric of tables is missing. */
 	struct td_strv maintainers;
 	struct td_strv managers;
-	/* The wall time of the capture's own checkpoint, by the changefeed's name. */
+	/* The sorted names of the changefeeds that execute a DDL. */
+	struct td_strv ddls;
+	bool lacks_checkpoints;
+	/* The wall time of the capture's own checkpoint, by the name of each changefeed that has
+	 * tables here. So a dispatcher manager that has closed has no entry. */
 	json_t *checkpoints;
+	/* Likewise, by how much each checkpoint lagged when the capture last updated it, or 0. */
+	json_t *lags;
 };
 
 /* To initialize the struct, set the first three members, and zero the rest. */
@@ -26,13 +34,21 @@ struct td_census {
 	void (*done)(void *userdata);
 	void *userdata;
 	struct td_relay relay;
-	/* The census that is under way, or NULL. */
+	/* While a census is under way, either of its two reads is not NULL. */
+	struct td_ticdc_call *list_call;
 	struct td_captures_probe *probe;
 
-	/* When the last census ended. The members below are its result. */
+	/* When the last census began and ended. The members below are its result. */
+	int64_t began_wall_ms;
 	int64_t ended_ms;
 	/* The result of listing the captures. */
 	struct td_error err;
+	/* The wall time of each listed changefeed's checkpoint, by its name. The list precedes the
+	 * metrics, so only a jump can put a capture's own checkpoint below it. */
+	json_t *listed;
+	bool has_list;
+	/* True if the checkpoints of all captures that may run have been read. */
+	bool has_all_checkpoints;
 	/* The captures that have responded. */
 	struct td_census_capture *captures;
 	size_t count;
@@ -47,8 +63,18 @@ struct td_census {
 
 void td_census_start(struct td_census *census);
 
+bool td_census_is_under_way(const struct td_census *census);
+
+/* True if a pause may go by the last census: it has just ended, and has had both of its lists. */
+bool td_census_is_fresh(const struct td_census *census);
+
 /* Cancels the census, and frees its result. It can be started again. */
 void td_census_done(struct td_census *census);
+
+/* Returns the hazards of a changefeed's pause, from the captures that have responded so far. The
+ * string is borrowed. */
+struct td_pause_hazards td_census_find_hazards(const struct td_census *census,
+					       const char *changefeed);
 
 /* Adds what the last census says of a changefeed to the view. The strings are borrowed. */
 void td_census_describe(const struct td_census *census, const char *changefeed,

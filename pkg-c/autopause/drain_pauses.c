@@ -70,9 +70,6 @@ static void begin_batch(struct td_drain_pauses *pauses, const struct td_desired 
 
 	td_strv_add(&state->chosen, (const char *const *)changefeeds->at, changefeeds->count);
 	td_strv_sort(state->chosen.at, state->chosen.count);
-	if (!state->pauser)
-		state->pauser = td_pauser_new(pauses->context, pauses->core, pauses->changed,
-					      pauses->userdata);
 	state->wait_ms = now_ms(pauses);
 	td_pauser_begin(state->pauser, changefeeds,
 			wait_end_ms(desired, state->wait_ms, TD_PAUSE_WAIT_MS));
@@ -94,10 +91,14 @@ static void choose_changefeeds(struct td_drain_pauses *pauses, const struct td_d
 {
 	struct td_termination_pauses *state = &pauses->termination;
 	bool is_overdue = now_ms(pauses) - state->lags_due_ms >= TD_PAUSE_WAIT_MS;
+	bool is_first_list = !state->pauser;
 	struct td_strv changefeeds = {0};
 
 	if (!has_usable_list(pauses) || td_pauser_is_busy(state->pauser))
 		return;
+	if (is_first_list)
+		state->pauser = td_pauser_new(pauses->context, pauses->core, pauses->risks,
+					      pauses->changed, pauses->userdata);
 	/* A sidecar that has restarted must not pause for the lag of its own drain. */
 	if (is_overdue && td_core_is_marked(pauses->core))
 		state->has_judged_lags = true;
@@ -111,6 +112,8 @@ static void choose_changefeeds(struct td_drain_pauses *pauses, const struct td_d
 		state->has_judged_lags = true;
 	if (changefeeds.count)
 		begin_batch(pauses, desired, &changefeeds);
+	else if (is_first_list)
+		td_pauser_look_for_jumps(state->pauser);
 	td_strv_done(&changefeeds);
 }
 
@@ -168,7 +171,7 @@ static void poll_census(struct td_drain_pauses *pauses)
 	bool has_list = listed_ms(pauses) > state->pausing_ms;
 	bool is_due = now_ms(pauses) - state->census.ended_ms >= CENSUS_POLL_MS;
 
-	if (has_list && is_due && !state->census.probe && !state->finished_ms)
+	if (has_list && is_due && !td_census_is_under_way(&state->census) && !state->finished_ms)
 		td_census_start(&state->census);
 }
 

@@ -1,20 +1,23 @@
 /* Fits the automatic pause into one drain: it chooses the changefeeds to pause, and says what the
- * drain must hold back for them. It uses the drain's own lists of checkpoints, so a healthy drain
- * sends no further request. */
+ * drain must hold back for them. It uses the drain's own lists of checkpoints. A healthy drain
+ * only adds one census, which looks for jumps, and does not wait for it. */
 #ifndef TD_AUTOPAUSE_DRAIN_PAUSES_H
 #define TD_AUTOPAUSE_DRAIN_PAUSES_H
 
 #include "autopause/census.h"
 #include "coordinator/desired.h"
 #include "health/checkpoints.h"
+#include "messages/lagging.h"
 
 struct td_core;
 
-/* To initialize the struct, set the first five members, and zero the rest. */
+/* To initialize the struct, set the first six members, and zero the rest. */
 struct td_drain_pauses {
 	const struct td_context *context;
 	const struct td_core *core;
 	const struct td_checkpoints *listed;
+	/* See td_pauser_new(). */
+	struct td_lagging_list *risks;
 	/* Runs from the event loop when td_drain_pauses_update() is due again. */
 	void (*changed)(void *userdata);
 	void *userdata;
@@ -35,7 +38,7 @@ struct td_drain_pauses {
 		bool has_judged_lags;
 		/* The sorted names of the changefeeds that have had their batch. */
 		struct td_strv chosen;
-		/* NULL before the first batch. */
+		/* NULL before the first list. */
 		struct td_pauser *pauser;
 
 		/* The time of the cluster's newest pause, and when any was last about to be sent.

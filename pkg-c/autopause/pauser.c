@@ -1,9 +1,12 @@
 /* A batch consists of rounds, each of which takes one step of pause/steps.h for every unfinished
  * pause. Normally the first round identifies the changefeeds, and saves the record. The second
- * requests the pauses. Further rounds see them stopped, also if their responses take minutes. */
+ * requests the pauses. Further rounds see them stopped, also if their responses take minutes.
+ * A census for the pauses' hazards runs beside the first round. If it has failed, or is no longer
+ * fresh when a request is due, it is repeated. */
 #include "autopause/pauser.h"
 
 #include "api/drainrequest.h"
+#include "autopause/census.h"
 #include "autopause/overview.h"
 #include "autopause/relay.h"
 #include "autopause/store.h"
@@ -36,6 +39,7 @@ struct pause_call {
 	/* True if a read since the request has shown the state "stopped". */
 	bool is_stored;
 	bool has_succeeded;
+	bool interrupts_ddl;
 };
 
 struct pause_batch {
@@ -50,6 +54,8 @@ struct pause_batch {
 	/* True if the round has brought a pause into the state Pausing. */
 	bool must_save;
 	struct td_name_list paused;
+	/* Those of them whose pause has interrupted a DDL. */
+	struct td_name_list in_ddl;
 	/* The changefeeds that were not seen to stop in time, and the last error. */
 	struct td_name_list missed;
 	char error[TD_TEXT_MAX];
@@ -58,12 +64,14 @@ struct pause_batch {
 struct td_pauser {
 	const struct td_context *context;
 	const struct td_core *core;
+	struct td_lagging_list *risks;
 	void (*changed)(void *userdata);
 	void *userdata;
 	struct td_timer *timer;
 	struct td_pause_store store;
 	struct td_relay relay;
 	struct td_ticdc_call *read;
+	struct td_census census;
 	/* Both arrays are in the order of the record. */
 	struct pause_call calls[TD_PAUSES_MAX];
 	bool is_unfinished[TD_PAUSES_MAX];
@@ -123,20 +131,32 @@ static void on_result_saved(const struct td_error *err, void *userdata)
 	end_batch(pauser);
 }
 
+static void announce_pauses(const struct td_pauser *pauser)
+{
+	const struct pause_batch *batch = &pauser->batch;
+	char ddls[TD_MESSAGE_MAX] = "";
+	char message[TD_MESSAGE_MAX];
+
+	if (batch->in_ddl.count)
+		td_snprintf_utf8(ddls, sizeof(ddls),
+				 " That interrupts a DDL of %s, which will run again.",
+				 batch->in_ddl.text);
+	td_snprintf_utf8(
+		message, sizeof(message),
+		"ticdc-drain has paused %s, because a restart can lose rows of a lagging "
+		"changefeed.%s The resume follows after the restart. To see it: kubectl get "
+		"drain %s -o yaml",
+		batch->paused.text, ddls, pauser->store.report);
+	warn(pauser, "ChangefeedsPaused", message);
+}
+
 static void report_result(struct td_pauser *pauser)
 {
 	const struct pause_batch *batch = &pauser->batch;
 	struct td_pause_record *record = &pauser->store.record;
-	char message[TD_MESSAGE_MAX];
 
-	if (batch->paused.count) {
-		td_snprintf_utf8(message, sizeof(message),
-				 "ticdc-drain has paused %s, because a restart can lose rows of a "
-				 "lagging changefeed. The resume follows after the restart. To see "
-				 "it: kubectl get drain %s -o yaml",
-				 batch->paused.text, pauser->store.report);
-		warn(pauser, "ChangefeedsPaused", message);
-	}
+	if (batch->paused.count)
+		announce_pauses(pauser);
 	if (batch->missed.count) {
 		td_snprintf_utf8(record->message, sizeof(record->message),
 				 "the drain continued before TiCDC had shown %s as paused%s%s",
@@ -165,6 +185,15 @@ static bool has_time_for_request(const struct td_pauser *pauser)
 	int64_t span_ms = batch->until_ms - batch->began_ms;
 
 	return now_ms(pauser) < batch->until_ms - td_min_ms(MARGIN_MS, span_ms / 4);
+}
+
+/* A capture that does not respond must leave the pauses time to finish. */
+static bool awaits_census(const struct td_pauser *pauser)
+{
+	const struct pause_batch *batch = &pauser->batch;
+	int64_t limit_ms = td_min_ms(TD_PAUSE_HAZARDS_MS, (batch->until_ms - batch->began_ms) / 2);
+
+	return !td_census_is_fresh(&pauser->census) && now_ms(pauser) - batch->began_ms < limit_ms;
 }
 
 static bool may_request_now(const struct td_pauser *pauser)
@@ -211,36 +240,80 @@ static void send_pause(struct td_pauser *pauser, struct pause_call *request, con
 	pauser->has_requested = true;
 }
 
-/* Takes the step of the round's current pause. `info` is NULL if the changefeed was not read. */
-static void take_step(struct td_pauser *pauser, const struct td_changefeed_info *info)
+static void report_jump(struct td_pauser *pauser, const struct td_pause *pause)
 {
-	const struct td_context *context = pauser->context;
+	struct td_pause_record *record = &pauser->store.record;
+
+	td_snprintf_utf8(record->message, sizeof(record->message), "%s is not paused, because %s",
+			 pause->changefeed, pause->message);
+	warn(pauser, "PauseSkipped", record->message);
+}
+
+static void note_result(struct td_pauser *pauser, const struct td_pause *pause,
+			const struct td_pause_view *view)
+{
 	struct pause_batch *batch = &pauser->batch;
-	struct td_pause *pause = &pauser->store.record.at[batch->index];
-	struct pause_call *request = &pauser->calls[batch->index];
+	bool is_over = view->is_late || pause->state == TD_PAUSE_WITHDRAWN;
+
+	if (pause->risk_tso)
+		td_lagging_list_add_risk(pauser->risks, pause->changefeed, pause->risk_tso);
+	if (pause->state == TD_PAUSE_PAUSED) {
+		td_name_list_add(&batch->paused, pause->changefeed);
+		if (pauser->calls[batch->index].interrupts_ddl)
+			td_name_list_add(&batch->in_ddl, pause->changefeed);
+	} else if (is_over && pause->reason == TD_PAUSE_CHECKPOINT_JUMPED) {
+		report_jump(pauser, pause);
+	} else if (view->is_late) {
+		td_name_list_add(&batch->missed, pause->changefeed);
+	}
+}
+
+/* Returns the view for the round's current pause. If its request lacks only a fresh census, this
+ * starts that census. */
+static struct td_pause_view prepare_view(struct td_pauser *pauser, const char *changefeed,
+					 const struct td_changefeed_info *info)
+{
+	const struct pause_call *request = &pauser->calls[pauser->batch.index];
 	/* A request that is only delayed is not repeated, because a second pause would make TiCDC
 	 * lose track of a maintainer that closes slowly. */
 	bool may_yet_arrive = request->call && !request->is_stored;
-	bool needs_check = !request->has_succeeded && has_time_for_request(pauser);
-	const struct td_pause_view view = {.wall_ms = td_loop_wall_ms(context->loop),
-					   .changefeed = info,
-					   .error = info ? NULL : batch->error,
-					   .must_wait = may_yet_arrive || !may_request_now(pauser),
-					   .needs_check = needs_check,
-					   .is_late = is_late(pauser)};
+	bool is_due = !may_yet_arrive && may_request_now(pauser);
+	bool is_running = info && info->state == TD_CHANGEFEED_RUNNING;
+	bool needs_census = is_due && is_running && awaits_census(pauser);
+
+	if (needs_census && !td_census_is_under_way(&pauser->census))
+		td_census_start(&pauser->census);
+	return (struct td_pause_view){
+		.wall_ms = td_loop_wall_ms(pauser->context->loop),
+		.changefeed = info,
+		.error = info ? NULL : pauser->batch.error,
+		.hazards = td_census_find_hazards(&pauser->census, changefeed),
+		.must_wait = !is_due || needs_census,
+		.needs_check = !request->has_succeeded && has_time_for_request(pauser),
+		.is_late = is_late(pauser)};
+}
+
+/* Takes the step of the round's current pause. `info` is NULL if the changefeed was not read. */
+static void take_step(struct td_pauser *pauser, const struct td_changefeed_info *info)
+{
+	struct pause_batch *batch = &pauser->batch;
+	struct td_pause *pause = &pauser->store.record.at[batch->index];
+	struct pause_call *request = &pauser->calls[batch->index];
+	const struct td_pause_view view = prepare_view(pauser, pause->changefeed, info);
 	bool was_chosen = pause->state == TD_PAUSE_CHOSEN;
+	/* A resumer finds out whether a changefeed that TiCDC denies is gone. */
+	bool is_denied = !was_chosen && info && td_pause_is_denied(pause, info);
 	bool is_under_way;
 
 	request->is_stored |= info && info->state == TD_CHANGEFEED_STOPPED;
-	if (td_pause_step_to_pause(pause, &view) == TD_SEND_PAUSE)
+	if (td_pause_step_to_pause(pause, &view) == TD_SEND_PAUSE) {
 		send_pause(pauser, request, pause->changefeed);
+		request->interrupts_ddl = view.hazards.has_ddl;
+	}
 	is_under_way = pause->state == TD_PAUSE_CHOSEN || pause->state == TD_PAUSE_PAUSING;
-	pauser->is_unfinished[batch->index] = is_under_way && !view.is_late;
+	pauser->is_unfinished[batch->index] = is_under_way && !view.is_late && !is_denied;
 	batch->must_save |= was_chosen && pause->state == TD_PAUSE_PAUSING;
-	if (pause->state == TD_PAUSE_PAUSED)
-		td_name_list_add(&batch->paused, pause->changefeed);
-	else if (view.is_late)
-		td_name_list_add(&batch->missed, pause->changefeed);
+	note_result(pauser, pause, &view);
 }
 
 static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
@@ -424,11 +497,37 @@ void td_pauser_begin(struct td_pauser *pauser, const struct td_strv *changefeeds
 		cancel_requests(pauser);
 		pauser->is_loaded = false;
 	}
+	td_pauser_look_for_jumps(pauser);
 	pauser->is_busy = true;
 	pauser->batch = (struct pause_batch){.began_ms = now_ms(pauser), .until_ms = until_ms};
 	td_strv_add(&pauser->batch.waiting, (const char *const *)changefeeds->at,
 		    changefeeds->count);
 	td_timer_arm(pauser->timer, 0);
+}
+
+/* ---- jumps ---- */
+
+/* A changefeed need not lag just after its jump, so this covers more than the batch. */
+static void on_census(void *userdata)
+{
+	struct td_pauser *pauser = userdata;
+	const char *changefeed;
+	const json_t *listed;
+
+	json_object_foreach (pauser->census.listed, changefeed, listed) {
+		const struct td_pause_hazards hazards =
+			td_census_find_hazards(&pauser->census, changefeed);
+
+		if (hazards.jump_pod)
+			td_lagging_list_add_risk(pauser->risks, changefeed, hazards.true_tso);
+	}
+	if (pauser->risks->count)
+		pauser->changed(pauser->userdata);
+}
+
+void td_pauser_look_for_jumps(struct td_pauser *pauser)
+{
+	td_census_start(&pauser->census);
 }
 
 /* ---- lifecycle ---- */
@@ -444,16 +543,20 @@ bool td_pauser_has_requested(const struct td_pauser *pauser)
 }
 
 struct td_pauser *td_pauser_new(const struct td_context *context, const struct td_core *core,
-				void (*changed)(void *userdata), void *userdata)
+				struct td_lagging_list *risks, void (*changed)(void *userdata),
+				void *userdata)
 {
 	struct td_pauser *pauser = td_alloc(sizeof(*pauser));
 
 	pauser->context = context;
 	pauser->core = core;
+	pauser->risks = risks;
 	pauser->changed = changed;
 	pauser->userdata = userdata;
 	pauser->timer = td_timer_new(context->loop, begin_round, pauser);
 	pauser->store = (struct td_pause_store){.context = context, .userdata = pauser};
+	pauser->census =
+		(struct td_census){.context = context, .done = on_census, .userdata = pauser};
 	return pauser;
 }
 
@@ -463,6 +566,7 @@ struct td_pauser *td_pauser_free(struct td_pauser *pauser)
 		return NULL;
 	cancel_requests(pauser);
 	td_ticdc_cancel(pauser->read);
+	td_census_done(&pauser->census);
 	td_pause_store_done(&pauser->store);
 	td_strv_done(&pauser->batch.waiting);
 	td_timer_free(pauser->timer);

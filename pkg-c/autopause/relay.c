@@ -26,22 +26,28 @@ const struct td_ticdc_endpoint *td_relay_pick(struct td_relay *relay,
 {
 	bool has_own_ticdc = context->is_remote || !context->config->preflight;
 	const struct td_kube_object *pod =
-		relay->failures ? find_pod(context->pods, relay->failures - 1) : NULL;
+		relay->turns ? find_pod(context->pods, relay->turns - 1) : NULL;
 
 	if (!pod)
-		relay->failures = 0;
+		relay->turns = 0;
 	if (!pod && !has_own_ticdc) {
-		relay->failures = 1;
+		relay->turns = 1;
 		pod = find_pod(context->pods, 0);
 	}
+	(void)td_strlcpy_utf8(relay->pod, sizeof(relay->pod), pod ? pod->name : context->pod_name);
 	if (!pod)
 		return &context->process;
 	relay->endpoint = td_remote_endpoint(context->config, pod, &relay->storage);
 	return &relay->endpoint;
 }
 
+void td_relay_advance(struct td_relay *relay)
+{
+	relay->turns++;
+}
+
 void td_relay_observe(struct td_relay *relay, const struct td_error *err)
 {
 	if (err->code != TD_OK)
-		relay->failures++;
+		td_relay_advance(relay);
 }

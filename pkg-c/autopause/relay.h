@@ -8,7 +8,10 @@
 
 /* The struct starts zeroed. */
 struct td_relay {
-	unsigned failures;
+	/* The position of the next pick among the pods, from 1 on, or 0 for the own TiCDC. */
+	unsigned turns;
+	/* The pod of the last pick. */
+	char pod[TD_NAME_MAX];
 	struct td_ticdc_endpoint endpoint;
 	struct td_pod_endpoint storage;
 };
@@ -16,6 +19,9 @@ struct td_relay {
 /* The result is valid until the next call. */
 const struct td_ticdc_endpoint *td_relay_pick(struct td_relay *relay,
 					      const struct td_context *context);
+
+/* Makes the next pick take the next pod. */
+void td_relay_advance(struct td_relay *relay);
 
 /* Records the result of a read that went through the relay. */
 void td_relay_observe(struct td_relay *relay, const struct td_error *err);

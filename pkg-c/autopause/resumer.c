@@ -4,6 +4,7 @@
  *	read --> step -+--------------------------------------------+-> save --> next pause
  *	               +-> save the claim --> request --> read, step -+
  *
+ * If a read denies the changefeed, it is repeated in each other workload (removals.h).
  * A failed load or save ends the round, and so does a pod that terminates. The daemons elect no
  * leader. Their usual intervals differ, and a daemon that sees another's claim begins its interval
  * again. */
@@ -12,7 +13,9 @@
 #include "api/drainrequest.h"
 #include "autopause/census.h"
 #include "autopause/overview.h"
+#include "autopause/removals.h"
 #include "autopause/store.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
 
@@ -41,6 +44,9 @@ struct td_resumer {
 	struct td_timer *timer;
 	struct td_pause_store store;
 	struct td_census census;
+	/* The pod that the relay pointed to when the census ended. */
+	char census_pod[TD_NAME_MAX];
+	struct td_removals removals;
 
 	/* Whether a pod was terminating at the last look, and when that last held. */
 	bool has_terminating;
@@ -121,6 +127,7 @@ static void end_round(struct td_resumer *resumer)
 {
 	td_pause_store_done(&resumer->store);
 	td_census_done(&resumer->census);
+	td_removals_end_visit(&resumer->removals);
 	resumer->is_in_round = false;
 	resumer->idle = (struct td_streak){0};
 	td_timer_arm(resumer->timer, 0);
@@ -133,27 +140,44 @@ static void abandon_round(struct td_resumer *resumer, const struct td_error *err
 	end_round(resumer);
 }
 
-static void announce(const struct td_resumer *resumer, const struct td_pause *pause)
+static void record_event(const struct td_resumer *resumer, const char *type, const char *reason,
+			 const char *message)
 {
 	const struct td_kube_object *report =
 		td_informer_get(resumer->context->drains, resumer->store.report);
+
+	if (report)
+		td_event_record_for(resumer->context,
+				    &(struct td_object_reference){"drain.ticdc.dev/v1alpha1",
+								  "DrainRequest", report->name,
+								  report->uid},
+				    type, reason, message);
+}
+
+static void announce(const struct td_resumer *resumer, const struct td_pause *pause)
+{
+	bool has_ended_uncured =
+		pause->state == TD_PAUSE_ENDED && (pause->reason == TD_PAUSE_MANAGER_STAYS ||
+						   pause->reason == TD_PAUSE_CHECKPOINT_JUMPED);
 	char message[TD_MESSAGE_MAX];
 
 	td_log(TD_LOG_INFO, "pause", "changefeed", pause->changefeed, "state",
 	       td_pause_state_name(pause->state), "message", pause->message, NULL);
-	if (!report || pause->reason != TD_PAUSE_RUNNING || resumer->request != TD_SEND_RESUME)
-		return;
-	td_snprintf_utf8(message, sizeof(message), "ticdc-drain has resumed the changefeed %s",
-			 pause->changefeed);
-	td_event_record_for(resumer->context,
-			    &(struct td_object_reference){"drain.ticdc.dev/v1alpha1",
-							  "DrainRequest", report->name,
-							  report->uid},
-			    "Normal", "ChangefeedResumed", message);
+	if (has_ended_uncured) {
+		td_snprintf_utf8(message, sizeof(message),
+				 "ticdc-drain has resumed the changefeed %s, but %s",
+				 pause->changefeed, pause->message);
+		record_event(resumer, "Warning", "ChangefeedResumed", message);
+	} else if (pause->reason == TD_PAUSE_RUNNING && resumer->request == TD_SEND_RESUME) {
+		td_snprintf_utf8(message, sizeof(message),
+				 "ticdc-drain has resumed the changefeed %s", pause->changefeed);
+		record_event(resumer, "Normal", "ChangefeedResumed", message);
+	}
 }
 
 static void visit_next_pause(struct td_resumer *resumer)
 {
+	td_removals_end_visit(&resumer->removals);
 	resumer->index++;
 	visit_pause(resumer);
 }
@@ -251,24 +275,30 @@ static void on_claim_saved(const struct td_error *err, void *userdata)
 		await_claim_in_cache(userdata);
 }
 
-static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
-			  void *userdata)
+/* Either info or error is NULL. */
+static void take_step(struct td_resumer *resumer, const struct td_changefeed_info *info,
+		      const char *error)
 {
-	struct td_resumer *resumer = userdata;
 	struct td_pause *pause = current_pause(resumer);
+	const char *report = resumer->store.report;
 	struct td_pause_view view = {.wall_ms = td_loop_wall_ms(resumer->context->loop),
 				     .changefeed = info,
-				     .error = info ? NULL : err->text,
+				     .error = error,
 				     .must_wait = resumer->request != TD_SEND_NOTHING ||
 						  !is_round_due(resumer)};
 	enum td_pause_request request;
 
-	td_relay_observe(&resumer->census.relay, err);
+	td_removals_observe(&resumer->removals, report, pause->changefeed,
+			    info && td_pause_is_denied(pause, info));
+	view.is_removal_proven =
+		td_removals_is_proven(&resumer->removals, report, pause->changefeed);
 	td_census_describe(&resumer->census, pause->changefeed, &view);
 	if (!resumer->store.record.due_wall_ms)
 		resumer->store.record.due_wall_ms = view.wall_ms;
 	resumer->unclaimed = *pause;
 	request = td_pause_step_to_resume(pause, &view);
+	if (pause->risk_tso)
+		td_lagging_list_add_risk(&resumer->store.risks, pause->changefeed, pause->risk_tso);
 	if (request != TD_SEND_NOTHING) {
 		resumer->request = request;
 		td_pause_store_save(&resumer->store, on_claim_saved);
@@ -277,6 +307,43 @@ static void on_changefeed(const struct td_changefeed_info *info, const struct td
 	} else {
 		visit_next_pause(resumer);
 	}
+}
+
+static void handle_denial(struct td_resumer *resumer, const struct td_changefeed_info *info)
+{
+	const char *report_pod = td_json_get_string_or(resumer->store.object, "spec.podName", "");
+	const char *unheard_pod;
+	char error[TD_MESSAGE_MAX];
+
+	td_removals_add_denial(&resumer->removals, resumer->census.relay.pod);
+	unheard_pod = td_removals_find_unheard_pod(&resumer->removals, report_pod);
+	if (!unheard_pod) {
+		take_step(resumer, info, NULL);
+		return;
+	}
+	if (td_removals_turn_relay(&resumer->removals, &resumer->census.relay)) {
+		visit_pause(resumer);
+		return;
+	}
+	td_snprintf_utf8(
+		error, sizeof(error),
+		"the pods that respond do not know the changefeed, but %s may belong to "
+		"another TiCDC cluster. If all paused changefeeds of this report are gone or "
+		"run, delete the report",
+		unheard_pod);
+	take_step(resumer, NULL, error);
+}
+
+static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
+			  void *userdata)
+{
+	struct td_resumer *resumer = userdata;
+
+	td_relay_observe(&resumer->census.relay, err);
+	if (info && td_pause_is_denied(current_pause(resumer), info))
+		handle_denial(resumer, info);
+	else
+		take_step(resumer, info, info ? NULL : err->text);
 }
 
 static void read_changefeed(struct td_resumer *resumer)
@@ -288,18 +355,28 @@ static void read_changefeed(struct td_resumer *resumer)
 				      current_pause(resumer)->changefeed, on_changefeed, resumer);
 }
 
+/* True if the census is recent, and the next read goes to the same TiCDC cluster. */
+static bool is_census_valid(struct td_resumer *resumer)
+{
+	struct td_census *census = &resumer->census;
+	int64_t age_ms = td_loop_now_ms(resumer->context->loop) - census->ended_ms;
+
+	(void)td_relay_pick(&census->relay, resumer->context);
+	return age_ms < CENSUS_VALID_MS &&
+	       td_share_workload(census->relay.pod, resumer->census_pod);
+}
+
 /* Continues the round with the first open pause from its position on. */
 static void visit_pause(struct td_resumer *resumer)
 {
 	size_t count = resumer->store.record.count;
-	int64_t census_age_ms = td_loop_now_ms(resumer->context->loop) - resumer->census.ended_ms;
 
 	resumer->request = TD_SEND_NOTHING;
 	while (resumer->index < count && !td_pause_is_open(current_pause(resumer)))
 		resumer->index++;
 	if (resumer->index == count || !is_round_due(resumer))
 		end_round(resumer);
-	else if (census_age_ms >= CENSUS_VALID_MS)
+	else if (!is_census_valid(resumer))
 		td_census_start(&resumer->census);
 	else
 		read_changefeed(resumer);
@@ -307,7 +384,11 @@ static void visit_pause(struct td_resumer *resumer)
 
 static void on_census(void *userdata)
 {
-	visit_pause(userdata);
+	struct td_resumer *resumer = userdata;
+
+	(void)td_relay_pick(&resumer->census.relay, resumer->context);
+	memcpy(resumer->census_pod, resumer->census.relay.pod, sizeof(resumer->census_pod));
+	visit_pause(resumer);
 }
 
 /* True if the loaded record has a claim. The cache may not have shown it yet. */
@@ -377,6 +458,8 @@ static void reconcile(void *userdata)
 	if (resumer->claimed.is_running)
 		await_claim_in_cache(resumer);
 	td_streak_update(&resumer->idle, report && may_begin_round(resumer, report), clock.now_ms);
+	if (!report || resumer->has_terminating)
+		td_removals_forget(&resumer->removals);
 	if (!report)
 		return;
 	watch_terminations(resumer);
@@ -401,6 +484,7 @@ struct td_resumer *td_resumer_new(const struct td_context *context)
 	resumer->context = context;
 	resumer->timer = td_timer_new(context->loop, reconcile, resumer);
 	resumer->store = (struct td_pause_store){.context = context, .userdata = resumer};
+	resumer->removals = (struct td_removals){.context = context};
 	resumer->census =
 		(struct td_census){.context = context, .done = on_census, .userdata = resumer};
 	return resumer;

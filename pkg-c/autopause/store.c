@@ -4,6 +4,7 @@
 #include "autopause/store.h"
 
 #include "api/drainrequest.h"
+#include "api/lagging_field.h"
 #include "base/json.h"
 #include "kube/version.h"
 
@@ -23,6 +24,7 @@ void td_pause_store_done(struct td_pause_store *store)
 	replace(&store->object, NULL);
 	replace(&store->patch, NULL);
 	td_pause_record_done(&store->record);
+	td_lagging_list_done(&store->risks);
 }
 
 static void fail(struct td_pause_store *store, const char *text)
@@ -146,14 +148,29 @@ static void on_patched(json_t *object, const struct td_error *err, void *userdat
 	store->done(err, store->userdata);
 }
 
+/* A merge patch replaces the whole list, so the stored entries are sent again. */
+static void add_risks(const struct td_pause_store *store, json_t *patch)
+{
+	struct td_lagging_list stored = {0};
+	struct td_lagging_list merged = {0};
+
+	td_lagging_field_read(store->object, &stored);
+	td_lagging_list_merge(&stored, &store->risks, &merged);
+	td_lagging_field_write(json_object_get(patch, "status"), &merged);
+	td_lagging_list_done(&stored);
+	td_lagging_list_done(&merged);
+}
+
 static void send_patch(struct td_pause_store *store)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_MERGE_PATCH,
 						.resource = &td_drainrequests,
 						.name = store->report,
 						.subresource = "status",
-						.body = json_copy(store->patch)};
+						.body = json_deep_copy(store->patch)};
 
+	if (store->risks.count)
+		add_risks(store, request.body);
 	td_patch_require_version(request.body, version_of(store->object));
 	store->call = td_kube_start(store->context->kube, &request, on_patched, store);
 }

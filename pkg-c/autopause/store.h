@@ -4,6 +4,7 @@
 #define TD_AUTOPAUSE_STORE_H
 
 #include "api/context.h"
+#include "messages/lagging.h"
 #include "pause/record.h"
 
 typedef void (*td_pause_store_fn)(const struct td_error *err, void *userdata);
@@ -14,6 +15,8 @@ struct td_pause_store {
 	void *userdata;
 	/* The caller edits the record between a load and a save. */
 	struct td_pause_record record;
+	/* A save also marks these changefeeds in status.laggingChangefeeds. */
+	struct td_lagging_list risks;
 	char report[TD_NAME_MAX];
 
 	/* The report as it was last read, and the patch of the last load or save. */

@@ -23,6 +23,12 @@ static struct td_response response_of(enum td_request_kind kind, const struct td
 		.kind = kind, .error = err->code == TD_OK ? NULL : err->text, .cause = err->cause};
 }
 
+/* Only a pod's own sidecar pauses changefeeds. */
+static int64_t pause_limit_ms(const struct td_driver *driver)
+{
+	return driver->context->is_remote ? 0 : td_config_lag_limit_ms(driver->context->config);
+}
+
 void td_driver_deliver(struct td_driver *driver, const struct td_response *response)
 {
 	driver->calls[response->kind] = NULL;
@@ -31,7 +37,7 @@ void td_driver_deliver(struct td_driver *driver, const struct td_response *respo
 		td_connections_exhaust(&driver->connections, driver->created_ms);
 	td_core_handle_response(&driver->core, response, td_loop_now_ms(driver->context->loop));
 	if (td_core_has_begun_drain(&driver->core))
-		td_lag_record_begin_drain(&driver->lag_record);
+		td_lag_record_begin_drain(&driver->lag_record, pause_limit_ms(driver));
 	td_timer_arm(driver->timer, 0);
 }
 

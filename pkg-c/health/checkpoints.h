@@ -123,6 +123,13 @@ void td_checkpoints_find_worst_lag(const struct td_checkpoints *checkpoints,
  * only if the lists have shown it advance. */
 bool td_checkpoint_replicated_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);
 
+/* Returns the last TSO before a checkpoint from a capture's metrics. The metric is a floating-point
+ * number, which can round the last TSO of a millisecond up to the next. */
+static inline uint64_t td_tso_before(int64_t own_wall_ms)
+{
+	return ((uint64_t)own_wall_ms << TD_TSO_LOGICAL_BITS) - 1;
+}
+
 /* True if all of the capture's own tables lag by less than TD_REPLICATING_MS. */
 bool td_load_is_caught_up(const struct td_capture_load *load, int64_t wall_ms);
 

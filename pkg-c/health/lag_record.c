@@ -74,9 +74,10 @@ void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, int64_
 		record->since_wall_ms = since_wall_ms;
 }
 
-void td_lag_record_begin_drain(struct td_lag_record *record)
+void td_lag_record_begin_drain(struct td_lag_record *record, int64_t pause_limit_ms)
 {
 	record->has_begun = true;
+	record->pause_limit_ms = pause_limit_ms;
 }
 
 static int compare_with_name(const void *name, const void *changefeed)
@@ -212,6 +213,7 @@ void td_lag_record_add_list(struct td_lag_record *record, const struct td_change
 {
 	size_t sorted_count = record->count;
 
+	record->has_early_list |= !record->has_begun;
 	/* The list leaves out a changefeed that is paused. */
 	for (size_t i = 0; i < record->count && !record->has_begun; i++)
 		record->at[i].was_paused_first = record->at[i].last_wall_ms != 0;
@@ -273,15 +275,26 @@ static bool has_unfinished_moves(const struct td_recorded_changefeed *changefeed
 	       td_strv_contains(moving, watch->moving.count, changefeed->name);
 }
 
-/* The metric is a floating-point number, which can round the last TSO of a millisecond up to the
- * next. So the TSO before the metric's millisecond stands in for it. */
 static uint64_t oldest_tso(const struct td_recorded_changefeed *changefeed)
 {
-	uint64_t own_tso = (uint64_t)changefeed->own_wall_ms << TD_TSO_LOGICAL_BITS;
+	uint64_t own_wall_ms = (uint64_t)changefeed->own_wall_ms;
 	uint64_t listed_wall_ms = changefeed->listed_tso >> TD_TSO_LOGICAL_BITS;
-	bool is_own_older = own_tso && (uint64_t)changefeed->own_wall_ms < listed_wall_ms;
+	bool is_own_older = own_wall_ms && own_wall_ms < listed_wall_ms;
 
-	return !changefeed->listed_tso || is_own_older ? own_tso - 1 : changefeed->listed_tso;
+	if (!changefeed->listed_tso || is_own_older)
+		return td_tso_before(changefeed->own_wall_ms);
+	return changefeed->listed_tso;
+}
+
+/* True if the changefeed was due for the automatic pause, but the drain began before any list. */
+static bool has_missed_pause(const struct td_lag_record *record,
+			     const struct td_recorded_changefeed *changefeed)
+{
+	int64_t checkpoint_wall_ms = (int64_t)(oldest_tso(changefeed) >> TD_TSO_LOGICAL_BITS);
+
+	if (!record->pause_limit_ms || record->has_early_list)
+		return false;
+	return record->since_wall_ms - checkpoint_wall_ms > record->pause_limit_ms;
 }
 
 /* True if the changefeed lagged before the drain began, and seems to hang. A pause during the drain
@@ -325,7 +338,7 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 	if (changefeed->was_paused_first)
 		return;
 	stops_amid_work = (may_be_aboard && is_still) || has_unfinished_moves(changefeed, watch);
-	if (hangs_since_before_drain(changefeed, watch)) {
+	if (hangs_since_before_drain(changefeed, watch) || has_missed_pause(record, changefeed)) {
 		entry->is_at_risk = true;
 		/* An entry that can leave this list could not take its verdict back. */
 		entry->is_undecided = !changefeed->has_lagged && !changefeed->has_stalled;

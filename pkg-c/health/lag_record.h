@@ -5,7 +5,8 @@
  *
  * A drain's own moves hold checkpoints back, so a lag alone is no risk. A changefeed is at risk if
  * it has stood still since before the drain began, or if it lags and the pod stops amid its work.
- * If a missing metric could hide either, every changefeed aboard that has lagged is at risk.
+ * If a missing metric could hide either, every changefeed aboard that has lagged is at risk. So is
+ * a changefeed that the sidecar would have paused, if its list had not come too late.
  */
 #ifndef TD_HEALTH_LAG_RECORD_H
 #define TD_HEALTH_LAG_RECORD_H
@@ -21,6 +22,10 @@ struct td_lag_record {
 	int64_t since_wall_ms;
 	/* True once the drain may have moved work. */
 	bool has_begun;
+	/* True if a list has arrived before that. */
+	bool has_early_list;
+	/* The lag above which a changefeed should have been paused by then, or 0. */
+	int64_t pause_limit_ms;
 	/* True if the metrics have shown which changefeeds are aboard. */
 	bool has_load;
 	/* The set of enum td_metric that the last read was missing. */
@@ -39,7 +44,7 @@ void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, int64_
 			  bool is_draining);
 
 /* Records that the drain may have caused any lag that begins from now on. */
-void td_lag_record_begin_drain(struct td_lag_record *record);
+void td_lag_record_begin_drain(struct td_lag_record *record, int64_t pause_limit_ms);
 
 void td_lag_record_add_load(struct td_lag_record *record, const struct td_capture_load *load,
 			    int64_t wall_ms);

@@ -127,6 +127,26 @@ static void print_row(const struct changefeed_table *table, const struct td_chan
 	td_buf_done(&pods);
 }
 
+static void print_jumps(const struct changefeed_table *table)
+{
+	bool may_hide_jump = false;
+
+	for (size_t i = 0; i < table->list.count; i++) {
+		const struct td_changefeed *changefeed = &table->list.at[i];
+		const struct td_pause_hazards hazards =
+			td_census_find_hazards(&table->run->census, changefeed->name);
+
+		may_hide_jump |= hazards.may_hide_jump && !changefeed->lacks_sink;
+		if (hazards.jump_pod)
+			td_say("%s: its checkpoint has jumped past a table in %s, so do not pause "
+			       "it. The "
+			       "true checkpoint is %" PRIu64 ". See " TD_JUMP_CURES,
+			       changefeed->name, hazards.jump_pod, hazards.true_tso);
+	}
+	if (may_hide_jump)
+		td_say("Not all pods' checkpoints could be compared, so a jump may be hidden.");
+}
+
 static void print_table(struct changefeed_table *table)
 {
 	const struct td_census *census = &table->run->census;
@@ -140,12 +160,18 @@ static void print_table(struct changefeed_table *table)
 			table->name_width = width;
 		is_any_lagging |= td_changefeed_lags(&table->list.at[i], table->listed_wall_ms);
 	}
+	/* A changefeed need not lag just after its jump. */
 	if (is_any_lagging)
 		td_invocation_take_census(table->run);
+	else
+		td_invocation_look_for_hazards(table->run);
 	td_say(ROW_FORMAT, table->name_width, "CHANGEFEED", "STATE", "LAG", "CHECKPOINT",
 	       "PAUSED-BY", "HELD-BACK-BY");
 	for (size_t i = 0; i < table->list.count; i++)
 		print_row(table, &table->list.at[i]);
+	print_jumps(table);
+	if (!is_any_lagging)
+		return;
 	if (census->err.code != TD_OK)
 		td_complain("TiCDC's pods could not be checked: %s", census->err.text);
 	if (census->silent_pod[0])

@@ -203,11 +203,32 @@ static void on_census(void *userdata)
 	wake(run);
 }
 
-void td_invocation_take_census(struct td_invocation *run)
+static void start_and_await_census(struct td_invocation *run, int64_t span_ms)
 {
 	run->has_census = false;
 	td_census_start(&run->census);
-	td_invocation_wait(run, &run->has_census, LIMIT_MS);
+	td_invocation_wait(run, &run->has_census, span_ms);
+}
+
+void td_invocation_look_for_hazards(struct td_invocation *run)
+{
+	int64_t until_ms = td_invocation_now_ms(run) + TD_PAUSE_HAZARDS_MS;
+
+	/* A census that is under way here has outlasted an earlier look. */
+	while (!td_census_is_fresh(&run->census) && !td_census_is_under_way(&run->census)) {
+		int64_t left_ms = until_ms - td_invocation_now_ms(run);
+
+		if (left_ms <= 0 || td_invocation_is_late(run))
+			return;
+		start_and_await_census(run, left_ms);
+		if (run->has_census && !td_census_is_fresh(&run->census))
+			td_invocation_wait(run, NULL, TD_ROUND_MS);
+	}
+}
+
+void td_invocation_take_census(struct td_invocation *run)
+{
+	start_and_await_census(run, LIMIT_MS);
 	if (run->has_census)
 		return;
 	td_census_done(&run->census);

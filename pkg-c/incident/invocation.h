@@ -82,6 +82,9 @@ bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms)
 /* Reads the metrics of all captures. The census holds any error. */
 void td_invocation_take_census(struct td_invocation *run);
 
+/* Tries for at most TD_PAUSE_HAZARDS_MS to have a fresh census for td_census_find_hazards(). */
+void td_invocation_look_for_hazards(struct td_invocation *run);
+
 /* Sends a request to the API server. Returns a new reference, or NULL with *err set. */
 json_t *td_invocation_call_kube(struct td_invocation *run, const struct td_kube_request *request,
 				struct td_error *err);

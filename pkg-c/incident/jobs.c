@@ -149,12 +149,15 @@ void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
 
 	if (latest_ms)
 		job->pause.paused_wall_ms = latest_ms;
+	job->pause.is_repeated =
+		(is_same_pause && note.is_repeated) || (recorded && recorded->is_repeated);
 }
 
 void td_job_note_pause(const struct td_job *job, struct td_notes *notes)
 {
 	const struct td_note note = {.wall_ms = job->pause.paused_wall_ms,
 				     .command_wall_ms = job->pause_command_wall_ms,
+				     .is_repeated = job->pause.is_repeated,
 				     .checkpoint_tso = job->info.checkpoint_tso};
 
 	td_notes_set(notes, TD_NOTE_PAUSE, &job->pause, &note);

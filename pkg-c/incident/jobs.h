@@ -30,6 +30,11 @@ struct td_jobs {
 	size_t count;
 	/* The names of the jobs' changefeeds, which are borrowed. */
 	const struct td_strv *names;
+	/* True if a user has named the changefeeds, so that a jump does not keep them from a pause.
+	 */
+	bool are_named;
+	/* When the first look for the hazards of a pause ended, or 0. */
+	int64_t looked_ms;
 	/* True if any job has sent a request. */
 	bool has_sent;
 	/* A pause that these notes lack is newer than the command, and overrules its resume. */

@@ -43,6 +43,8 @@ static struct td_note decode(const json_t *annotation, int64_t wall_ms)
 				     .checkpoint_tso = read_number(object, "checkpoint"),
 				     .from_tso = read_number(object, "from"),
 				     .reached_tso = read_number(object, "reached"),
+				     .is_repeated =
+					     json_is_true(json_object_get(object, "repeated")),
 				     .has_begun = json_is_true(json_object_get(object, "begun"))};
 
 	json_decref(object);
@@ -66,6 +68,8 @@ static json_t *encode(const char *changefeed, const struct td_note *note)
 	set_number(object, "checkpoint", note->checkpoint_tso);
 	set_number(object, "from", note->from_tso);
 	set_number(object, "reached", note->reached_tso);
+	if (note->is_repeated)
+		(void)json_object_set_new(object, "repeated", json_true());
 	if (note->has_begun)
 		(void)json_object_set_new(object, "begun", json_true());
 	text = json_dumps(object, JSON_COMPACT);

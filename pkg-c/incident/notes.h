@@ -17,6 +17,8 @@ struct td_note {
 	uint64_t checkpoint_tso;
 	/* For a pause: when a user last ran the command "pause", or 0. */
 	int64_t command_wall_ms;
+	/* For a pause: see struct td_pause. */
+	bool is_repeated;
 	/* For a replay: its start, and the highest checkpoint before this or any earlier replay. */
 	uint64_t from_tso;
 	uint64_t reached_tso;

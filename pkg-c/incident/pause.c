@@ -1,11 +1,14 @@
-/* The pause protects rows, so it is requested before any write to the API server, and waits
- * for no other command. Then the daemons and the earlier commands are kept from resuming. They may
- * just have done so, which is why all changefeeds are read and stopped a second time. */
+/* The pause protects rows, so it follows the look for jumps at once: it is requested before any
+ * write to the API server, and waits for no other command. Then the daemons and the earlier
+ * commands are kept from resuming. They may just have done so, which is why all changefeeds are
+ * read and stopped a second time. */
 #include "incident/pause.h"
 
 #include "incident/console.h"
 #include "incident/jobs.h"
 #include "incident/reports.h"
+
+#include <inttypes.h>
 
 /* A pause during a resignation can stop nothing. The wait is short, because the report of the
  * resignation may be outdated. */
@@ -22,22 +25,62 @@ static bool is_running(const struct td_job *job)
 	return !job->is_finished && job->info.state == TD_CHANGEFEED_RUNNING;
 }
 
-static bool must_await_election(const struct td_invocation *run)
+static bool must_await_election(const struct td_jobs *jobs)
 {
-	return td_invocation_now_ms(run) - run->began_ms < RESIGNATION_MS &&
-	       td_reports_show_resignation(run);
+	return td_invocation_now_ms(jobs->run) - jobs->looked_ms < RESIGNATION_MS &&
+	       td_reports_show_resignation(jobs->run);
+}
+
+/* Looks for the hazards of the pauses, unless no request is due. */
+static void look_before_requests(struct td_jobs *jobs)
+{
+	bool is_any_due = false;
+
+	td_jobs_foreach (jobs, job)
+		is_any_due |= is_running(job) && !job->call;
+	if (!is_any_due)
+		return;
+	td_invocation_look_for_hazards(jobs->run);
+	if (!jobs->looked_ms)
+		jobs->looked_ms = td_invocation_now_ms(jobs->run);
+}
+
+static void warn_of_hazards(const char *name, const struct td_pause_hazards *hazards)
+{
+	if (hazards->jump_pod)
+		td_say("%s: its checkpoint has jumped past a table in %s, whose rows this pause "
+		       "discards. The true checkpoint is %" PRIu64 ". See " TD_JUMP_CURES,
+		       name, hazards->jump_pod, hazards->true_tso);
+	else if (hazards->may_hide_jump)
+		td_say("%s: not all pods' checkpoints could be compared, so this pause may discard "
+		       "rows. See " TD_JUMP_CURES,
+		       name);
+	if (hazards->has_ddl)
+		td_say("%s: the pause interrupts a DDL, which will run again after the resume",
+		       name);
 }
 
 static void request_pause(struct td_jobs *jobs, struct td_job *job)
 {
-	const struct td_pause_view view = {.wall_ms = td_invocation_wall_ms(jobs->run),
-					   .changefeed = &job->info,
-					   .must_wait =
-						   job->call || must_await_election(jobs->run)};
+	const char *name = job->pause.changefeed;
+	const struct td_pause_hazards hazards = td_census_find_hazards(&jobs->run->census, name);
+	struct td_pause_view view = {.wall_ms = td_invocation_wall_ms(jobs->run),
+				     .changefeed = &job->info,
+				     .must_wait = job->call || must_await_election(jobs)};
+	enum td_pause_request request;
 
+	if (!jobs->are_named)
+		view.hazards = hazards;
 	job->pause.state = TD_PAUSE_PAUSING;
 	job->pause.paused_wall_ms = view.wall_ms;
-	td_job_send(jobs, job, td_pause_step_to_pause(&job->pause, &view));
+	request = td_pause_step_to_pause(&job->pause, &view);
+	if (job->pause.reason == TD_PAUSE_CHECKPOINT_JUMPED) {
+		td_complain("%s: NOT paused, because %s", name, job->pause.message);
+		job->is_finished = true;
+	} else if (request == TD_SEND_PAUSE && job->request == TD_SEND_NOTHING) {
+		warn_of_hazards(name, &hazards);
+	}
+	td_job_send(jobs, job, request);
 }
 
 static void give_up(struct td_job *job)
@@ -59,6 +102,7 @@ static void stop_batch(struct td_jobs *jobs)
 	for (;;) {
 		bool is_any_running = false;
 
+		look_before_requests(jobs);
 		td_jobs_foreach (jobs, job) {
 			if (!is_running(job))
 				continue;
@@ -79,7 +123,7 @@ static void stop_batch(struct td_jobs *jobs)
 
 static void stop_all(struct td_jobs *jobs)
 {
-	struct td_jobs batch = {.run = jobs->run};
+	struct td_jobs batch = {.run = jobs->run, .are_named = jobs->are_named};
 
 	for (size_t first = 0; first < jobs->count; first += TD_JOBS_MAX) {
 		size_t left = jobs->count - first;
@@ -231,7 +275,7 @@ static void pause_all(struct td_jobs *jobs)
 	}
 }
 
-static void pause_named(struct td_invocation *run, struct td_strv names)
+static void pause_changefeeds(struct td_invocation *run, struct td_strv names, bool are_named)
 {
 	struct td_jobs jobs;
 
@@ -242,6 +286,7 @@ static void pause_named(struct td_invocation *run, struct td_strv names)
 		names.count = PAUSES_MAX;
 	}
 	td_jobs_init(&jobs, run, &names);
+	jobs.are_named = are_named;
 	pause_all(&jobs);
 	td_jobs_done(&jobs);
 }
@@ -273,14 +318,14 @@ void td_command_pause(struct td_invocation *run, const struct td_arguments *argu
 	struct td_strv lagging;
 
 	if (!arguments->selects_lagging) {
-		pause_named(run, arguments->names);
+		pause_changefeeds(run, arguments->names, true);
 		return;
 	}
 	lagging = select_lagging(run);
 	if (!lagging.count)
 		td_say("No running changefeed lags by more than 10 s. To check an earlier pause, "
 		       "give its name.");
-	pause_named(run, lagging);
+	pause_changefeeds(run, lagging, false);
 	td_strv_done(&lagging);
 	td_reports_require(run);
 }

@@ -39,6 +39,11 @@ static bool is_refused(const struct td_job *job)
 	return err->cause == TD_ERROR_CAUSE_GARBAGE_COLLECTED;
 }
 
+static bool is_resumed(const struct td_job *job)
+{
+	return job->pause.state == TD_PAUSE_ENDED && job->info.state == TD_CHANGEFEED_RUNNING;
+}
+
 static bool is_hopeless(const struct td_job *job)
 {
 	enum td_pause_reason reason = job->pause.reason;
@@ -100,7 +105,9 @@ static void take_step(struct td_jobs *jobs, struct td_job *job, struct td_notes 
 	view.must_wait = must_await_restart(jobs->run) || is_refused(job);
 	view.is_late = td_invocation_is_late(jobs->run);
 	td_job_send(jobs, job, td_pause_step_to_resume(&job->pause, &view));
-	if (job->pause.reason != old_reason && is_worth_telling(job->pause.reason))
+	if (job->pause.reason == TD_PAUSE_CHECKPOINT_JUMPED)
+		td_complain("%s: resumed, but %s", job->pause.changefeed, job->pause.message);
+	else if (job->pause.reason != old_reason && is_worth_telling(job->pause.reason))
 		td_say("%s: %s", job->pause.changefeed, job->pause.message);
 	if (job->info.state == TD_CHANGEFEED_RUNNING)
 		td_notes_set(notes, TD_NOTE_PAUSE, &job->pause, NULL);
@@ -154,7 +161,7 @@ static bool play_round(struct td_jobs *jobs, struct td_notes *notes)
 
 		if (can_step && td_job_read(jobs, job))
 			take_step(jobs, job, notes);
-		if (job->is_finished || job->pause.reason == TD_PAUSE_RUNNING)
+		if (job->is_finished || is_resumed(job))
 			continue;
 		if (is_late || is_hopeless(job))
 			give_up(jobs, job);

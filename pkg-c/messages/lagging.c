@@ -98,6 +98,16 @@ static void sort_and_cut(struct td_lagging_list *list)
 	list->omitted = larger(list->omitted, count - list->count);
 }
 
+void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
+			      uint64_t checkpoint_tso)
+{
+	struct td_lagging_list risk = {0};
+
+	put(list, list->count, td_lagging_list_add(&risk, name, checkpoint_tso, true));
+	sort_and_cut(list);
+	td_lagging_list_done(&risk);
+}
+
 void td_lagging_list_merge(const struct td_lagging_list *a, const struct td_lagging_list *b,
 			   struct td_lagging_list *ret)
 {
@@ -168,8 +178,8 @@ void td_lagging_list_describe_risks(const struct td_lagging_list *risks, const c
 
 	td_buf_init(&text, TD_MESSAGE_MAX - ADVICE_MAX);
 	(void)td_buf_append_format(&text,
-				   "TiCDC may lose rows, because %s stops while a changefeed lags, "
-				   "and stands still or has unfinished moves. Checkpoints:",
+				   "TiCDC may lose rows, because %s stops while a changefeed lags. "
+				   "Checkpoints:",
 				   pod);
 	while (named < risks->count &&
 	       append_checkpoint(&text, named ? ", " : " ", &risks->at[named]))
@@ -177,10 +187,11 @@ void td_lagging_list_describe_risks(const struct td_lagging_list *risks, const c
 	if (named < risks->count + risks->omitted)
 		td_snprintf_utf8(more, sizeof(more), ", and %zu more that are no older",
 				 risks->count + risks->omitted - named);
-	td_snprintf_utf8(into, TD_MESSAGE_MAX,
-			 "%s%s. Pause a changefeed that keeps lagging, before another pod stops. "
-			 "Before TiDB's garbage collection passes a checkpoint, see "
-			 "docs/operations.md#find-and-repair-lost-rows",
-			 td_buf_str(&text), more);
+	td_snprintf_utf8(
+		into, TD_MESSAGE_MAX,
+		"%s%s. Before another pod stops, pause a changefeed that keeps lagging, "
+		"unless its checkpoint has jumped. Before TiDB's garbage collection passes "
+		"a checkpoint, see docs/operations.md#find-and-repair-lost-rows",
+		td_buf_str(&text), more);
 	td_buf_done(&text);
 }

@@ -19,7 +19,8 @@ struct td_lagging_changefeed {
 	/* The changefeed, as "keyspace/name". */
 	char *name;
 	uint64_t checkpoint_tso;
-	/* True if TiCDC may lose rows of the changefeed, by the rule of health/lag_record.h. */
+	/* True if TiCDC may lose rows of the changefeed, by the rule of health/lag_record.h, or
+	 * because its checkpoint has jumped (pause/steps.h). */
 	bool is_at_risk;
 	/* True if the report has no verdict. A drain's own list sets it for a risk that counts only
 	 * if it lasts until the pod stops. */
@@ -39,6 +40,11 @@ void td_lagging_list_done(struct td_lagging_list *list);
 /* Appends a changefeed, and copies its name. Returns the new entry. */
 struct td_lagging_changefeed *td_lagging_list_add(struct td_lagging_list *list, const char *name,
 						  uint64_t checkpoint_tso, bool is_at_risk);
+
+/* Marks a changefeed as at risk, and keeps the list sorted and cut. An entry that exists keeps the
+ * older checkpoint. */
+void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
+			      uint64_t checkpoint_tso);
 
 /* Puts the changefeeds at risk first, and then the undecided. Each group begins with its oldest
  * checkpoint. */

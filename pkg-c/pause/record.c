@@ -76,6 +76,7 @@ const char *td_pause_reason_name(enum td_pause_reason reason)
 		[TD_PAUSE_RESUME_CUT_OFF] = "ResumeCutOff",
 		[TD_PAUSE_PAUSED_AGAIN] = "PausedAgain",
 		[TD_PAUSE_RESUME_FAILED] = "ResumeFailed",
+		[TD_PAUSE_CHECKPOINT_JUMPED] = "CheckpointJumped",
 	};
 
 	return names[reason];

@@ -41,6 +41,7 @@ enum td_pause_reason {
 	TD_PAUSE_RESUME_CUT_OFF,
 	TD_PAUSE_PAUSED_AGAIN,
 	TD_PAUSE_RESUME_FAILED,
+	TD_PAUSE_CHECKPOINT_JUMPED,
 	TD_PAUSE_REASON_COUNT
 };
 
@@ -62,6 +63,12 @@ struct td_pause {
 	 */
 	unsigned attempts;
 	int64_t attempt_wall_ms;
+	/* True if the changefeed was paused a second time, to remove a dispatcher manager. */
+	bool is_repeated;
+
+	/* If not 0, a step has found that the rows after this checkpoint may get lost. The record
+	 * does not store that, so the step's caller must report it. */
+	uint64_t risk_tso;
 };
 
 /* The struct starts zeroed. */

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,14 +57,20 @@ static bool has_error(struct step_facts facts)
 	return facts.view->error;
 }
 
-/* True if the changefeed is gone, or if another changefeed has taken its name. */
-static bool is_removed(struct step_facts facts)
+bool td_pause_is_denied(const struct td_pause *pause, const struct td_changefeed_info *changefeed)
 {
-	const struct td_changefeed_info *changefeed = facts.view->changefeed;
+	return changefeed->state == TD_CHANGEFEED_GONE ||
+	       strcmp(changefeed->create_time, pause->create_time) != 0;
+}
 
-	if (has_state(facts, TD_CHANGEFEED_GONE))
-		return true;
-	return changefeed && strcmp(changefeed->create_time, facts.pause->create_time) != 0;
+static bool is_denied(struct step_facts facts)
+{
+	return facts.view->changefeed && td_pause_is_denied(facts.pause, facts.view->changefeed);
+}
+
+static bool has_jumped(struct step_facts facts)
+{
+	return is_running(facts) && facts.view->hazards.jump_pod;
 }
 
 static bool must_wait(struct step_facts facts)
@@ -98,6 +105,11 @@ static bool is_stopped_by_others(struct step_facts facts)
 	return !facts.pause->attempts && !is_running(facts);
 }
 
+static bool is_jumped_and_unsent(struct step_facts facts)
+{
+	return has_jumped(facts) && !facts.pause->attempts;
+}
+
 /* True if the read may come from a resigning coordinator, which shows the changefeed as stopped,
  * but never stops it. */
 static bool is_too_early(struct step_facts facts)
@@ -113,6 +125,11 @@ static bool is_stopped(struct step_facts facts)
 }
 
 /* ---- tests for a resume ---- */
+
+static bool is_removed(struct step_facts facts)
+{
+	return is_denied(facts) && facts.view->is_removal_proven;
+}
 
 /* True if the changefeed runs, but a request whose result is not known may yet stop it. */
 static bool may_yet_stop(struct step_facts facts)
@@ -130,6 +147,18 @@ static bool may_yet_stop(struct step_facts facts)
 static bool has_old_manager(struct step_facts facts)
 {
 	return is_running(facts) && facts.pause->reason == TD_PAUSE_MANAGER_STAYS;
+}
+
+/* True if the manager has outlasted that further pause, too. It then belongs to a removed
+ * changefeed of the same name, or needs a restart of its pod. */
+static bool has_lasting_manager(struct step_facts facts)
+{
+	return has_old_manager(facts) && facts.pause->is_repeated;
+}
+
+static bool has_manager_and_jump(struct step_facts facts)
+{
+	return has_old_manager(facts) && has_jumped(facts);
 }
 
 static bool is_taking_over(struct step_facts facts)
@@ -199,35 +228,40 @@ struct pause_step {
 
 /* clang-format off */
 static const struct pause_step steps_to_pause[] = {
-	{is_late_and_unsent,   TD_PAUSE_WITHDRAWN, SAME_REASON,               TD_SEND_NOTHING},
-	{has_error,            SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
-	{is_stopped_by_others, TD_PAUSE_WITHDRAWN, SAME_REASON,               TD_SEND_NOTHING},
-	{is_chosen,            TD_PAUSE_PAUSING,   SAME_REASON,               TD_SEND_NOTHING},
-	{is_removed,           TD_PAUSE_ENDED,     TD_PAUSE_REMOVED,          TD_SEND_NOTHING},
-	{is_too_early,         SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
-	{is_stopped,           TD_PAUSE_PAUSED,    SAME_REASON,               TD_SEND_NOTHING},
-	{has_failed,           SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
-	{must_wait,            SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
-	{otherwise,            SAME_STATE,         SAME_REASON,               TD_SEND_PAUSE},
+	{is_late_and_unsent,   TD_PAUSE_WITHDRAWN, SAME_REASON,                TD_SEND_NOTHING},
+	{has_error,            SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{is_stopped_by_others, TD_PAUSE_WITHDRAWN, SAME_REASON,                TD_SEND_NOTHING},
+	{is_jumped_and_unsent, TD_PAUSE_WITHDRAWN, TD_PAUSE_CHECKPOINT_JUMPED, TD_SEND_NOTHING},
+	{is_chosen,            TD_PAUSE_PAUSING,   SAME_REASON,                TD_SEND_NOTHING},
+	{is_denied,            SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{is_too_early,         SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{is_stopped,           TD_PAUSE_PAUSED,    SAME_REASON,                TD_SEND_NOTHING},
+	{has_failed,           SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{has_jumped,           SAME_STATE,         TD_PAUSE_CHECKPOINT_JUMPED, TD_SEND_NOTHING},
+	{must_wait,            SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{otherwise,            SAME_STATE,         SAME_REASON,                TD_SEND_PAUSE},
 };
 
 static const struct pause_step steps_to_resume[] = {
-	{is_removed,           TD_PAUSE_ENDED,     TD_PAUSE_REMOVED,          TD_SEND_NOTHING},
-	{may_yet_stop,         SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
-	{is_taking_over,       TD_PAUSE_PAUSED,    SAME_REASON,               TD_SEND_NOTHING},
-	{has_old_manager,      TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
-	{is_running,           TD_PAUSE_ENDED,     TD_PAUSE_RUNNING,          TD_SEND_NOTHING},
-	{has_failed,           TD_PAUSE_ENDED,     TD_PAUSE_FAILED,           TD_SEND_NOTHING},
-	{has_better_cause,     SAME_STATE,         SAME_REASON,               TD_SEND_NOTHING},
-	{has_error,            SAME_STATE,         TD_PAUSE_NO_ANSWER,        TD_SEND_NOTHING},
-	{has_silent_pod,       TD_PAUSE_PAUSED,    TD_PAUSE_CAPTURE_SILENT,   TD_SEND_NOTHING},
-	{must_wait,            TD_PAUSE_PAUSED,    SAME_REASON,               TD_SEND_NOTHING},
-	{is_closing,           TD_PAUSE_PAUSED,    TD_PAUSE_STILL_CLOSING,    TD_SEND_NOTHING},
-	{has_maintainer,       TD_PAUSE_RESUMING,  TD_PAUSE_MAINTAINER_STAYS, TD_SEND_PAUSE},
-	{lacks_checkpoint,     TD_PAUSE_PAUSED,    TD_PAUSE_CHECKPOINT_LOST,  TD_SEND_NOTHING},
-	{was_cut_off,          TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,     TD_SEND_PAUSE},
-	{has_manager,          TD_PAUSE_RESUMING,  TD_PAUSE_MANAGER_STAYS,    TD_SEND_RESUME},
-	{otherwise,            TD_PAUSE_RESUMING,  SAME_REASON,               TD_SEND_RESUME},
+	{is_removed,           TD_PAUSE_ENDED,     TD_PAUSE_REMOVED,           TD_SEND_NOTHING},
+	{is_denied,            SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{may_yet_stop,         SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{has_lasting_manager,  TD_PAUSE_ENDED,     SAME_REASON,                TD_SEND_NOTHING},
+	{has_manager_and_jump, TD_PAUSE_ENDED,     TD_PAUSE_CHECKPOINT_JUMPED, TD_SEND_NOTHING},
+	{is_taking_over,       TD_PAUSE_PAUSED,    SAME_REASON,                TD_SEND_NOTHING},
+	{has_old_manager,      TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,      TD_SEND_PAUSE},
+	{is_running,           TD_PAUSE_ENDED,     TD_PAUSE_RUNNING,           TD_SEND_NOTHING},
+	{has_failed,           TD_PAUSE_ENDED,     TD_PAUSE_FAILED,            TD_SEND_NOTHING},
+	{has_better_cause,     SAME_STATE,         SAME_REASON,                TD_SEND_NOTHING},
+	{has_error,            SAME_STATE,         TD_PAUSE_NO_ANSWER,         TD_SEND_NOTHING},
+	{has_silent_pod,       TD_PAUSE_PAUSED,    TD_PAUSE_CAPTURE_SILENT,    TD_SEND_NOTHING},
+	{must_wait,            TD_PAUSE_PAUSED,    SAME_REASON,                TD_SEND_NOTHING},
+	{is_closing,           TD_PAUSE_PAUSED,    TD_PAUSE_STILL_CLOSING,     TD_SEND_NOTHING},
+	{has_maintainer,       TD_PAUSE_RESUMING,  TD_PAUSE_MAINTAINER_STAYS,  TD_SEND_PAUSE},
+	{lacks_checkpoint,     TD_PAUSE_PAUSED,    TD_PAUSE_CHECKPOINT_LOST,   TD_SEND_NOTHING},
+	{was_cut_off,          TD_PAUSE_RESUMING,  TD_PAUSE_PAUSED_AGAIN,      TD_SEND_PAUSE},
+	{has_manager,          TD_PAUSE_RESUMING,  TD_PAUSE_MANAGER_STAYS,     TD_SEND_RESUME},
+	{otherwise,            TD_PAUSE_RESUMING,  SAME_REASON,                TD_SEND_RESUME},
 };
 /* clang-format on */
 
@@ -235,6 +269,36 @@ static const struct pause_step steps_to_resume[] = {
 
 #define set_message(pause, ...)                                                                    \
 	td_snprintf_utf8((pause)->message, TD_PAUSE_MESSAGE_MAX, __VA_ARGS__)
+
+static void describe_manager(struct td_pause *pause, const char *pod)
+{
+	if (pause->is_repeated)
+		set_message(pause,
+			    "%s has kept a dispatcher manager through two pauses, so no further "
+			    "pause follows. If the checkpoint does not advance, delete that pod",
+			    pod);
+	else
+		set_message(pause,
+			    "%s has kept a dispatcher manager, so a further pause and resume "
+			    "follow this resume. If this lasts, check the sink",
+			    pod);
+}
+
+static void describe_repetition(struct td_pause *pause, const struct td_pause_view *view)
+{
+	bool runs = is_running((struct step_facts){pause, view});
+	bool is_blind = runs && view->hazards.may_hide_jump;
+	bool interrupts_ddl = runs && view->hazards.has_ddl;
+
+	set_message(
+		pause,
+		"TiCDC has left a pause or a resume half done, so both are repeated.%s%s If this "
+		"lasts, see " TD_PAUSE_CURES,
+		is_blind ? " That may discard rows, because not all pods' checkpoints could be "
+			   "compared."
+			 : "",
+		interrupts_ddl ? " That interrupts a DDL, which will run again." : "");
+}
 
 static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 		       const struct td_pause_view *view)
@@ -279,10 +343,7 @@ static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 			    view->maintainer_pod);
 		break;
 	case TD_PAUSE_MANAGER_STAYS:
-		set_message(pause,
-			    "%s has kept a dispatcher manager, so a further pause and resume "
-			    "follow this resume. If this lasts, check the sink",
-			    view->manager_pod);
+		describe_manager(pause, view->manager_pod);
 		break;
 	case TD_PAUSE_CHECKPOINT_LOST:
 		set_message(pause, "TiCDC's coordinator shows no valid checkpoint. Make it resign, "
@@ -290,14 +351,20 @@ static void set_reason(struct td_pause *pause, enum td_pause_reason reason,
 		break;
 	case TD_PAUSE_RESUME_CUT_OFF:
 	case TD_PAUSE_PAUSED_AGAIN:
-		set_message(pause, "TiCDC has left a pause or a resume half done, so both are "
-				   "repeated. If this lasts, see " TD_PAUSE_CURES);
+		describe_repetition(pause, view);
 		break;
 	case TD_PAUSE_RESUME_FAILED:
 		set_message(pause,
 			    "the resume has failed, and is retried. Unless the error names another "
 			    "cause, check that TiCDC can reach the sink. The error: %s",
 			    view->error);
+		break;
+	case TD_PAUSE_CHECKPOINT_JUMPED:
+		set_message(pause,
+			    "the checkpoint has jumped past a table in %s, so a pause would lose "
+			    "its rows after %" PRIu64 ". Repair the sink before that pod "
+			    "stops: " TD_JUMP_CURES,
+			    view->hazards.jump_pod, view->hazards.true_tso);
 		break;
 	case TD_PAUSE_NO_REASON:
 	case TD_PAUSE_REASON_COUNT:
@@ -324,7 +391,9 @@ static void enter(struct td_pause *pause, enum td_pause_state state,
 static enum td_pause_request take_step(const struct pause_step *step, struct td_pause *pause,
 				       const struct td_pause_view *view)
 {
-	while (!step->test((struct step_facts){pause, view}))
+	const struct step_facts facts = {pause, view};
+
+	while (!step->test(facts))
 		step++;
 	if (step->state != SAME_STATE)
 		enter(pause, step->state, view);
@@ -334,9 +403,14 @@ static enum td_pause_request take_step(const struct pause_step *step, struct td_
 	if (step->reason != SAME_REASON)
 		set_reason(pause, step->reason, view);
 	/* A changefeed that has run since its pause needs the time to close again. */
-	if (step->reason == TD_PAUSE_PAUSED_AGAIN &&
-	    view->changefeed->state == TD_CHANGEFEED_RUNNING)
+	if (step->reason == TD_PAUSE_PAUSED_AGAIN && is_running(facts)) {
 		pause->paused_wall_ms = view->wall_ms;
+		pause->is_repeated = true;
+	}
+	if (step->reason == TD_PAUSE_CHECKPOINT_JUMPED)
+		pause->risk_tso = view->hazards.true_tso;
+	else if (step->request == TD_SEND_PAUSE && is_running(facts) && view->hazards.may_hide_jump)
+		pause->risk_tso = pause->checkpoint_tso;
 	if (step->request != TD_SEND_NOTHING) {
 		pause->attempts++;
 		pause->attempt_wall_ms = view->wall_ms;

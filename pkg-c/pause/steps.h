@@ -10,6 +10,7 @@
  *  - The state Pausing is stored before the next step, so that no pause is ever unrecorded.
  *  - The state Resuming is stored before its request, so that only one caller sends it.
  *
+ * No step pauses a running changefeed whose checkpoint has jumped.
  * Only a read of the changefeed shows that a request has worked, never its response.
  * docs/internals/upstream.md has the faults of TiCDC that the steps allow for. */
 #ifndef TD_PAUSE_STEPS_H
@@ -24,9 +25,26 @@
 /* A request of a caller that has died is over after this time. */
 #define TD_PAUSE_CLAIM_MS (TD_CHANGEFEED_REQUEST_MS + 5000)
 
+/* A pause waits at most this long for the metrics that show its hazards. With many tables, their
+ * first byte can take 11 s. */
+#define TD_PAUSE_HAZARDS_MS 15000
+
 #define TD_PAUSE_CURES "docs/operations.md#a-pause-does-not-end"
+#define TD_JUMP_CURES "docs/operations.md#a-checkpoint-has-jumped"
 
 enum td_pause_request { TD_SEND_NOTHING, TD_SEND_PAUSE, TD_SEND_RESUME };
+
+/* What a pause of a running changefeed would destroy, by the metrics of the captures. */
+struct td_pause_hazards {
+	/* If not NULL, the changefeed's checkpoint has "jumped" past a table in this pod. The table
+	 * still holds its rows after true_tso, but a pause would restart it beyond them. */
+	const char *jump_pod;
+	uint64_t true_tso;
+	/* True if a jump may be hidden, as by a capture whose metrics could not be read. */
+	bool may_hide_jump;
+	/* True if the sink is executing a DDL, which the resume would send again. */
+	bool has_ddl;
+};
 
 /* What the caller has just seen. */
 struct td_pause_view {
@@ -35,6 +53,10 @@ struct td_pause_view {
 	const struct td_changefeed_info *changefeed;
 	/* Why the changefeed or the list of captures could not be read, or NULL. */
 	const char *error;
+	struct td_pause_hazards hazards;
+	/* True if the changefeed is known to be gone from the pause's own cluster. A single read
+	 * does not show that (autopause/removals.h). */
+	bool is_removal_proven;
 
 	/* True if no request may be sent now, as during an election. */
 	bool must_wait;
@@ -65,6 +87,9 @@ bool td_pause_take_over(struct td_pause *pause, int64_t wall_ms);
 /* Records the result of the request that a step has returned. */
 void td_pause_handle_response(struct td_pause *pause, enum td_pause_request request,
 			      const struct td_error *err, int64_t wall_ms);
+
+/* True if a read says that the changefeed is gone, or that another has taken its name. */
+bool td_pause_is_denied(const struct td_pause *pause, const struct td_changefeed_info *changefeed);
 
 /* True if a stored time lies within span_ms of now. It may come from a clock that is ahead. */
 bool td_pause_is_recent(int64_t at_wall_ms, int64_t span_ms, int64_t wall_ms);

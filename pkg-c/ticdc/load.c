@@ -98,19 +98,41 @@ static void sum_dispatchers(struct load_call *op)
 	op->load.dispatchers = op->dispatchers;
 }
 
+/* Returns NULL if the changefeed has no tables here. */
+static struct td_dispatcher_counts *find_dispatchers(const struct load_call *op, const char *name)
+{
+	const char **names = op->names[TD_WORK_DISPATCHERS];
+	size_t count = op->load.changefeed_counts[TD_WORK_DISPATCHERS];
+	const char **found = bsearch(&name, names, count, sizeof(*names), compare_names);
+
+	return found ? &op->dispatchers[found - names] : NULL;
+}
+
 static void add_checkpoints(struct load_call *op)
 {
 	const int64_t *series = (const void *)op->metrics.checkpoints.data;
 	size_t series_count = op->metrics.checkpoints.len / sizeof(*series);
 	const char *name = td_buf_str(&op->metrics.checkpoint_names);
-	const char **names = op->names[TD_WORK_DISPATCHERS];
-	size_t count = op->load.changefeed_counts[TD_WORK_DISPATCHERS];
 
 	for (size_t i = 0; i < series_count; i++, name += strlen(name) + 1) {
-		const char **found = bsearch(&name, names, count, sizeof(*names), compare_names);
+		struct td_dispatcher_counts *dispatchers = find_dispatchers(op, name);
 
-		if (found)
-			op->dispatchers[found - names].checkpoint_wall_ms = series[i];
+		if (dispatchers)
+			dispatchers->checkpoint_wall_ms = series[i];
+	}
+}
+
+static void add_lags(struct load_call *op)
+{
+	const int64_t *series = (const void *)op->metrics.lags.data;
+	size_t series_count = op->metrics.lags.len / sizeof(*series);
+	const char *name = td_buf_str(&op->metrics.lag_names);
+
+	for (size_t i = 0; i < series_count; i++, name += strlen(name) + 1) {
+		struct td_dispatcher_counts *dispatchers = find_dispatchers(op, name);
+
+		if (dispatchers)
+			dispatchers->lag_ms = series[i];
 	}
 }
 
@@ -215,6 +237,7 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 		op->metrics.slowest_tables.len / sizeof(*op->load.slowest_tables);
 	sum_dispatchers(op);
 	add_checkpoints(op);
+	add_lags(op);
 	op->load.counts.paired = count_pairs(&op->load);
 }
 

@@ -30,6 +30,8 @@ enum td_ticdc_series {
 	TD_SERIES_DDLS,
 	/* The lowest checkpoint of a changefeed's dispatchers in this process, as a TSO. */
 	TD_SERIES_CHECKPOINTS,
+	/* The age of that checkpoint in seconds, by PD's clock, when both were last set. */
+	TD_SERIES_CHECKPOINT_LAGS,
 	/* The number of dispatcher managers. Unlike their other metrics, it also shows a manager
 	 * that has closed, but that no maintainer has removed.
 	 */
@@ -77,6 +79,8 @@ struct td_ticdc_metrics {
 	/* Another such list, and an array with a checkpoint for each name, as an int64_t wall time.
 	 */
 	struct td_buf checkpoint_names, checkpoints;
+	/* The same for the checkpoints' lags, in milliseconds. */
+	struct td_buf lag_names, lags;
 	/* Another such list, of the changefeeds that have a dispatcher manager. */
 	struct td_buf manager_names;
 	size_t manager_count;

@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 
 from claims import Stop, cluster_of, daemon_of, followers
-from harness import call, wait_for
+from harness import DRAINS, call, wait_for
 from rollout import Rollout
 from scenarios_drain_limit import final_report
 from scenarios_guard import hang
@@ -240,6 +240,66 @@ def scenario_autopause_reads_why_a_resume_cannot_succeed():
         wait_for_reason(stop, SECOND, "Running")
         requests = [kind for kind, changefeed in accepted(cluster) if changefeed == SECOND]
         assert requests == ["pause", "pause", "resume"], requests
+
+
+def backdate_pause(stop, changefeed):
+    """Spares the test the 150 s for which a dispatcher manager may still be closing."""
+    entry = {**wait_for_reason(stop, changefeed, "StillClosing"), "pauseTime": "2020-01-01T00:00:00Z"}
+    stop.cluster.kube("PATCH", f"{DRAINS}/{stop.report}/status", {"status": {"pause": {"changefeeds": [entry]}}})
+
+
+def scenario_autopause_repeats_the_pause_only_once_for_a_manager():
+    with pausing_cluster() as cluster:
+        let_lag(cluster, FIRST)
+        stop = Stop(cluster)
+        other = Stop(cluster, cluster.ticdc_owner_pod())
+        cluster.fault("manager_stays", changefeeds=[FIRST], capture=other.id)
+        stop.delete().drained()
+        backdate_pause(stop, FIRST)
+        wait_for("the second pause is recorded", lambda: pauses_of(stop)[FIRST].get("repeated"), RESUME_S)
+        backdate_pause(stop, FIRST)
+        wait_for("the pause has ended", lambda: pauses_of(stop)[FIRST]["state"] == "Ended", RESUME_S)
+        assert f"{other.pod} has kept a dispatcher manager through two pauses" in pauses_of(stop)[FIRST]["message"]
+        assert [kind for kind, _ in accepted(cluster)] == ["pause", "resume"] * 2, accepted(cluster)
+
+
+def add_neighbour(cluster):
+    """Starts a second TiCDC cluster that the sidecars' selector matches. It has only the first changefeed.
+
+    Returns the address of its simulator."""
+    own_control = cluster.control
+    pods = [f"archive-{ordinal}" for ordinal in range(cluster.count)]
+    cluster.start_ticdc(1, 4, ())
+    for pod in pods:
+        cluster.create_pod(pod)
+    cluster.wait_for_ticdc()
+    control, cluster.control = cluster.control, own_control
+    wait_for("the neighbour is ready", lambda: all(map(cluster.is_ready, pods)), 90)
+    return control
+
+
+def scenario_autopause_is_not_ended_by_another_cluster():
+    """The neighbour's sidecars rank first. Its TiCDC has a namesake of one changefeed, and lacks the others."""
+    with pausing_cluster() as cluster:
+        neighbour = add_neighbour(cluster)
+        let_lag(cluster, FIRST, SECOND, THIRD)
+        stop = Stop(cluster)
+        cluster.fault("sink_is_unreachable", changefeeds=[FIRST, SECOND, THIRD])
+        stop.delete().drained()
+        # Neither TiCDC has all selected pods, so the resume is due only after 120 s.
+        wait_for("the resume is due", lambda: stop.status()["pause"].get("resumeDueTime"), 120 + RESUME_S, 0.5)
+        ticdc = f"http://{Stop(cluster, cluster.ticdc_owner_pod()).address}"
+        call(ticdc, "DELETE", f"/api/v2/changefeeds/{THIRD}")
+        wait_for_reason(stop, THIRD, "Removed")
+
+        # A neighbour that cannot confirm a removal holds only that pause open.
+        own_control, cluster.control = cluster.control, neighbour
+        cluster.fault("http", path_prefix="/api/", action="status", status=500)
+        cluster.control = own_control
+        call(ticdc, "DELETE", f"/api/v2/changefeeds/{SECOND}")
+        cluster.fault("sink_is_unreachable", enabled=False)
+        wait_for_reason(stop, FIRST, "Running")
+        assert pauses_of(stop)[SECOND]["state"] == "Paused", pauses_of(stop)
 
 
 # ---- many changefeeds ----

@@ -235,6 +235,21 @@ def scenario_commands_go_on_after_ctrl_c():
         assert not cluster.kube("GET", LEASE)["metadata"].get("annotations")
 
 
+def scenario_commands_resume_repeats_the_pause_only_once_for_a_manager():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        cluster.fault("manager_stays", changefeeds=[FIRST])
+        commands.run("pause", FIRST)
+        backdate_notes(cluster, 150000)
+        interrupted = commands.start("resume", FIRST)
+        wait_for("the second pause is noted", lambda: "repeated" in str(cluster.kube("GET", LEASE)), LIMIT_S)
+        interrupted.terminate()
+        expect(interrupted, status=-signal.SIGTERM)
+        backdate_notes(cluster, 150000)
+        commands.run("resume", FIRST, says="through two pauses")
+        assert requests(cluster) == ["pause", "resume"] * 2, requests(cluster)
+
+
 def scenario_commands_pause_overrules_a_waiting_resume():
     """The pause has missed twice, so a resume waits for the maintainer, and a second resume waits for the first.
 

@@ -149,7 +149,8 @@ static void a_pause_fits_and_fills_the_schema(void **state)
 				 .reason = TD_PAUSE_RUNNING,
 				 .message = "m",
 				 .attempts = 1,
-				 .attempt_wall_ms = 1000};
+				 .attempt_wall_ms = 1000,
+				 .is_repeated = true};
 	const struct td_pause_record record = {.at = &pause, .count = 1, .due_wall_ms = 1000, .message = "m"};
 
 	(void)state;

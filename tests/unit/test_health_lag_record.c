@@ -14,6 +14,7 @@ static struct {
 	struct td_lag_record record;
 	struct td_lagging_list lagging;
 	int64_t now_ms;
+	int64_t pause_limit_ms;
 
 	/* What is true. */
 	const char *name;
@@ -87,7 +88,7 @@ static void stand_still(int seconds)
 static void begin_drain(void)
 {
 	test.liveness = TD_DRAINING;
-	td_lag_record_begin_drain(&test.record);
+	td_lag_record_begin_drain(&test.record, test.pause_limit_ms);
 }
 
 static void finish_drain(void)
@@ -307,6 +308,30 @@ static void a_young_hang_that_lags_while_the_pod_waits_outlasts_the_drain(void *
 	assert_false(test.lagging.at[0].is_undecided);
 }
 
+static void a_backlog_is_at_risk_if_a_late_list_has_cost_it_the_pause(void **state)
+{
+	static const struct {
+		int64_t lag_ms, pause_limit_ms;
+		bool is_list_late, is_at_risk;
+	} cases[] = {{40000, 30000, true, true},
+		     {40000, 30000, false, false},
+		     {20000, 30000, true, false},
+		     {40000, 0, true, false}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		begin(cases[i].lag_ms);
+		test.pause_limit_ms = cases[i].pause_limit_ms;
+		if (!cases[i].is_list_late)
+			list();
+		begin_drain();
+		for (int second = 0; second < 3; second++)
+			observe(1000);
+		finish_drain();
+		expect(TSO(START_MS - cases[i].lag_ms) + LOGICAL, cases[i].is_at_risk);
+	}
+}
+
 static void one_jump_does_not_clear_a_hang_but_further_progress_does(void **state)
 {
 	(void)state;
@@ -408,6 +433,7 @@ int main(void)
 		cmocka_unit_test(a_stalled_changefeed_stays_at_risk_when_its_checkpoint_jumps),
 		cmocka_unit_test(a_standstill_that_begins_in_the_drain_counts_only_until_the_tables_have_left),
 		cmocka_unit_test(a_young_hang_that_lags_while_the_pod_waits_outlasts_the_drain),
+		cmocka_unit_test(a_backlog_is_at_risk_if_a_late_list_has_cost_it_the_pause),
 		cmocka_unit_test(one_jump_does_not_clear_a_hang_but_further_progress_does),
 		cmocka_unit_test(no_progress_clears_a_hang_that_was_watched_for_10_s),
 		cmocka_unit_test(a_process_that_joins_a_drain_counts_a_lag_from_its_request),

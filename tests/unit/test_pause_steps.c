@@ -111,8 +111,12 @@ static void a_resume_makes_its_checks(void **state)
 		{VIEW(20, .changefeed = &stopped, .must_wait = true), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_REASON},
 		{VIEW(20, .changefeed = &running), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_RUNNING},
 		{VIEW(20, .changefeed = &failed), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_FAILED},
-		{VIEW(20, .changefeed = &gone), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_REMOVED},
-		{VIEW(20, .changefeed = &recreated), TD_SEND_NOTHING, TD_PAUSE_ENDED, TD_PAUSE_REMOVED},
+		{VIEW(20, .changefeed = &gone), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_REASON},
+		{VIEW(20, .changefeed = &recreated), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_REASON},
+		{VIEW(20, .changefeed = &gone, .is_removal_proven = true), TD_SEND_NOTHING, TD_PAUSE_ENDED,
+		 TD_PAUSE_REMOVED},
+		{VIEW(20, .changefeed = &recreated, .is_removal_proven = true), TD_SEND_NOTHING, TD_PAUSE_ENDED,
+		 TD_PAUSE_REMOVED},
 		{VIEW(20, .changefeed = &without_checkpoint), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_CHECKPOINT_LOST},
 		{VIEW(999, .error = "500"), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_ANSWER},
 		{VIEW(999, .changefeed = &stopped, .error = "500"), TD_SEND_NOTHING, TD_PAUSE_PAUSED, TD_PAUSE_NO_ANSWER},
@@ -236,6 +240,85 @@ static void a_resume_beside_a_manager_is_followed_by_a_pause_and_a_resume(void *
 	assert_false(td_pause_is_open(&pause));
 }
 
+static void a_manager_that_outlasts_the_second_pause_is_named(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+	int pauses = 0;
+	bool is_stopped = true;
+
+	(void)state;
+	for (int at_s = 1; at_s < 1000 && td_pause_is_open(&pause); at_s++) {
+		const struct td_pause_view *view = VIEW(at_s, .changefeed = is_stopped ? &stopped : &running,
+							.manager_pod = is_stopped ? "ticdc-1" : "ticdc-2");
+		enum td_pause_request request = td_pause_step_to_resume(&pause, view);
+
+		if (request == TD_SEND_NOTHING)
+			continue;
+		td_pause_handle_response(&pause, request, &success, view->wall_ms);
+		is_stopped = request == TD_SEND_PAUSE;
+		pauses += is_stopped;
+	}
+	assert_int_equal(pauses, 1);
+	assert_false(is_stopped);
+	assert_int_equal(pause.state, TD_PAUSE_ENDED);
+	assert_non_null(strstr(pause.message, "ticdc-1 has kept a dispatcher manager through two pauses"));
+}
+
+static void a_denial_does_not_end_a_pause_that_was_requested(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSING);
+
+	(void)state;
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(1, .changefeed = &running)), TD_SEND_PAUSE);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(9, .changefeed = &gone)), TD_SEND_NOTHING);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(9, .changefeed = &recreated)), TD_SEND_NOTHING);
+	assert_int_equal(pause.state, TD_PAUSE_PAUSING);
+}
+
+/* Each kind of pause of a running changefeed, just before its request. */
+static const struct pause_kind {
+	enum td_pause_request (*step)(struct td_pause *pause, const struct td_pause_view *view);
+	struct td_pause pause;
+	enum td_pause_state after_jump;
+} pause_kinds[] = {
+	{td_pause_step_to_pause, {.create_time = "monday", .state = TD_PAUSE_PAUSING}, TD_PAUSE_WITHDRAWN},
+	{td_pause_step_to_pause, {.create_time = "monday", .state = TD_PAUSE_PAUSING, .attempts = 1}, TD_PAUSE_PAUSING},
+	{td_pause_step_to_resume,
+	 {.create_time = "monday", .state = TD_PAUSE_PAUSED, .reason = TD_PAUSE_MANAGER_STAYS},
+	 TD_PAUSE_ENDED},
+};
+
+static void no_step_pauses_a_changefeed_whose_checkpoint_has_jumped(void **state)
+{
+	const struct td_pause_hazards jump = {.jump_pod = "ticdc-1", .true_tso = TSO - 1};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(pause_kinds); i++) {
+		struct td_pause pause = pause_kinds[i].pause;
+
+		assert_int_equal(pause_kinds[i].step(&pause, VIEW(9, .changefeed = &running, .hazards = jump)),
+				 TD_SEND_NOTHING);
+		assert_int_equal(pause.state, pause_kinds[i].after_jump);
+		assert_int_equal(pause.risk_tso, TSO - 1);
+		assert_non_null(strstr(pause.message, "ticdc-1"));
+	}
+}
+
+static void a_pause_is_a_risk_only_if_a_jump_may_be_hidden(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < 2 * COUNT(pause_kinds); i++) {
+		const struct pause_kind *kind = &pause_kinds[i / 2];
+		struct td_pause pause = kind->pause;
+		bool is_blind = i % 2;
+
+		pause.checkpoint_tso = TSO;
+		assert_int_equal(kind->step(&pause, VIEW(9, .changefeed = &running, .hazards.may_hide_jump = is_blind)),
+				 TD_SEND_PAUSE);
+		assert_int_equal(pause.risk_tso, is_blind ? TSO : 0);
+	}
+}
+
 static void a_user_takes_a_pause_over_only_between_requests(void **state)
 {
 	static const struct {
@@ -271,6 +354,10 @@ int main(void)
 		cmocka_unit_test(a_failed_resume_is_retried_with_backoff),
 		cmocka_unit_test(a_resume_that_was_cut_off_is_cured_by_a_pause),
 		cmocka_unit_test(a_resume_beside_a_manager_is_followed_by_a_pause_and_a_resume),
+		cmocka_unit_test(a_manager_that_outlasts_the_second_pause_is_named),
+		cmocka_unit_test(a_denial_does_not_end_a_pause_that_was_requested),
+		cmocka_unit_test(no_step_pauses_a_changefeed_whose_checkpoint_has_jumped),
+		cmocka_unit_test(a_pause_is_a_risk_only_if_a_jump_may_be_hidden),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

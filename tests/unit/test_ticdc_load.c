@@ -73,11 +73,13 @@ static void count_changefeeds(const struct td_capture_load *load, const struct t
 
 #define CHECKPOINT(changefeed, tso)                                                                                         \
 	"ticdc_dispatchermanager_checkpoint_ts{changefeed='" changefeed "',namespace='default'} " tso "\n"
+#define LAG(changefeed, seconds)                                                                                            \
+	"ticdc_dispatchermanager_checkpoint_ts_lag{changefeed='" changefeed "',namespace='default'} " seconds "\n"
 
 static void check_dispatchers(const struct td_capture_load *load, const struct td_error *err, void *userdata)
 {
-	static const struct td_dispatcher_counts expected[] = {{.all = 4, .redo = 2, .checkpoint_wall_ms = 1800000000000},
-							       {.all = 2}};
+	static const struct td_dispatcher_counts expected[] = {
+		{.all = 4, .redo = 2, .checkpoint_wall_ms = 1800000000000, .lag_ms = 12500}, {.all = 2}};
 
 	assert_int_equal(err->code, TD_OK);
 	assert_memory_equal(load->dispatchers, expected, sizeof(expected));
@@ -87,7 +89,7 @@ static void check_dispatchers(const struct td_capture_load *load, const struct t
 static void dispatchers_are_counted_for_each_changefeed(void **state)
 {
 	static const char metrics[] = NEW CHECKPOINT("orders", "4.718592e+17") CHECKPOINT("search", "1.8446744073709552e+19")
-		CHECKPOINT("search", "NaN") CHECKPOINT("elsewhere", "4e+17");
+		CHECKPOINT("search", "NaN") CHECKPOINT("elsewhere", "4e+17") LAG("orders", "12.5") LAG("search", "-6.8e+10");
 	const struct rule rules[] = {METRICS_OF(metrics), AFTER(ID, ",'liveness':0"), {0}};
 	struct peer *peer = *state;
 

@@ -1,0 +1,104 @@
+"""What a pause would destroy: the rows behind a checkpoint that has jumped, and a running DDL.
+
+simulate-pauses has the automatic pause beside a jump. These scenarios add TiCDC's metrics as text, and the commands.
+"""
+
+import re
+
+from claims import Stop, cluster_of, followers
+from harness import wait_for
+from scenarios_autopause import FIRST, LAG_MS, SECOND, SMALL, accepted, backdate_pause, pausing_cluster, wait_for_reason
+from scenarios_commands import Commands, requests
+from scenarios_drain_limit import final_report
+from scenarios_outages import warning_about
+
+JUMP_MS = 20000
+THREE_PODS = {**SMALL, "pods": 3, "tables": 18}
+
+
+def hang(cluster, sick, *changefeeds):
+    """Returns the last TSO before the first changefeed's checkpoint."""
+    cluster.fault("connection_hangs", capture=sick.id, changefeeds=changefeeds, ago_ms=LAG_MS)
+    return (Commands(cluster).checkpoint(changefeeds[0]) >> 18 << 18) - 1
+
+
+def marks_of(status):
+    entries = status.get("laggingChangefeeds", [])
+    return {entry["changefeed"].removeprefix("default/"): int(entry["checkpointTs"])
+            for entry in entries if entry.get("atRisk")}
+
+
+def scenario_jump_is_marked_and_spared_by_the_automatic_pause():
+    """The other changefeed hangs in the same pod, and runs a DDL."""
+    with pausing_cluster(**THREE_PODS) as cluster:
+        stop, sick = (Stop(cluster, pod) for pod in followers(cluster))
+        true_tso = hang(cluster, sick, FIRST, SECOND)
+        cluster.fault("checkpoint_jumps", changefeed=FIRST, ms=JUMP_MS)
+        cluster.fault("table_ddls", changefeeds=[SECOND], busy_ms=8000)
+        stop.delete()
+        assert f"jumped past a table in {sick.pod}" in warning_about(stop, "PauseSkipped")
+        assert f"a DDL of default/{SECOND}, which will run again" in warning_about(stop, "ChangefeedsPaused")
+        wait_for("the report has the mark", lambda: marks_of(stop.status()).get(FIRST) == true_tso)
+        cluster.fault("connection_hangs", enabled=False)
+        cluster.fault("table_ddls", enabled=False)
+        assert marks_of(final_report(stop)) == {FIRST: true_tso}, final_report(stop)
+        assert str(true_tso) in warning_about(stop, "RowsAtRisk")
+        assert ("pause", FIRST) not in accepted(cluster), accepted(cluster)
+
+
+def scenario_jump_may_hide_in_unreadable_metrics():
+    with pausing_cluster(**THREE_PODS) as cluster:
+        stop, unreadable = (Stop(cluster, pod) for pod in followers(cluster))
+        hang(cluster, unreadable, FIRST)
+        cluster.fault("metrics_fail", capture=unreadable.id, status=500)
+        stop.delete()
+        assert list(marks_of(final_report(stop))) == [FIRST], final_report(stop)
+        assert accepted(cluster) == [("pause", FIRST)], accepted(cluster)
+
+
+def scenario_jump_is_found_although_a_list_fails_at_first():
+    with pausing_cluster(**THREE_PODS) as cluster:
+        stop, sick = (Stop(cluster, pod) for pod in followers(cluster))
+        hang(cluster, sick, FIRST)
+        cluster.fault("checkpoint_jumps", changefeed=FIRST, ms=JUMP_MS)
+        commands = Commands(cluster)
+        cluster.fault("http", path_prefix="/api/v1/captures", method="GET", action="status", status=500, count=4)
+        commands.refuses("pause", "--lagging", says=f"{FIRST}: NOT paused")
+        cluster.fault("http", path_prefix="/api/v1/captures", method="GET", action="status", status=500, count=6)
+        stop.delete()
+        assert "jumped" in warning_about(stop, "PauseSkipped")
+        cluster.fault("connection_hangs", enabled=False)
+        assert list(marks_of(final_report(stop))) == [FIRST] and not accepted(cluster), final_report(stop)
+
+
+def scenario_jump_is_shown_and_spared_by_the_commands():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        sick = Stop(cluster)
+        true_tso = hang(cluster, sick, FIRST, SECOND)
+        assert "jumped" not in commands.run("changefeeds")
+        cluster.fault("checkpoint_jumps", changefeed=FIRST, ms=JUMP_MS)
+        cluster.fault("table_ddls", changefeeds=[SECOND], busy_ms=8000)
+        commands.run("changefeeds", says=f"{sick.pod}, so do not pause it. The true checkpoint is {true_tso}")
+
+        output = commands.refuses("pause", "--lagging", says=f"{FIRST}: NOT paused")
+        assert str(true_tso) in output and f"{SECOND}: the pause interrupts a DDL" in output, output
+        assert accepted(cluster) == [("pause", SECOND)], accepted(cluster)
+
+        output = commands.run("pause", FIRST)
+        assert re.search(rf"true checkpoint is {true_tso}\b.*{FIRST}: paused", output, re.DOTALL), output
+
+
+def scenario_jump_keeps_a_resume_from_its_second_pause():
+    with pausing_cluster(**THREE_PODS) as cluster:
+        stop, sick = (Stop(cluster, pod) for pod in followers(cluster))
+        true_tso = hang(cluster, sick, FIRST)
+        cluster.fault("manager_stays", changefeeds=[FIRST], capture=sick.id, count=1)
+        stop.delete().drained()
+        backdate_pause(stop, FIRST)
+        wait_for("the resume", lambda: requests(cluster) == ["pause", "resume"])
+        wait_for("the table hangs again", lambda: Commands(cluster).row(FIRST)["HELD-BACK-BY"] == sick.pod)
+        cluster.fault("checkpoint_jumps", changefeed=FIRST, ms=JUMP_MS)
+        assert wait_for_reason(stop, FIRST, "CheckpointJumped")["state"] == "Ended"
+        assert marks_of(stop.status()) == {FIRST: true_tso}, stop.status()
+        assert requests(cluster) == ["pause", "resume"], requests(cluster)
