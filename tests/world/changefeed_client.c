@@ -30,6 +30,17 @@ bool refuse_while_starting(struct td_ticdc_call *call)
 
 /* ---- reading ---- */
 
+static bool is_denied_for_now(const struct td_ticdc_call *call)
+{
+	static int64_t began_ms;
+
+	if (!changefeeds[call->feed].is_shown_stopped || pod_is_terminating(call->daemon->pod))
+		return false;
+	if (!began_ms)
+		began_ms = sim_now_ms();
+	return sim_now_ms() < began_ms + pause_faults.denial_ms;
+}
+
 static void serve_info(struct td_ticdc_call *call, int capture)
 {
 	const struct changefeed *changefeed = &changefeeds[call->feed];
@@ -39,7 +50,7 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 	(void)capture;
 	if (refuse_while_starting(call))
 		return;
-	if (changefeed->is_removed) {
+	if (changefeed->is_removed || is_denied_for_now(call)) {
 		info->state = TD_CHANGEFEED_GONE;
 		return;
 	}

@@ -74,6 +74,26 @@ bool is_sink_unreachable(int feed)
 	return has_sick_downstream(feed) && sim_now_ms() < pause_faults.sink_unreachable_until_ms;
 }
 
+/* ---- jumps ---- */
+
+/* The maintainer takes a stale copy of the capture's watermark, which lacks its hung tables, and then ignores the
+ * lower, true values (collectComponentStatusWhenChanged, onHeartbeatRequest). */
+void changefeed_jump(int feed, int capture)
+{
+	changefeeds[feed].has_had_jump = true;
+	changefeeds[feed].jump_capture = capture;
+	world.checkpoint_ms[feed] = sim_now_ms() - SECONDS(2);
+	note_fault(feed, "ticdc: a checkpoint jumped past a hung table");
+}
+
+bool has_jumped(int feed)
+{
+	int capture = changefeeds[feed].jump_capture;
+
+	return changefeeds[feed].has_had_jump && capture_runs(capture) &&
+	       own_checkpoint_ms(capture, feed) < world.checkpoint_ms[feed];
+}
+
 /* ---- requests ---- */
 
 static bool has_hung_table(int feed)

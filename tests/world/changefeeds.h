@@ -30,6 +30,10 @@ struct changefeed {
 	bool has_lost_checkpoint;
 	bool has_second_maintainer;
 	bool has_stray_manager[CAPTURES_MAX];
+
+	/* Of the last jump. */
+	bool has_had_jump;
+	int jump_capture; /* has the tables that the checkpoint has passed */
 };
 
 struct pause_faults {
@@ -38,6 +42,8 @@ struct pause_faults {
 	bool hangs_outlast_pauses;	   /* a hung table closes only with its process */
 	bool cuts_next_resume;
 	bool resigns_at_next_pause;
+	/* From the first read by a pod that stays, TiCDC denies a stopped changefeed for so long. */
+	int64_t denial_ms;
 };
 
 extern struct changefeed changefeeds[FEEDS];
@@ -54,11 +60,13 @@ bool has_running_maintainer(int feed);
 bool is_shown_assigned(int feed);
 bool has_manager_on(int feed, int capture);
 bool is_sink_unreachable(int feed);
+bool has_jumped(int feed); /* true if a table still holds rows that the checkpoint has passed */
 
 /* Returns for how long TiCDC holds its response back. */
 int64_t changefeed_pause(int feed);
 void changefeed_resume(int feed);
 void changefeed_cut_resume_off(int feed);
+void changefeed_jump(int feed, int capture);
 void changefeed_remove(int feed);
 void changefeed_create(int feed);
 

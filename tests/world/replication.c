@@ -292,6 +292,20 @@ static void work_off_backlog(int feed)
 		world.checkpoint_ms[feed] = later(world.checkpoint_ms[feed], slowest_ms);
 }
 
+/* A table that restarts begins at the changefeed's checkpoint, and so skips the rows that a jump has passed. */
+static void restart_beyond_jump(int feed)
+{
+	const struct changefeed *changefeed = &changefeeds[feed];
+
+	for (int number = 0; number <= TABLES && changefeed->has_had_jump; number++) {
+		int at = piece_of(feed, number)->at;
+
+		if (at != changefeed->jump_capture || !capture_runs(at))
+			piece_checkpoint_ms[feed][number] =
+				later(piece_checkpoint_ms[feed][number], world.checkpoint_ms[feed]);
+	}
+}
+
 void replication_advance(void)
 {
 	int64_t reached_ms = sim_now_ms() - (world.traits.has_long_lag ? LONG_LAG_MS : LAG_MS);
@@ -300,6 +314,7 @@ void replication_advance(void)
 	if (world.traits.has_long_lag && sim_now_ms() % LONG_STEP_MS != 0)
 		return;
 	for (int feed = 0; feed < FEEDS; feed++) {
+		restart_beyond_jump(feed);
 		if (world.ticdc.feeds[feed].is_closing && world.traits.has_creeping_checkpoints)
 			world.checkpoint_ms[feed]++;
 		if (changefeed_advances(feed))

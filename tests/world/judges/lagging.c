@@ -7,6 +7,7 @@
  * A changefeed that hangs when the pod is released is marked as at risk, if the pod still has its work, or if it hung
  * before the drain was wanted. A changefeed that had caught up until a drain began is not, if that drain finishes. */
 #include "../changefeeds.h"
+#include "pauses.h"
 #include "truth.h"
 
 #include <stdlib.h>
@@ -83,7 +84,7 @@ static void observe_risk(const struct pod *pod, int feed)
 	struct lagging_feed *lagging = &lagging_feeds[pod - world.pods][feed];
 	const struct truth *truth = truth_of(pod);
 	bool is_visible = !is_paused(feed) && is_listed_as_running(feed) && can_see_checkpoints(pod);
-	bool may_lag = !is_recent(world.checkpoint_ms[feed], STILL_MS - SECOND);
+	bool may_lag = !is_recent(world.checkpoint_ms[feed], STILL_MS - SECOND) || has_jumped(feed);
 	bool was_released = truth->released_ms >= pod->deleted_ms && truth->released_ms < sim_now_ms();
 
 	note_if(!is_visible, &lagging->hidden_ms);
@@ -154,5 +155,6 @@ void judge_lagging_changefeeds(const struct pod *pod, const json_t *status)
 			judge_entry(pod, feed, entry);
 		if (entry)
 			judge_verdict(pod, feed, entry);
+		judge_mark_of_jump(pod, feed, entry);
 	}
 }

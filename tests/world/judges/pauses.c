@@ -1,7 +1,7 @@
 /* What must hold for each request of the automatic pause, under any faults.
  *
  *  - Only the sidecar of a stopping pod begins a pause, with the value, in the new architecture, and for a lag.
- *  - A sidecar that nothing hinders pauses each lagging changefeed before it releases its pod.
+ *  - A sidecar that nothing hinders pauses each lagging changefeed before it releases its pod, except after a jump.
  *  - A sidecar does not take a pause that has missed for done.
  *  - Each pause is in a stored report first, and no daemon deletes a report with an open pause.
  *  - A user's earlier pause is never recorded or resumed.
@@ -25,6 +25,7 @@ struct pause_history pause_history;
 
 /* The last moments at which each changefeed ran with a lag above the value, and at which it did not. */
 static int64_t lagging_ms[FEEDS], not_lagging_ms[FEEDS];
+static int64_t jumped_ms[FEEDS]; /* the last moment at which its checkpoint was past a table */
 static const struct pod *pausers[FEEDS];
 static int paused_generations[FEEDS];
 /* A sidecar's wait begins when it chooses a changefeed. The report has that only once a coordinator has responded. */
@@ -47,7 +48,9 @@ void judge_pauses_step(void)
 
 		note_if(lags, &lagging_ms[feed]);
 		note_if(!lags, &not_lagging_ms[feed]);
+		note_if(has_jumped(feed), &jumped_ms[feed]);
 	}
+	judge_jumps_step();
 	judge_pause_ends();
 }
 
@@ -167,6 +170,7 @@ void judge_pause_sent(const struct daemon *caller, int feed)
 	const struct record *report = report_of(pod);
 	bool is_repetition = pause_history.claimant == caller && has_open_pause_with(feed, "state", "Resuming");
 
+	judge_pause_beside_jump(caller, feed);
 	if (is_repetition)
 		return;
 	if (!is_stopping(pod) || !may_pause(pod))
@@ -270,10 +274,11 @@ void judge_release_beside_pauses(struct pod *pod)
 		judge_election(pod, "stops as the coordinator");
 	if (!pod_is_terminating(pod) || !may_pause(pod) || !was_unhindered(pod))
 		return;
+	note_release_beside_jumps(pod);
 	for (int feed = 0; feed < FEEDS; feed++) {
 		bool has_always_lagged = is_listed_as_running(feed) && not_lagging_ms[feed] < began_ms - SECOND;
 
-		if (has_always_lagged && changefeeds[feed].generation == 0)
+		if (has_always_lagged && changefeeds[feed].generation == 0 && jumped_ms[feed] < began_ms)
 			sim_fail("pause: %s stops, and has not paused %s", pod->name, changefeed_names[feed]);
 	}
 }

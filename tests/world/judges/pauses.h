@@ -1,4 +1,5 @@
-/* The judge of the automatic pause. pauses.c has the rules for each request, and pause_ends.c those for the end. */
+/* The judge of the automatic pause. pauses.c has the rules for each request, pause_ends.c those for the end, and
+ * jumps.c those for a checkpoint that has jumped. */
 #ifndef TD_WORLD_JUDGES_PAUSES_H
 #define TD_WORLD_JUDGES_PAUSES_H
 
@@ -7,6 +8,7 @@
 #define PAUSE_SERVED "pause: TiCDC got a pause"
 #define RESUME_SERVED "pause: TiCDC got a resume"
 #define TRUE_CAUSE "pause: a report named the true cause of an overdue resume"
+#define MARKED_JUMP "jump: a report marked the changefeed"
 
 /* The moments of a pause at which a fault can strike. */
 enum pause_step {
@@ -51,5 +53,12 @@ void judge_pauses_step(void); /* every SLOW_TICK_MS */
 
 void judge_pause_ends(void);
 bool are_pauses_pending(void);
+
+/* ---- jumps.c ---- */
+
+void judge_jumps_step(void);
+void judge_pause_beside_jump(const struct daemon *caller, int feed);
+void note_release_beside_jumps(const struct pod *pod); /* for a pod that could pause, and that nothing hindered */
+void judge_mark_of_jump(const struct pod *pod, int feed, const json_t *entry);
 
 #endif

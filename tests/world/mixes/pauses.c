@@ -200,6 +200,45 @@ static void roll_beside_resignation(void)
 	roll();
 }
 
+static void jump(void *userdata)
+{
+	const struct pod *pod = userdata;
+
+	if (capture_runs(pod->capture) && is_listed_as_running(SICK_FEED))
+		changefeed_jump(SICK_FEED, pod->capture);
+}
+
+/* The changefeed may or may not lag again by the first stop. */
+static void hang_and_jump(int ordinal)
+{
+	add(INCIDENT_SINK_HUNG, ordinal, STOP_MS - SECONDS(90), SECONDS(400));
+	sim_after(STOP_MS - sim_range(SECONDS(2), SECONDS(60)), jump, &world.pods[ordinal]);
+}
+
+static void delete_beside_jump(void)
+{
+	hang_and_jump(draw_ordinal());
+	delete_one();
+}
+
+static void delete_two_beside_jump(void)
+{
+	hang_and_jump(draw_ordinal());
+	delete_two();
+}
+
+static void roll_beside_jump(void)
+{
+	hang_and_jump(draw_ordinal());
+	roll();
+}
+
+static void delete_beside_denial(void)
+{
+	pause_faults.denial_ms = SECONDS(25);
+	delete_one();
+}
+
 static void pause_as_user(void *userdata)
 {
 	(void)userdata;
@@ -270,6 +309,10 @@ static const struct scenario {
 	{"only the controller ends a stuck resume", .plan = leave_stuck_resume_to_controller},
 	{"two reports with failing resumes", .plan = fail_resumes_of_two_reports},
 	{"a resignation during the first pause", .plan = roll_beside_resignation},
+	{"a jump, and one pod", .plan = delete_beside_jump},
+	{"a jump, and two pods together", .plan = delete_two_beside_jump},
+	{"a jump, and 20 s between pods", .plan = roll_beside_jump},
+	{"TiCDC denies the changefeed for a while", .plan = delete_beside_denial},
 	{"a user's pause", .plan = roll_after_users_pause},
 	{"a request alone", request_drain, .pauses_nothing = true},
 	{"a crash", crash, .pauses_nothing = true},
@@ -593,9 +636,9 @@ static void live(void)
 
 int main(int argc, char **argv)
 {
-	static const char *const required_counts[] = {PAUSE_SERVED,   RESUME_SERVED, TRUE_CAUSE,
-						      SLOW_PAUSE,     MISSED_PAUSE,  LOST_CHECKPOINT,
-						      CUT_OFF_RESUME, STRAY_MANAGER, NULL};
+	static const char *const required_counts[] = {
+		PAUSE_SERVED,	 RESUME_SERVED,	 TRUE_CAUSE,	SLOW_PAUSE,  MISSED_PAUSE,
+		LOST_CHECKPOINT, CUT_OFF_RESUME, STRAY_MANAGER, MARKED_JUMP, NULL};
 	const struct simulation simulation = {
 		.make_target = "simulate-pauses", .live = live, .usual_lives = 456, .required_counts = required_counts};
 

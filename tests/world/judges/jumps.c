@@ -1,0 +1,66 @@
+/* A checkpoint that has jumped past a table is neither paused nor called safe, if the jump can be read.
+ *
+ *  - No daemon pauses the changefeed while it runs, because that would discard the table's rows.
+ *  - The report of a pod that stops with the value marks the changefeed, with a checkpoint from before the jump. */
+#include "pauses.h"
+
+#include "../changefeeds.h"
+#include "truth.h"
+
+#include <stdlib.h>
+
+/* A daemon looks for a jump at most this long before it requests the pause. */
+#define LOOK_MS SECONDS(30)
+
+/* The last moment at which the changefeed had no jump that a daemon could read. */
+static int64_t hidden_ms[FEEDS];
+/* The checkpoint that each pod's report must not exceed, or 0. */
+static int64_t owed_ms[PODS_MAX][FEEDS];
+
+static bool is_jump_readable(int feed)
+{
+	const struct changefeed *changefeed = &changefeeds[feed];
+
+	if (!has_jumped(feed) || !is_listed_as_running(feed) || !can_list_checkpoints())
+		return false;
+	return !is_recent(truth_of(world.capture_pods[changefeed->jump_capture])->faulty_ms, METRICS_MS);
+}
+
+void judge_jumps_step(void)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		note_if(!is_jump_readable(feed), &hidden_ms[feed]);
+}
+
+void judge_pause_beside_jump(const struct daemon *caller, int feed)
+{
+	/* A sidecar's look follows its pod's deletion. */
+	int64_t looked_ms = pod_is_terminating(caller->pod) ? later(caller->pod->deleted_ms, sim_now_ms() - LOOK_MS)
+							    : sim_now_ms() - LOOK_MS;
+
+	if (has_jumped(feed) && hidden_ms[feed] < looked_ms - SLOW_TICK_MS)
+		sim_fail("jump: %s pauses %s, and so discards rows", caller->pod->name, changefeed_names[feed]);
+}
+
+void note_release_beside_jumps(const struct pod *pod)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (hidden_ms[feed] < pod->deleted_ms - SLOW_TICK_MS)
+			owed_ms[pod - world.pods][feed] = own_checkpoint_ms(changefeeds[feed].jump_capture, feed);
+}
+
+void judge_mark_of_jump(const struct pod *pod, int feed, const json_t *entry)
+{
+	int64_t true_ms = owed_ms[pod - world.pods][feed];
+	int64_t wall_ms = (int64_t)(strtoull(text_at(entry, "checkpointTs"), NULL, 10) >> TD_TSO_LOGICAL_BITS);
+
+	if (!true_ms)
+		return;
+	if (!json_is_true(node_at(entry, "atRisk")))
+		sim_fail("jump: the report of %s does not mark %s", pod->name, changefeed_names[feed]);
+	else if (wall_ms > sim_wall_ms() - sim_now_ms() + true_ms)
+		sim_fail("jump: the report of %s has a checkpoint of %s that is too late", pod->name,
+			 changefeed_names[feed]);
+	else
+		sim_count(MARKED_JUMP);
+}
