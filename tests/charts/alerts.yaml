@@ -289,3 +289,42 @@ tests:
               description: "It replicates nothing until it is resumed. To see the changefeed, the cause and the fix: kubectl ticdc-drain status -n db"
       - {alertname: TicdcChangefeedLeftPaused, eval_time: 20m, exp_alerts: *left_paused}
       - {alertname: TicdcChangefeedLeftPaused, eval_time: 21m}
+
+  - name: a changefeed is paused at minute 10. More cases are in check_changefeed_alerts.py
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_owner_status{namespace="db", pod="ticdc-0", changefeed="orders"}', values: 0+0x9 3x70}
+    alert_rule_test:
+      - {alertname: TicdcChangefeedStopped, eval_time: 69m}
+      - alertname: TicdcChangefeedStopped
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {namespace: db, pod_prefix: ticdc, changefeed: orders, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#ticdcchangefeedstopped
+              summary: "A changefeed has been paused for an hour. Labels: changefeed=orders namespace=db pod_prefix=ticdc"
+              description: >-
+                The changefeed orders replicates nothing, and holds back TiDB's garbage collection.
+                Resume it when its sink works, or silence this alert if the pause is intended.
+
+  - name: a pod restarts at minute 10, and a checkpoint stands still from then on. More cases are in check_changefeed_alerts.py
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_owner_status{namespace="db", pod="ticdc-0", changefeed="orders"}', values: 0+0x20}
+      - {series: 'ticdc_owner_checkpoint_ts{namespace="db", pod="ticdc-0", changefeed="orders"}', values: 1+1x10 11x10}
+      - {series: 'ticdc_owner_ownership_counter{namespace="db", pod="ticdc-1"}', values: 0+0x20}
+      - {series: 'process_start_time_seconds{namespace="db", pod="ticdc-1"}', values: 0+0x9 600x10}
+    alert_rule_test:
+      - {alertname: TicdcCheckpointStandsStill, eval_time: 12m}
+      - alertname: TicdcCheckpointStandsStill
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {namespace: db, pod_prefix: ticdc, changefeed: orders, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#ticdccheckpointstandsstill
+              summary: >-
+                A running changefeed's checkpoint has stood still for 3 minutes since a TiCDC pod stopped.
+                Labels: changefeed=orders namespace=db pod_prefix=ticdc
+              description: >-
+                The sink or the maintainer of the changefeed orders may hang. Stop no further pod.
+                A pause can cure this, but can also lose rows, so first read docs/operations.md#ticdccheckpointstandsstill

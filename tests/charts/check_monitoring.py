@@ -83,7 +83,9 @@ class Monitoring(unittest.TestCase):
     def test_alerts_know_the_words(self):
         """A label's value that nobody writes would leave an alert silent, or never let it be."""
         self.assertEqual(set(re.findall(r'[a-z]+!?="\w+"', read(*ALERTS))), {'state="Drained"', 'phase="Undrained"', 'reason!="NoOtherCapture"',
-                                                                               'reason="NoOtherCapture"', 'container="ticdc"'})
+                                                                               'reason="NoOtherCapture"', 'container="ticdc"',
+                                                                               'alertname="TicdcChangefeedStopped"',
+                                                                               'alertname="TicdcCheckpointStandsStill"'})
         self.assertIn('state="Drained"', self.metrics)
         self.assertIn('{TD_PHASE_UNDRAINED, "NoOtherCapture"}', read("pkg-c", "messages", "drain_status.c"))
 
