@@ -7,8 +7,8 @@
 #                            [--release NAME]
 #
 #   check               list what is wrong, before or after the installation, and how to fix it
-#   status              show rows at risk, open pauses, the rollout's state, and each pod's sidecar
-#                       and last drain
+#   status              show rows at risk, pauses, the rollout's state, and each pod's sidecar and
+#                       last drain
 #   explain POD         say why the pod waits, or why it stopped undrained, and what to do
 #   explain [POD]       show each incident in which changefeeds lagged, and how to replay them
 #   rollout             follow the rollout that adds the sidecar, in which each pod is drained, then
@@ -72,6 +72,7 @@ PLUGIN_VERSION=0.14.0
 . ./lib/drained_pods.sh
 . ./lib/missing_hooks.sh
 . ./lib/pauses.sh
+. ./lib/noted_pauses.sh
 . ./lib/incidents.sh
 . ./lib/release.sh
 . ./lib/advice.sh

@@ -69,6 +69,16 @@ class AwkPrograms(unittest.TestCase):
         ):
             self.assertEqual(self.awk(source("advise_pause_once"), lines, own=own, pause="PAUSE"), expected)
 
+    def test_pause_notes(self):
+        def row(seconds_ago, key="commandMs"):
+            unix_ms = (1900000000 - seconds_ago) * 1000
+            return f'note|L|{{"changefeed":"default/a","unixMs":{unix_ms},"{key}":{unix_ms}}}'
+        rows = ["lease|L", "note|L|{", row(-5), row(60), row(604799), row(604800), row(1, key="checkpoint")]
+        facts = [f"paused with the command pause {age} ago" for age in ("less than a minute", "1 min", "167 h 59 min")]
+        facts.append("still paused when the command resume last saw it")
+        self.assertEqual(self.awk(source("pause_notes"), rows, now="1900000000"),
+                         [f"changefeed default/a was {fact} (Lease L)." for fact in facts])
+
     def switch(self, position, lines, code=0):
         return self.awk(source("switch_settings"), lines, "-v", f"position={position}", "-v", "mark=# was ", code=code)
 

@@ -4,9 +4,7 @@
 
 # The exit code is 1 if something is wrong, or could not be checked. The last line says the same.
 run_check() {
-  if (check_everything); then
-    say "PASSED no problem was found"
-  else
+  if ! (check_everything); then
     say "FAILED see the problems above"
     return 1
   fi
@@ -15,8 +13,19 @@ run_check() {
 check_everything() {
   load_namespace
   report_rows_at_risk | prefix_messages 'NOTE   '
-  pause_findings=$(report_pauses 'WRONG  ' 'NOTE   ')
+  pause_findings=$(report_held_pauses 'WRONG  ' 'NOTE   ')
   [ -z "$pause_findings" ] || say "$pause_findings"
+  report_skipped_pauses | prefix_messages 'NOTE   '
+  (check_installation) || return 1
+  if [ -n "$pause_findings" ]; then
+    say "PASSED but changefeeds may be paused: see the NOTEs above"
+  else
+    say "PASSED no problem was found"
+  fi
+}
+
+# This may exit instead of returning.
+check_installation() {
   choose_release || hand_over
   findings=$(doubts | prefix_messages 'WRONG  ')
 
@@ -259,6 +268,8 @@ idle_step() {
     say "wait for the pods that are terminating. To watch their drains: $kubectl get drains -w"
   elif [ -n "$(rows pause)" ]; then
     say "make sure that the open pauses end. To see them again: $plugin status"
+  elif [ -n "$pause_findings" ]; then
+    say "make sure that no changefeed stays paused by mistake: $plugin changefeeds"
   elif image_is_kept; then
     say "a Helm value pins the ticdc-drain image. To use the chart's version:" \
       "$(how_to_follow_chart)"

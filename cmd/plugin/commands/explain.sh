@@ -5,6 +5,7 @@
 run_explain() {
   load_namespace
   report_pauses
+  report_ended_pauses
   choose_release
   if [ -n "$target_name" ]; then
     {
@@ -23,9 +24,13 @@ ADVISE_PAUSE_ONCE=$(cat awk/advise_pause_once.awk)
 
 # Each step of an explanation, and each message that it quotes, can have the safe order. This filter
 # adds the command to its first mention. It then drops SAFE_ORDER, and any repeated sentence.
-advise_pause_once() {
-  own=$SAFE_ORDER pause="$plugin pause --lagging" awk "$ADVISE_PAUSE_ONCE"
-}
+advise_pause_once() (
+  price=''
+  if [ -n "$(report_open_pauses)" ]; then
+    price=' (this also takes over each open pause, so you must then resume its changefeed yourself)'
+  fi
+  own=$SAFE_ORDER pause="$plugin pause --lagging" price=$price awk "$ADVISE_PAUSE_ONCE"
+)
 
 explain_pod() {
   last_event=''

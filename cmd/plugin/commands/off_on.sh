@@ -36,7 +36,8 @@ run_off() {
     has_failed=yes
   fi
   say "$SAFE_ORDER"
-  list_unfinished_drains || has_failed=yes
+  list_unfinished_work || has_failed=yes
+  report_noted_pauses
   end_switch
   say "The next Helm command or sync from Git can undo this. To prevent that:" \
     "$(how_to_store_limit 0)"
@@ -203,10 +204,10 @@ deliver_settings() (
   say "The kubelets were prompted, and usually deliver the setting within seconds."
 )
 
-# Loads the namespace again, because a drain may have begun during the switch.
-list_unfinished_drains() {
+# Loads the namespace again, because a drain or a pause may have begun during the switch.
+list_unfinished_work() {
   if ! load "$loaded_kinds" || contains "$load_errors" 'Forbidden): drainrequests'; then
-    say "Cannot tell which drains are unfinished: $load_errors" >&2
+    say "Cannot tell which drains are unfinished, or whether a pause is open: $load_errors" >&2
     return 1
   fi
   unfinished=$(rows drain | while read -r drain_row; do
@@ -221,6 +222,7 @@ list_unfinished_drains() {
   fi
   ticdc_pods=$(selected_pods)
   name_pods 'Already terminating, so the switch does not release them' pod_is_terminating
+  report_open_pauses
   report_drained_pods "$ticdc_pods"
 }
 

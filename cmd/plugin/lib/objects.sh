@@ -156,6 +156,14 @@ OBJECT_QUERY='go-template=
         <name>{{$item.status.pause.resumeDueTime}}
         <text>{{.message}}
         <end>
+      {{else if eq (print .reason) "TakenOver" "ManagerStays" "CheckpointJumped"}}
+        <name>ended
+        <name>{{.reason}}
+        <name>{{$name}}
+        <name>{{$item.metadata.creationTimestamp}}
+        <name>{{.changefeed}}
+        <text>{{.message}}
+        <end>
       {{end}}
     {{end}}
     {{$warns := false}}

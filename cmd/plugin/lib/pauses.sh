@@ -10,12 +10,31 @@ PAUSE_RUNBOOK=docs/operations.md#ticdcchangefeedleftpaused
 # The alert TicdcChangefeedLeftPaused has the same limit.
 RESUME_OVERDUE_SECONDS=300
 
-# report_pauses [OVERDUE_PREFIX NOTE_PREFIX]: prints the open pauses, and then each report that has
-# left lagging changefeeds running.
-report_pauses() (
+report_pauses() {
+  report_held_pauses
+  report_skipped_pauses
+}
+
+# report_held_pauses [OVERDUE_PREFIX NOTE_PREFIX]: prints nothing only if neither ticdc-drain nor
+# its command pause is known to hold a changefeed paused, and all records were readable.
+report_held_pauses() {
   report_open_pauses "${1:-}" "${2:-}"
+  report_noted_pauses | prefix_messages "${2:-}"
+}
+
+# Prints each report that has left lagging changefeeds running.
+report_skipped_pauses() (
   rows unpaused | while IFS='|' read -r report created message; do
-    say "${2:-}lagging changefeeds were NOT paused in the stop at $created (report $report):" \
+    say "lagging changefeeds were NOT paused in the stop at $created (report $report):" \
+      "$(with_options "$message")"
+  done
+)
+
+# Prints the messages of the ended pauses that leave the user something to do.
+report_ended_pauses() (
+  rows ended | while IFS='|' read -r reason report created changefeed message; do
+    [ "$reason" != TakenOver ] || continue
+    say "changefeed $changefeed in the stop at $created ($reason, report $report):" \
       "$(with_options "$message")"
   done
 )

@@ -1,0 +1,48 @@
+# Reports the changefeeds that a user has paused with the command pause. Nothing else resumes them.
+#
+# That command notes each pause in the Lease of its TiCDC cluster, and the command resume removes
+# the note. TiCDC is not asked here, so a note also stays after a resume with another tool.
+#
+# Sets no shared variable.
+
+# Prints lease|NAME for each Lease of ticdc-drain, and note|NAME|JSON for each pause in it.
+NOTE_QUERY='go-template=
+{{range $lease := .items}}
+  {{if eq (printf "%.12s" .metadata.name) "ticdc-drain-"}}
+    <name>lease<name>{{.metadata.name}}<end>
+    {{range $key, $note := .metadata.annotations}}
+      {{if eq (printf "%.27s" $key) "drain.ticdc.dev/note-pause-"}}
+        <name>note<name>{{$lease.metadata.name}}<text>{{$note}}<end>
+      {{end}}
+    {{end}}
+  {{end}}
+{{end}}'
+
+PAUSE_NOTES=$(cat awk/pause_notes.awk)
+
+# report_noted_pauses: prints nothing only if the Leases are readable, and no pause is known.
+report_noted_pauses() (
+  # The timeout is short, because the command off must not wait for this.
+  if ! leases=$(query "$NOTE_QUERY" get leases.coordination.k8s.io --request-timeout=5s 2>&1); then
+    say "cannot tell whether the command pause has left a changefeed paused:" \
+      "$(say "$leases" | grep -v '|' | head -n 1)${BREAK}To ask TiCDC: $plugin changefeeds"
+  fi
+  if say "$leases" | grep -q '^lease|'; then
+    noted=$(say "$leases" | LC_ALL=C now=$(date +%s) awk "$PAUSE_NOTES")
+  else
+    noted=$(report_takeovers)
+  fi
+  [ -n "$noted" ] || return 0
+  say "$noted${BREAK}Such a pause does not end by itself. It is still listed here if the" \
+    "changefeed was removed, or resumed with another tool.${BREAK}To see what is paused now:" \
+    "$plugin changefeeds${BREAK}To end a pause when the sink works: $plugin resume NAME"
+)
+
+# A report does not learn of the resume after a takeover, so it counts only without a Lease.
+report_takeovers() (
+  rows ended | while IFS='|' read -r reason report _ changefeed _; do
+    [ "$reason" = TakenOver ] || continue
+    say "the automatic pause of changefeed $changefeed was taken over with the command pause," \
+      "and may have been ended since (report $report)."
+  done
+)
