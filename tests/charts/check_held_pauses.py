@@ -88,6 +88,7 @@ class HeldPauses(AtOneMoment):
             for text in said.values():
                 self.assertIn("cannot tell whether the command pause has left a changefeed paused", text)
             self.assertNotIn(BARE_PASS, said["check"])
+            self.assertIn("NEXT   there is nothing to do", said["check"])
             self.assertEqual(self.data["settings.yaml"], SWITCHED)
 
     def test_off_does_not_take_unreadable_reports_for_none(self):
@@ -103,14 +104,15 @@ class HeldPauses(AtOneMoment):
         self.assertEqual(said.count("changefeed INVALID was paused"), 2)
         self.assertNotRegex(said, r"[^\n -~]|\nWRONG|; echo|\$\(|--all")
 
-    def test_explain_names_the_price_of_a_takeover(self):
+    def test_explain_advises_no_takeover(self):
         self.pod["metadata"].update(deletionTimestamp=ago(-590), deletionGracePeriodSeconds=600)
-        price = "takes over each open pause.* resume .* yourself.*pause --lagging\n"
         self.assertRegex(self.call("explain ticdc-0"), "To pause all that lag: .*pause --lagging\n")
         add_report(self.api, entry())
-        self.assertRegex(self.call("explain ticdc-0"), price)
-        self.api.forbidden.add("drainrequests")
-        self.assertRegex(self.call("explain ticdc-0"), price)
+        for forbidden in set(), {"drainrequests"}:
+            self.api.forbidden = forbidden
+            said = self.call("explain ticdc-0")
+            self.assertRegex(said, "lags and still runs: .* pause NAME\n")
+            self.assertNotIn("--lagging", said)
 
     def test_explain_shows_what_an_ended_pause_leaves_to_do(self):
         reasons = "ManagerStays", "CheckpointJumped", "Resumed"

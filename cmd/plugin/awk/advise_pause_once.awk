@@ -1,5 +1,5 @@
-# Adds the command $pause, after its $price, to the first sentence that names the safe order. Of the
-# later such sentences, it drops $own and each repeated one.
+# Adds the command $pause, which pauses $subject, to the first sentence that names the safe order.
+# Of the later such sentences, it drops $own and each repeated one.
 
 BEGIN { SENTENCE = "[A-Z][^.]*[(]?docs/operations[.]md#the-safe-order[)]?([.] ?|$)" }
 {
@@ -17,9 +17,9 @@ BEGIN { SENTENCE = "[A-Z][^.]*[(]?docs/operations[.]md#the-safe-order[)]?([.] ?|
   # The command must end a line, and precede any command that stops a pod.
   if (mentions && !has_command++) {
     if (rest == "")
-      line = line " To pause all that lag" ENVIRON["price"] ": " ENVIRON["pause"]
+      line = line " To pause " ENVIRON["subject"] ": " ENVIRON["pause"]
     else
-      print "The command for the pause in the next line" ENVIRON["price"] ": " ENVIRON["pause"]
+      print "The command for the pause in the next line: " ENVIRON["pause"]
   }
   if (line != "")
     print line

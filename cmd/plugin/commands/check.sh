@@ -268,7 +268,7 @@ idle_step() {
     say "wait for the pods that are terminating. To watch their drains: $kubectl get drains -w"
   elif [ -n "$(rows pause)" ]; then
     say "make sure that the open pauses end. To see them again: $plugin status"
-  elif [ -n "$pause_findings" ]; then
+  elif contains "$pause_findings" "$UNENDING_PAUSE"; then
     say "make sure that no changefeed stays paused by mistake: $plugin changefeeds"
   elif image_is_kept; then
     say "a Helm value pins the ticdc-drain image. To use the chart's version:" \

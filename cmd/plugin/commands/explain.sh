@@ -25,11 +25,14 @@ ADVISE_PAUSE_ONCE=$(cat awk/advise_pause_once.awk)
 # Each step of an explanation, and each message that it quotes, can have the safe order. This filter
 # adds the command to its first mention. It then drops SAFE_ORDER, and any repeated sentence.
 advise_pause_once() (
-  price=''
+  subject='all that lag'
+  selection=--lagging
+  # With --lagging, the command would take the automatic pauses over, which then never end.
   if [ -n "$(report_open_pauses)" ]; then
-    price=' (this also takes over each open pause, so you must then resume its changefeed yourself)'
+    subject='a changefeed that lags and still runs'
+    selection=NAME
   fi
-  own=$SAFE_ORDER pause="$plugin pause --lagging" price=$price awk "$ADVISE_PAUSE_ONCE"
+  own=$SAFE_ORDER subject=$subject pause="$plugin pause $selection" awk "$ADVISE_PAUSE_ONCE"
 )
 
 explain_pod() {

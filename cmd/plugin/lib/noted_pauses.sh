@@ -3,7 +3,7 @@
 # That command notes each pause in the Lease of its TiCDC cluster, and the command resume removes
 # the note. TiCDC is not asked here, so a note also stays after a resume with another tool.
 #
-# Sets no shared variable.
+# Sets these shared variables: UNENDING_PAUSE.
 
 # Prints lease|NAME for each Lease of ticdc-drain, and note|NAME|JSON for each pause in it.
 NOTE_QUERY='go-template=
@@ -20,6 +20,9 @@ NOTE_QUERY='go-template=
 
 PAUSE_NOTES=$(cat awk/pause_notes.awk)
 
+# This sentence follows the noted pauses, and is absent if they are only unknown.
+UNENDING_PAUSE='Such a pause does not end by itself.'
+
 # report_noted_pauses: prints nothing only if the Leases are readable, and no pause is known.
 report_noted_pauses() (
   # The timeout is short, because the command off must not wait for this.
@@ -33,7 +36,7 @@ report_noted_pauses() (
     noted=$(report_takeovers)
   fi
   [ -n "$noted" ] || return 0
-  say "$noted${BREAK}Such a pause does not end by itself. It is still listed here if the" \
+  say "$noted${BREAK}$UNENDING_PAUSE It is still listed here if the" \
     "changefeed was removed, or resumed with another tool.${BREAK}To see what is paused now:" \
     "$plugin changefeeds${BREAK}To end a pause when the sink works: $plugin resume NAME"
 )
