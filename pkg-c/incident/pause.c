@@ -251,7 +251,7 @@ static void note_pauses(const struct td_jobs *jobs)
 	}
 	if (!td_notes_save(&notes))
 		td_say("The pause cannot be noted in the Lease, so a resume of the last 75 s may "
-		       "still undo it. The error: %s",
+		       "still undo it, and the command status may not list it. The error: %s",
 		       notes.err.text);
 	td_notes_done(&notes);
 	td_pause_record_done(&automatic);
