@@ -67,7 +67,8 @@ class AwkPrograms(unittest.TestCase):
             ([own, f"{own} Stop it.", other, other], [f"{own} To pause all that lag: PAUSE", "Stop it.", other]),
             ([f"{other} Stop it.", own], ["The command for the pause in the next line: PAUSE", f"{other} Stop it."]),
         ):
-            self.assertEqual(self.awk(source("advise_pause_once"), lines, own=own, subject="all that lag", pause="PAUSE"), expected)
+            advised = self.awk(source("advise_pause_once"), lines, own=own, subject="all that lag", pause="PAUSE")
+            self.assertEqual(advised, expected)
 
     def test_pause_notes(self):
         def row(seconds_ago, key="commandMs"):
