@@ -33,6 +33,7 @@ void td_census_done(struct td_census *census)
 	census->silent_pod[0] = '\0';
 	census->joined_pods = 0;
 	census->is_classic = false;
+	census->coordinator_id[0] = '\0';
 	json_decref(census->slowest_tables);
 	census->slowest_tables = NULL;
 }
@@ -80,8 +81,10 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	else
 		td_strv_add(&capture.managers, load->manager_changefeeds, load->manager_count);
 	census->is_classic |= load->is_classic;
-	if (load->status.is_coordinator && !census->slowest_tables)
+	if (load->status.is_coordinator && !census->slowest_tables) {
+		memcpy(census->coordinator_id, capture.id, sizeof(capture.id));
 		census->slowest_tables = new_slowest_tables(load);
+	}
 	census->captures = td_realloc(census->captures, (census->count + 1) * sizeof(capture));
 	census->captures[census->count++] = capture;
 }
@@ -232,6 +235,14 @@ struct td_pause_hazards td_census_find_hazards(const struct td_census *census,
 		hazards.true_tso = td_tso_before(own_wall_ms);
 	}
 	return hazards;
+}
+
+bool td_census_has_tables(const struct td_census *census, const char *changefeed)
+{
+	for (size_t i = 0; i < census->count; i++)
+		if (json_object_get(census->captures[i].checkpoints, changefeed))
+			return true;
+	return false;
 }
 
 void td_census_describe(const struct td_census *census, const char *changefeed,

@@ -57,6 +57,8 @@ struct td_census {
 	/* The number of this cluster's pods whose capture takes work. */
 	unsigned joined_pods;
 	bool is_classic;
+	/* The ID of the coordinator, or "" if it has not responded. */
+	char coordinator_id[TD_ID_MAX];
 	/* In the classic architecture: the ID of the slowest table, by the changefeed's name. */
 	json_t *slowest_tables;
 };
@@ -75,6 +77,9 @@ void td_census_done(struct td_census *census);
  * string is borrowed. */
 struct td_pause_hazards td_census_find_hazards(const struct td_census *census,
 					       const char *changefeed);
+
+/* True if any capture that has responded has tables of the changefeed. */
+bool td_census_has_tables(const struct td_census *census, const char *changefeed);
 
 /* Adds what the last census says of a changefeed to the view. The strings are borrowed. */
 void td_census_describe(const struct td_census *census, const char *changefeed,

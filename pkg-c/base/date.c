@@ -1,6 +1,7 @@
-/* Formats and parses RFC 3339 timestamps in UTC. Any input is safe, and nothing is allocated. */
+/* Formats and parses RFC 3339 timestamps. Any input is safe, and nothing is allocated. */
 #include "base/date.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -54,5 +55,68 @@ bool td_time_parse(const char *text, int64_t *ret_wall_ms)
 	if (strcmp(text, canonical) != 0)
 		return false;
 	*ret_wall_ms = wall_ms;
+	return true;
+}
+
+/* Parses an optional fraction such as ".25", and returns the text after it. */
+static const char *parse_fraction(const char *text, int64_t *ret_ms)
+{
+	int64_t ms_of_digit = 100;
+
+	*ret_ms = 0;
+	if (text[0] != '.' || !isdigit((unsigned char)text[1]))
+		return text;
+	for (text++; isdigit((unsigned char)*text); text++) {
+		*ret_ms += (*text - '0') * ms_of_digit;
+		ms_of_digit /= 10;
+	}
+	return text;
+}
+
+/* Returns the number of the first two characters, or -1 if they are no digits. */
+static int parse_two_digits(const char *text)
+{
+	if (!isdigit((unsigned char)text[0]) || !isdigit((unsigned char)text[1]))
+		return -1;
+	return (text[0] - '0') * 10 + (text[1] - '0');
+}
+
+static bool parse_zone(const char *text, int64_t *ret_offset_ms)
+{
+	const char *rest;
+	int hours, minutes;
+
+	*ret_offset_ms = 0;
+	if (strcmp(text, "Z") == 0 || strcmp(text, "z") == 0)
+		return true;
+	if (text[0] != '+' && text[0] != '-')
+		return false;
+	hours = parse_two_digits(text + 1);
+	if (hours < 0 || hours > 23)
+		return false;
+	rest = text[3] == ':' ? text + 4 : text + 3;
+	minutes = parse_two_digits(rest);
+	if (minutes < 0 || minutes > 59 || rest[2] != '\0')
+		return false;
+	*ret_offset_ms = (int64_t)(hours * 60 + minutes) * (text[0] == '-' ? -60000 : 60000);
+	return true;
+}
+
+bool td_time_parse_zoned(const char *text, int64_t *ret_wall_ms)
+{
+	const size_t date_len = strlen("2027-01-02");
+	const size_t len = strlen("2027-01-02T03:04:05");
+	int64_t local_ms, fraction_ms, offset_ms;
+	char as_utc[TD_TIME_TEXT_MAX];
+
+	if (strlen(text) < len || !strchr("Tt ", text[date_len]))
+		return false;
+	(void)snprintf(as_utc, sizeof(as_utc), "%.*sZ", (int)len, text);
+	as_utc[date_len] = 'T';
+	if (!td_time_parse(as_utc, &local_ms))
+		return false;
+	if (!parse_zone(parse_fraction(text + len, &fraction_ms), &offset_ms))
+		return false;
+	*ret_wall_ms = local_ms + fraction_ms - offset_ms;
 	return true;
 }

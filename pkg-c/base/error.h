@@ -95,6 +95,8 @@ enum td_error_cause {
 	TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED,
 	/* TiCDC refused a resume, because TiDB no longer keeps the changes since the checkpoint. */
 	TD_ERROR_CAUSE_GARBAGE_COLLECTED,
+	/* TiCDC refused a changefeed's name or keyspace, or ignored that keyspace. */
+	TD_ERROR_CAUSE_INVALID_NAME,
 	TD_ERROR_CAUSE_COUNT
 };
 

@@ -1,7 +1,9 @@
 /* Implements arguments.h. */
 #include "incident/arguments.h"
 
+#include "base/date.h"
 #include "messages/message.h"
+#include "ticdc/types.h"
 
 #include <string.h>
 
@@ -41,34 +43,59 @@ void td_names_add(struct td_strv *names, const char *changefeed)
 		td_strv_sort(names->at, names->count);
 }
 
-static enum td_error_code parse_name(const char *word, struct td_arguments *arguments,
-				     struct td_error *err)
+static void add_name(const char *word, struct td_arguments *arguments)
 {
 	/* The buffer is larger than any valid name, so a name that is cut off stays invalid. */
 	char name[2 * TD_NAME_MAX];
 
 	td_snprintf_utf8(name, sizeof(name), "%s%s", strchr(word, '/') ? "" : "default/", word);
-	if (!td_is_changefeed_name(name))
-		return td_error_set(err, TD_ERR_INVALID,
-				    "\"%.300s\" is not a changefeed's name. The command "
-				    "changefeeds lists the names",
-				    word);
-	td_names_add(&arguments->names, name);
-	return TD_OK;
+	if (td_is_changefeed_name(name))
+		td_names_add(&arguments->names, name);
+	else
+		td_strv_add(&arguments->invalid_names, &word, 1);
+}
+
+/* Returns the first TSO of a time, or 0 if the word is no time that a TSO can have. */
+static int64_t tso_of_time(const char *word)
+{
+	int64_t wall_ms;
+
+	if (!td_time_parse_zoned(word, &wall_ms))
+		return 0;
+	if (wall_ms <= TSO_MIN >> TD_TSO_LOGICAL_BITS || wall_ms > TSO_MAX >> TD_TSO_LOGICAL_BITS)
+		return 0;
+	return wall_ms << TD_TSO_LOGICAL_BITS;
+}
+
+/* TiCDC's pods and the user may be in different zones, so none is assumed. */
+static bool lacks_zone(const char *word)
+{
+	char in_utc[64];
+
+	td_snprintf_utf8(in_utc, sizeof(in_utc), "%sZ", word);
+	return strlen(word) < sizeof(in_utc) - 1 && tso_of_time(in_utc);
 }
 
 static enum td_error_code parse_tso(const char *word, struct td_arguments *arguments,
 				    struct td_error *err)
 {
-	int64_t tso;
+	int64_t tso = tso_of_time(word);
 
 	if (arguments->from_tso)
 		return td_error_set(err, TD_ERR_INVALID, "--from is given twice");
-	if (!td_parse_int64(word, TSO_MIN, TSO_MAX, &tso))
-		return td_error_set(err, TD_ERR_INVALID,
-				    "--from is \"%.300s\", but a TSO has 18 digits. kubectl "
-				    "ticdc-drain explain shows the TSO of each incident",
-				    word);
+	if (lacks_zone(word))
+		return td_error_set(
+			err, TD_ERR_INVALID,
+			"--from is \"%s\", which has no time zone. Append Z for UTC, or "
+			"an offset such as +08:00",
+			word);
+	if (!tso && !td_parse_int64(word, TSO_MIN, TSO_MAX, &tso))
+		return td_error_set(
+			err, TD_ERR_INVALID,
+			"--from is \"%.300s\", but must be a TSO of 18 digits, or a time "
+			"such as 2027-01-02T03:04:05Z. kubectl ticdc-drain explain "
+			"shows the TSO of each incident",
+			word);
 	arguments->from_tso = (uint64_t)tso;
 	return TD_OK;
 }
@@ -123,6 +150,18 @@ static const char *find_unmet_need(const struct td_arguments *arguments)
 	return NULL;
 }
 
+/* A pause protects rows, so a bad name must not keep the other names from it. */
+static bool pauses_valid_names(const struct td_arguments *arguments)
+{
+	return arguments->command == TD_COMMAND_PAUSE && arguments->names.count;
+}
+
+void td_arguments_done(struct td_arguments *arguments)
+{
+	td_strv_done(&arguments->names);
+	td_strv_done(&arguments->invalid_names);
+}
+
 enum td_error_code td_arguments_parse(const char *const *words, struct td_arguments *ret,
 				      struct td_error *err)
 {
@@ -138,10 +177,12 @@ enum td_error_code td_arguments_parse(const char *const *words, struct td_argume
 		else if (has_options && (*cursor)[0] == '-')
 			code = parse_option(&cursor, ret, err);
 		else
-			code = parse_name(*cursor, ret, err);
+			add_name(*cursor, ret);
 		if (code != TD_OK)
 			return code;
 	}
+	if (ret->invalid_names.count && !pauses_valid_names(ret))
+		return td_error_set(err, TD_ERR_INVALID, TD_INVALID_NAME, ret->invalid_names.at[0]);
 	if (ret->names.count > TD_JOBS_MAX && ret->command != TD_COMMAND_PAUSE)
 		return td_error_set(err, TD_ERR_INVALID,
 				    "%s has got %zu names. Give at most %d at a time", words[0],

@@ -16,6 +16,7 @@ const char td_commands_help[] =
 	"  pause NAME... | pause --lagging  pause changefeeds, or take over their automatic pause\n"
 	"  resume NAME...                   resume changefeeds when that is safe\n"
 	"  replay NAME... --from TSO        send paused changefeeds' changes since TSO again\n"
+	"                                   TSO can also be a time, like 2027-01-02T03:04:05Z\n"
 	"    --yes                          resume or replay without a question\n";
 
 typedef void (*command_fn)(struct td_invocation *run, const struct td_arguments *arguments);
@@ -54,5 +55,6 @@ void td_commands_run(const char *const *words)
 			words[0]);
 	td_invocation_init(&run, &config);
 	commands[arguments.command](&run, &arguments);
+	td_arguments_done(&arguments);
 	td_finish();
 }

@@ -120,7 +120,7 @@ static bool await_read(struct ticdc_read *read)
 	const struct td_error *err = &read->reply.err;
 	bool has_time;
 
-	if (td_reply_await(&read->reply))
+	if (td_reply_await(&read->reply) || err->cause == TD_ERROR_CAUSE_INVALID_NAME)
 		return true;
 	has_time = td_invocation_now_ms(run) - read->began_ms < RETRY_MS &&
 		   !td_invocation_is_late(run);
@@ -141,8 +141,8 @@ static void on_changefeed(const struct td_changefeed_info *info, const struct td
 	td_reply_deliver(err, &read->reply);
 }
 
-struct td_changefeed_info td_invocation_read_changefeed(struct td_invocation *run,
-							const char *changefeed)
+bool td_invocation_read_changefeed(struct td_invocation *run, const char *changefeed,
+				   struct td_changefeed_info *ret, struct td_error *err)
 {
 	struct ticdc_read read = {.reply.run = run, .began_ms = td_invocation_now_ms(run)};
 
@@ -150,7 +150,11 @@ struct td_changefeed_info td_invocation_read_changefeed(struct td_invocation *ru
 		(void)td_ticdc_get_changefeed(run->context.ticdc, td_invocation_relay(run),
 					      changefeed, on_changefeed, &read);
 	} while (!await_read(&read));
-	return read.info;
+	*err = read.reply.err;
+	if (err->code != TD_OK)
+		return false;
+	*ret = read.info;
+	return true;
 }
 
 static void on_list(const struct td_changefeed *changefeeds, size_t count,

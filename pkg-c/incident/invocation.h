@@ -10,6 +10,8 @@
 
 /* The interval between two rounds of reads. */
 #define TD_ROUND_MS 1000
+/* Metrics are costly for TiCDC, so a command that waits reads them less often. */
+#define TD_CENSUS_INTERVAL_MS 2000
 
 struct td_invocation {
 	struct td_context context;
@@ -62,8 +64,9 @@ bool td_invocation_ask(struct td_invocation *run, const char *question);
 /* Returns the TiCDC that forwards the next request. */
 const struct td_ticdc_endpoint *td_invocation_relay(struct td_invocation *run);
 
-struct td_changefeed_info td_invocation_read_changefeed(struct td_invocation *run,
-							const char *changefeed);
+/* Returns false, and sets *err, if TiCDC does not accept the name. */
+bool td_invocation_read_changefeed(struct td_invocation *run, const char *changefeed,
+				   struct td_changefeed_info *ret, struct td_error *err);
 
 /* The changefeeds of the keyspace "default", sorted by name. */
 struct td_changefeed_list {

@@ -64,8 +64,16 @@ bool td_job_read(struct td_jobs *jobs, struct td_job *job)
 {
 	const char *name = job->pause.changefeed;
 	bool is_first_read = !job->pause.paused_wall_ms;
+	struct td_error err;
 
-	job->info = td_invocation_read_changefeed(jobs->run, name);
+	if (!td_invocation_read_changefeed(jobs->run, name, &job->info, &err)) {
+		td_complain(
+			"%s: TiCDC does not accept this name. The command changefeeds lists the "
+			"names, whose first part is no namespace of Kubernetes. The error: %s",
+			name, err.text);
+		job->is_finished = true;
+		return false;
+	}
 	if (is_first_read) {
 		memcpy(job->pause.create_time, job->info.create_time, TD_CREATE_TIME_MAX);
 		job->pause.checkpoint_tso = job->info.checkpoint_tso;
@@ -105,6 +113,7 @@ void td_job_send(struct td_jobs *jobs, struct td_job *job, enum td_pause_request
 		return;
 	job->request = request;
 	job->reply = (struct td_reply){.run = jobs->run};
+	memcpy(job->coordinator_id, jobs->run->census.coordinator_id, sizeof(job->coordinator_id));
 	if (request == TD_SEND_PAUSE)
 		job->call = td_ticdc_post_pause(ticdc, relay, name, on_response, job);
 	else if (job->from_tso)

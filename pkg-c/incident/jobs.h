@@ -6,13 +6,23 @@
 #include "incident/arguments.h"
 #include "incident/notes.h"
 
+/* The end of a message about a changefeed that runs without an error. */
+#define TD_WAIT_FOR_ADVANCE                                                                        \
+	"its checkpoint has not advanced yet. Wait, because a scan in TiKV, a DDL or the sink's "  \
+	"next flush can take minutes, and a pause would begin them again. Repeat the command to "  \
+	"wait longer, or see " TD_PAUSE_CURES
+
 struct td_job {
 	struct td_pause pause;
 	/* The changefeed as it was last read. */
 	struct td_changefeed_info info;
 	/* If not 0, a resume overwrites the checkpoint with this value. */
 	uint64_t from_tso;
+	/* The note of the latest replay, and that note as it was before this command. */
 	struct td_note last_replay;
+	struct td_note former_replay;
+	/* True if an earlier command has requested this replay. */
+	bool is_repetition;
 	/* When a user last ran the command "pause", as known at the job's beginning. */
 	int64_t pause_command_wall_ms;
 	/* True if the user has been told the job's result. */
@@ -22,6 +32,8 @@ struct td_job {
 	enum td_pause_request request;
 	struct td_ticdc_call *call;
 	struct td_reply reply;
+	/* The coordinator that the last census before the request has shown. */
+	char coordinator_id[TD_ID_MAX];
 };
 
 struct td_jobs {
@@ -55,7 +67,7 @@ struct td_job *td_jobs_next(const struct td_jobs *jobs, const struct td_job *job
 	for (struct td_job * (job) = td_jobs_next(jobs, NULL); (job);                              \
 	     (job) = td_jobs_next(jobs, job))
 
-/* Reads the changefeed. If it is gone or recreated, this fails the job, and returns false. */
+/* Reads the changefeed. If it is unknown or recreated, this fails the job, and returns false. */
 bool td_job_read(struct td_jobs *jobs, struct td_job *job);
 
 /* Sends the request that a step has returned, if any. */

@@ -15,6 +15,13 @@
 
 /* ---- one note ---- */
 
+bool td_note_awaits_start(const struct td_note *replay, uint64_t checkpoint_tso)
+{
+	bool is_set_back = checkpoint_tso < replay->reached_tso;
+
+	return !replay->has_begun && is_set_back && checkpoint_tso <= replay->from_tso;
+}
+
 static void format_key(enum td_note_kind kind, const struct td_pause *subject, char into[KEY_MAX])
 {
 	char identity[TD_NAME_MAX + TD_CREATE_TIME_MAX];

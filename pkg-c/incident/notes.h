@@ -22,9 +22,13 @@ struct td_note {
 	/* For a replay: its start, and the highest checkpoint before this or any earlier replay. */
 	uint64_t from_tso;
 	uint64_t reached_tso;
-	/* True if the replay is known to have begun. */
+	/* True if the replay is known to have started at from_tso. */
 	bool has_begun;
 };
+
+/* True if a replay has set the changefeed back to this checkpoint, and has yet to start there. A
+ * plain resume could start later (replay_start.h). */
+bool td_note_awaits_start(const struct td_note *replay, uint64_t checkpoint_tso);
 
 struct td_notes {
 	struct td_invocation *run;

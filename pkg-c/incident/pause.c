@@ -229,10 +229,19 @@ static void report_result(const struct td_job *job, const struct td_pause_view *
 /* A replay lags like an incident, so another user may pause it by mistake. */
 static void warn_of_replay(const struct td_job *job, const struct td_notes *notes)
 {
-	if (job->info.checkpoint_tso < td_notes_get(notes, TD_NOTE_REPLAY, &job->pause).reached_tso)
+	const struct td_note replay = td_notes_get(notes, TD_NOTE_REPLAY, &job->pause);
+	const char *name = job->pause.changefeed;
+
+	if (job->info.checkpoint_tso >= replay.reached_tso)
+		return;
+	if (replay.has_begun)
 		td_say("%s: its replay has not finished, so downstream rows keep older values "
 		       "until you resume it",
-		       job->pause.changefeed);
+		       name);
+	else
+		td_say("%s: its replay is not known to have started, so do not resume it, but run: "
+		       "kubectl ticdc-drain replay %s --from %" PRIu64,
+		       name, name, replay.from_tso);
 }
 
 /* The notes end any resume that still waits. They also tell a later resume how long to wait. */
@@ -317,6 +326,8 @@ void td_command_pause(struct td_invocation *run, const struct td_arguments *argu
 {
 	struct td_strv lagging;
 
+	for (size_t i = 0; i < arguments->invalid_names.count; i++)
+		td_complain(TD_INVALID_NAME, arguments->invalid_names.at[i]);
 	if (!arguments->selects_lagging) {
 		pause_changefeeds(run, arguments->names, true);
 		return;

@@ -7,14 +7,17 @@
 #include "incident/replay.h"
 
 #include "base/date.h"
+#include "base/memory.h"
 #include "incident/console.h"
+#include "incident/replay_result.h"
 #include "incident/reports.h"
 #include "incident/resume.h"
 #include "messages/message.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
-/* Within this time, the same command counts as a repetition after Ctrl-C. */
+/* The same command counts as a repetition while its replay runs, and at least for this long. */
 #define REPETITION_MS 600000
 
 #define refuse(...) td_fail("nothing was replayed: " __VA_ARGS__)
@@ -24,8 +27,8 @@ static bool skips_ahead(const struct td_job *job)
 	return job->from_tso > job->info.checkpoint_tso;
 }
 
-/* True if the noted replay has begun. Only a replay sets a checkpoint back. */
-static bool has_begun(const struct td_job *job)
+/* True if TiCDC has taken the noted replay's request. Only a replay sets a checkpoint back. */
+static bool was_requested(const struct td_job *job)
 {
 	const struct td_note *note = &job->last_replay;
 	uint64_t checkpoint_tso = job->info.checkpoint_tso;
@@ -40,10 +43,13 @@ static bool has_begun(const struct td_job *job)
 static bool is_repetition(const struct td_job *job, int64_t wall_ms)
 {
 	const struct td_note *note = &job->last_replay;
+	bool is_unfinished = job->info.checkpoint_tso < note->reached_tso;
 
 	if (job->info.state != TD_CHANGEFEED_RUNNING || note->from_tso != job->from_tso)
 		return false;
-	return has_begun(job) && td_pause_is_recent(note->wall_ms, REPETITION_MS, wall_ms);
+	if (!was_requested(job))
+		return false;
+	return is_unfinished || td_pause_is_recent(note->wall_ms, REPETITION_MS, wall_ms);
 }
 
 /* ---- refusals ---- */
@@ -87,57 +93,107 @@ static void check_pods(const struct td_jobs *jobs)
 			refuse("%s does not respond, and may still run %s", view.silent_pod, name);
 		if (td_pause_view_closing_pod(&view))
 			refuse("the pause of %s has not finished in %s. Repeat the command. If "
-			       "this lasts for 150 s, resume and pause it again, or restart that "
-			       "pod",
+			       "this lasts for 150 s, see " TD_PAUSE_CURES,
 			       name, td_pause_view_closing_pod(&view));
 	}
 }
 
 /* ---- messages ---- */
 
+/* The changefeeds of the command, by what the replay does to them. */
+struct effects {
+	struct td_name_list skipping;
+	struct td_name_list replaying;
+	struct td_name_list with_consumers;
+	struct td_name_list bidirectional;
+};
+
+static void add_effects(struct effects *effects, const struct td_job *job)
+{
+	const char *name = job->pause.changefeed;
+
+	if (skips_ahead(job)) {
+		td_name_list_add(&effects->skipping, name);
+		return;
+	}
+	td_name_list_add(&effects->replaying, name);
+	if (job->info.has_consumers)
+		td_name_list_add(&effects->with_consumers, name);
+	if (job->info.is_bidirectional)
+		td_name_list_add(&effects->bidirectional, name);
+}
+
+static void describe_replay(const struct effects *effects)
+{
+	td_say("All later changes of %s are sent again, so downstream rows go back to older values "
+	       "for a while.",
+	       effects->replaying.text);
+	td_say("DDLs are repeated too. After any but CREATE TABLE, ADD COLUMN or TRUNCATE, copy "
+	       "the tables instead: a replay can stop, or fill the wrong table. ADMIN SHOW DDL "
+	       "JOBS lists them upstream.");
+	if (effects->with_consumers.count)
+		td_say("WARNING: the sink of %s is read by consumers. A consumer that drops older "
+		       "rows gains nothing from a replay, and TiCDC's own consumers do that. Reset "
+		       "such a consumer, or copy the tables instead.",
+		       effects->with_consumers.text);
+	if (effects->bidirectional.count)
+		td_say("WARNING: the replication of %s is bidirectional (bdr_mode). A replay "
+		       "leaves "
+		       "out the peer's own writes, so it can overwrite the peer's newer rows for "
+		       "good. Compare the two sides, and repair the rows instead.",
+		       effects->bidirectional.text);
+}
+
 static void describe(const struct td_jobs *jobs, uint64_t from_tso)
 {
 	int64_t from_wall_ms = (int64_t)(from_tso >> TD_TSO_LOGICAL_BITS);
 	const struct td_name_list missed = td_reports_find_risks(jobs->run, jobs->names, from_tso);
-	struct td_name_list skipping = {0};
-	struct td_name_list replaying = {0};
+	struct effects effects = {0};
 	char date[TD_TIME_TEXT_MAX];
 	char age[TD_SPAN_TEXT_MAX];
 
 	td_jobs_foreach (jobs, job)
-		td_name_list_add(skips_ahead(job) ? &skipping : &replaying, job->pause.changefeed);
+		add_effects(&effects, job);
 	td_time_format(from_wall_ms, date);
 	td_format_span(td_invocation_wall_ms(jobs->run) - from_wall_ms, age);
 	td_say("The TSO %" PRIu64 " is %s, %s ago.", from_tso, date, age);
-	if (skipping.count)
+	if (effects.skipping.count)
 		td_say("This skips the rest of the last replay of %s. Afterwards, copy the tables, "
 		       "because their rows may keep older values.",
-		       skipping.text);
-	if (!replaying.count)
+		       effects.skipping.text);
+	if (!effects.replaying.count)
 		return;
 	if (missed.count)
 		td_say("WARNING: a report has an earlier checkpoint of %s, and this replay "
 		       "restores no row from in between. To see it: kubectl ticdc-drain explain",
 		       missed.text);
-	td_say("All later changes of %s are sent again, so downstream rows go back to older values "
-	       "for a while.",
-	       replaying.text);
-	td_say("DDLs are repeated too. After any but CREATE TABLE, ADD COLUMN or TRUNCATE, copy "
-	       "the tables instead: a replay can stop, or fill the wrong table. ADMIN SHOW DDL "
-	       "JOBS lists them upstream.");
+	describe_replay(&effects);
 }
 
-static void show_way_out(const struct td_job *job)
+/* ---- the notes ---- */
+
+static void save_or_refuse(struct td_notes *notes)
 {
-	const struct td_note *note = &job->last_replay;
-
-	if (note->from_tso != note->reached_tso)
-		td_say("  If it gets stuck at a DDL, pause it, and skip the rest: kubectl "
-		       "ticdc-drain replay %s --from %" PRIu64,
-		       job->pause.changefeed, note->reached_tso);
+	if (!td_notes_save(notes))
+		refuse("the present checkpoint cannot be noted in the Lease. The error: %s",
+		       notes->err.text);
 }
 
-/* ---- the command ---- */
+/* If the replay fails after its takeover, only this note keeps the pause in the command status. */
+static void note_pauses(const struct td_jobs *jobs, struct td_notes *notes)
+{
+	struct td_pause_record automatic = td_reports_read_open_pauses(jobs->run);
+
+	td_notes_reload(notes);
+	td_jobs_foreach (jobs, job) {
+		if (td_notes_get(notes, TD_NOTE_PAUSE, &job->pause).wall_ms)
+			continue;
+		td_job_recall_pause(job, notes, &automatic);
+		td_job_note_pause(job, notes);
+	}
+	td_pause_record_done(&automatic);
+	save_or_refuse(notes);
+}
 
 static void note_way_out(struct td_job *job, struct td_notes *notes)
 {
@@ -152,24 +208,31 @@ static void note_way_out(struct td_job *job, struct td_notes *notes)
 	td_notes_set(notes, TD_NOTE_REPLAY, &job->pause, note);
 }
 
-static void report_result(struct td_job *job, struct td_notes *notes)
+static bool is_surely_unreplayed(const struct td_job *job)
 {
-	const char *name = job->pause.changefeed;
+	bool is_refused = !job->call && job->reply.err.http_status / 100 == 4;
 
-	if (!td_job_is_resume_accepted(job) && !has_begun(job)) {
-		td_complain("%s: runs, but may not have been replayed. Pause it, and repeat the "
-			    "command",
-			    name);
-		return;
-	}
-	td_say("%s: the replay has begun", name);
-	show_way_out(job);
-	job->last_replay.has_begun = true;
-	td_notes_set(notes, TD_NOTE_REPLAY, &job->pause, &job->last_replay);
+	return job->is_finished && (job->request == TD_SEND_NOTHING || is_refused);
 }
 
-static void carry_out(struct td_jobs *jobs, struct td_notes *notes)
+/* A replay that has not happened must not replace the note of an earlier replay. */
+static void restore_notes(const struct td_jobs *jobs, struct td_notes *notes)
 {
+	for (size_t i = 0; i < jobs->count; i++) {
+		const struct td_job *job = &jobs->at[i];
+
+		if (is_surely_unreplayed(job) && job->former_replay.wall_ms)
+			td_notes_set(notes, TD_NOTE_REPLAY, &job->pause, &job->former_replay);
+	}
+	(void)td_notes_save(notes);
+}
+
+/* ---- the command ---- */
+
+static void request_replays(struct td_jobs *jobs, struct td_replay_start *starts,
+			    struct td_notes *notes)
+{
+	note_pauses(jobs, notes);
 	td_reports_take_over(jobs->run, jobs->names);
 	td_jobs_foreach (jobs, job) {
 		read_or_refuse(jobs, job);
@@ -178,31 +241,61 @@ static void carry_out(struct td_jobs *jobs, struct td_notes *notes)
 		/* The steps never resume a new pause beside a part that still runs. */
 		job->pause.paused_wall_ms = td_invocation_wall_ms(jobs->run);
 	}
-	if (!td_notes_save(notes))
-		refuse("the present checkpoint cannot be noted in the Lease. The error: %s",
-		       notes->err.text);
-	td_jobs_resume(jobs, notes);
+	save_or_refuse(notes);
 	td_jobs_foreach (jobs, job)
-		report_result(job, notes);
-	if (td_jobs_next(jobs, NULL))
-		td_say("Compare the data when the lag is gone. If a checkpoint stands still while "
-		       "its sink works, pause and resume that changefeed.");
-	/* Without this, a repetition is refused, which does no harm. */
-	(void)td_notes_save(notes);
+		td_replay_start_init(&starts[job - jobs->at], jobs->run, job);
+	td_jobs_resume(jobs, notes);
+	restore_notes(jobs, notes);
+	td_jobs_foreach (jobs, job)
+		td_say("%s: waiting for its checkpoint to advance. Compare the data when the lag "
+		       "is gone",
+		       job->pause.changefeed);
 }
 
+/* A repeated replay needs no request, so its job counts as finished until the others have theirs.
+ */
 static void prepare(struct td_jobs *jobs, struct td_job *job, const struct td_notes *notes)
 {
 	read_or_refuse(jobs, job);
 	job->last_replay = td_notes_get(notes, TD_NOTE_REPLAY, &job->pause);
-	if (!is_repetition(job, td_invocation_wall_ms(jobs->run))) {
+	job->former_replay = job->last_replay;
+	job->is_repetition = is_repetition(job, td_invocation_wall_ms(jobs->run));
+	job->is_finished = job->is_repetition;
+	if (!job->is_repetition)
 		check_changefeed(job);
-		return;
+}
+
+static void rejoin_repetitions(struct td_jobs *jobs, struct td_replay_start *starts)
+{
+	for (size_t i = 0; i < jobs->count; i++) {
+		if (!jobs->at[i].is_repetition)
+			continue;
+		jobs->at[i].is_finished = false;
+		td_replay_start_init_late(&starts[i], jobs->run, &jobs->at[i]);
 	}
-	td_say("%s: this replay has already begun. To replay again, pause first",
-	       job->pause.changefeed);
-	show_way_out(job);
-	job->is_finished = true;
+}
+
+static void replay_all(struct td_jobs *jobs, const struct td_arguments *arguments,
+		       struct td_notes *notes)
+{
+	struct td_replay_start *starts = td_alloc(jobs->count * sizeof(*starts));
+
+	td_jobs_foreach (jobs, job) {
+		job->from_tso = arguments->from_tso;
+		prepare(jobs, job, notes);
+	}
+	if (td_jobs_next(jobs, NULL)) {
+		check_pods(jobs);
+		describe(jobs, arguments->from_tso);
+		if (!arguments->assumes_yes && !td_invocation_ask(jobs->run, "Go ahead?"))
+			refuse("answer yes, or add --yes");
+		request_replays(jobs, starts, notes);
+	}
+	rejoin_repetitions(jobs, starts);
+	td_replay_await_results(jobs, starts, notes);
+	for (size_t i = 0; i < jobs->count; i++)
+		td_replay_start_done(&starts[i]);
+	free(starts);
 }
 
 void td_command_replay(struct td_invocation *run, const struct td_arguments *arguments)
@@ -216,17 +309,7 @@ void td_command_replay(struct td_invocation *run, const struct td_arguments *arg
 	td_notes_load(&notes, run);
 	if (notes.err.code != TD_OK)
 		refuse("the Lease cannot be read. The error: %s", notes.err.text);
-	td_jobs_foreach (&jobs, job) {
-		job->from_tso = arguments->from_tso;
-		prepare(&jobs, job, &notes);
-	}
-	if (td_jobs_next(&jobs, NULL)) {
-		check_pods(&jobs);
-		describe(&jobs, arguments->from_tso);
-		if (!arguments->assumes_yes && !td_invocation_ask(run, "Go ahead?"))
-			refuse("answer yes, or add --yes");
-		carry_out(&jobs, &notes);
-	}
+	replay_all(&jobs, arguments, &notes);
 	td_notes_done(&notes);
 	td_jobs_done(&jobs);
 }

@@ -9,8 +9,7 @@
 #include "messages/advice.h"
 #include "messages/message.h"
 
-/* Metrics are costly for TiCDC, so a resume that waits reads them less often. */
-#define CENSUS_INTERVAL_MS 2000
+#include <inttypes.h>
 
 /* ---- until the changefeeds run ---- */
 
@@ -187,7 +186,7 @@ void td_jobs_resume(struct td_jobs *jobs, struct td_notes *notes)
 			td_say("Waiting, because a TiCDC pod is restarting.");
 			has_told_of_restart = true;
 		}
-		td_invocation_wait(jobs->run, NULL, CENSUS_INTERVAL_MS);
+		td_invocation_wait(jobs->run, NULL, TD_CENSUS_INTERVAL_MS);
 	}
 }
 
@@ -204,13 +203,14 @@ static void check_progress(const struct td_jobs *jobs, struct td_job *job)
 			    name);
 	else if (job->info.checkpoint_tso > job->pause.checkpoint_tso)
 		td_say("%s: runs, and its checkpoint advances", name);
-	else if (td_invocation_is_late(jobs->run))
-		td_complain("%s: runs, but its checkpoint has not advanced yet. Repeat the command "
-			    "to wait longer. If the sink works, pause and resume "
-			    "again: " TD_PAUSE_CURES,
-			    name);
-	else
+	else if (!td_invocation_is_late(jobs->run))
 		return;
+	else if (job->info.has_error)
+		td_complain("%s: was resumed, but has an error, which TiCDC retries by itself. "
+			    "See " TD_PAUSE_CURES ". The error: %s",
+			    name, job->info.error);
+	else
+		td_complain("%s: runs, but " TD_WAIT_FOR_ADVANCE, name);
 	job->is_finished = true;
 }
 
@@ -237,14 +237,33 @@ static void warn_of_risks(struct td_invocation *run, const struct td_arguments *
 
 	if (!names.count)
 		return;
-	td_say("A pod has stopped while %s lagged, so rows may be lost. A resume restores none, "
-	       "and TiDB "
-	       "keeps them for only ten minutes.",
+	td_say("A pod has stopped while %s lagged, so rows may be lost. A resume restores none. "
+	       "By default, TiDB keeps them for ten minutes from the checkpoint, so after a long "
+	       "hang they are gone soon after the changefeed advances.",
 	       names.text);
 	td_say("Hold TiDB's garbage collection first: SET GLOBAL tidb_gc_life_time = '24h'; unless "
 	       "it is longer already. See docs/operations.md#find-and-repair-lost-rows");
 	if (!arguments->assumes_yes && !td_invocation_ask(run, "Resume now?"))
 		td_fail("nothing was resumed. Answer yes, or add --yes");
+}
+
+static void protect_replay(struct td_job *job, const struct td_notes *notes)
+{
+	const struct td_note replay = td_notes_get(notes, TD_NOTE_REPLAY, &job->pause);
+	const char *name = job->pause.changefeed;
+	bool is_replaying = job->info.checkpoint_tso < replay.reached_tso;
+
+	if (td_note_awaits_start(&replay, job->info.checkpoint_tso)) {
+		td_complain("%s: NOT resumed, because its replay has not started, and a resume can "
+			    "silently leave out changes. Run: kubectl ticdc-drain replay %s --from "
+			    "%" PRIu64,
+			    name, name, replay.from_tso);
+		job->is_finished = true;
+	} else if (is_replaying && !replay.has_begun) {
+		td_say("%s: its replay from %" PRIu64 " may have started later. Compare the data "
+		       "when the lag is gone",
+		       name, replay.from_tso);
+	}
 }
 
 static void resume_all(struct td_jobs *jobs, const struct td_pause_record *automatic)
@@ -253,9 +272,12 @@ static void resume_all(struct td_jobs *jobs, const struct td_pause_record *autom
 
 	td_jobs_lock(jobs);
 	td_notes_load(&notes, jobs->run);
-	td_jobs_foreach (jobs, job)
-		if (td_job_read(jobs, job))
-			td_job_recall_pause(job, &notes, automatic);
+	td_jobs_foreach (jobs, job) {
+		if (!td_job_read(jobs, job))
+			continue;
+		td_job_recall_pause(job, &notes, automatic);
+		protect_replay(job, &notes);
+	}
 	td_jobs_resume(jobs, &notes);
 	if (!td_notes_save(&notes))
 		td_complain("the time of the pause cannot be noted, so each resume waits from the "

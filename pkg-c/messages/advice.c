@@ -117,6 +117,9 @@ static const struct td_advice table[] = {
 	[TD_ERROR_CAUSE_GARBAGE_COLLECTED] = {
 		.fact = "TiDB's garbage collection has passed the checkpoint",
 		.cure = "If that checkpoint is right, copy the tables from the upstream instead"},
+	[TD_ERROR_CAUSE_INVALID_NAME] = {
+		.fact = "TiCDC does not accept the changefeed's name or keyspace",
+		.cure = "List the names with kubectl ticdc-drain changefeeds"},
 };
 /* clang-format on */
 static_assert(sizeof(table) / sizeof(table[0]) == TD_ERROR_CAUSE_COUNT, "advice for every cause");

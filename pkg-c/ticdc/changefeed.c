@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
 #define ROUTE(action) "/api/v2/changefeeds/$N" action "?keyspace=$K&namespace=$K"
 
@@ -14,6 +15,7 @@
 struct info_call {
 	struct td_ticdc_call call;
 	td_ticdc_changefeed_fn done;
+	char keyspace[TD_NAME_MAX];
 	struct td_changefeed_info info;
 };
 
@@ -45,6 +47,50 @@ bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret)
 	return false;
 }
 
+/* The schemes are those of TiCDC's pkg/config/sink_protocol.go. They may go on with "+ssl". */
+static bool has_consumers(const char *sink_uri)
+{
+	static const char *const schemes[] = {"kafka", "pulsar", "s3",	  "file", "gcs",
+					      "gs",    "azblob", "azure", "noop"};
+	size_t len = strcspn(sink_uri, ":+");
+
+	for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
+		if (strlen(schemes[i]) == len && strncasecmp(sink_uri, schemes[i], len) == 0)
+			return true;
+	return false;
+}
+
+static void parse_sink(const json_t *root, struct td_changefeed_info *ret)
+{
+	const char *sink_uri = td_ticdc_text(root, "sink_uri");
+	const json_t *config = json_object_get(root, "config");
+
+	ret->has_consumers = sink_uri && has_consumers(sink_uri);
+	ret->is_bidirectional = json_is_true(json_object_get(config, "bdr_mode"));
+}
+
+/* The state has been parsed. */
+static void parse_error(const json_t *root, struct td_changefeed_info *ret)
+{
+	const char *message = td_ticdc_text(json_object_get(root, "error"), "message");
+	bool is_retried = ret->state == TD_CHANGEFEED_RUNNING &&
+			  strcmp(td_ticdc_text(root, "state"), "normal") != 0;
+
+	ret->has_error = is_retried || ret->state == TD_CHANGEFEED_FAILED;
+	if (ret->has_error && message)
+		(void)td_strlcpy_utf8(ret->error, sizeof(ret->error), message);
+}
+
+/* The classic architecture calls the keyspace a namespace, and its old versions name none. */
+static const char *keyspace_of(const json_t *root)
+{
+	const char *keyspace = td_ticdc_text(root, "keyspace");
+
+	if (!keyspace)
+		keyspace = td_ticdc_text(root, "namespace");
+	return keyspace && keyspace[0] ? keyspace : "default";
+}
+
 static bool parse_info(const json_t *root, const char *body, struct td_changefeed_info *ret)
 {
 	const char *create_time = td_ticdc_text(root, "create_time");
@@ -55,6 +101,8 @@ static bool parse_info(const json_t *root, const char *body, struct td_changefee
 	if (!create_time || !td_strlcpy_utf8(ret->create_time, TD_CREATE_TIME_MAX, create_time))
 		return false;
 	ret->is_assigned = maintainer && maintainer[0];
+	parse_error(root, ret);
+	parse_sink(root, ret);
 	ret->checkpoint_tso = td_ticdc_exact_tso(root, "checkpoint_ts", &body);
 	return ret->checkpoint_tso != 0;
 }
@@ -62,21 +110,30 @@ static bool parse_info(const json_t *root, const char *body, struct td_changefee
 static void handle_info(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err)
 {
-	struct td_changefeed_info *info = &((struct info_call *)call)->info;
+	struct info_call *op = (struct info_call *)call;
 	/* A parser's error could quote the sink's URI, with its password. */
 	struct td_error ignored = {0};
 	json_t *root;
 
 	if (td_ticdc_response_has_error_code(response, 400, "CDC:ErrChangeFeedNotExists")) {
-		info->state = TD_CHANGEFEED_GONE;
+		op->info.state = TD_CHANGEFEED_GONE;
 		return;
 	}
-	if (!td_ticdc_response_check(response, 200, NULL, err))
+	if (!td_ticdc_response_check(response, 200, NULL, err)) {
+		if (td_ticdc_response_has_error_code(response, 400, "CDC:ErrAPIInvalidParam"))
+			err->cause = TD_ERROR_CAUSE_INVALID_NAME;
 		return;
+	}
 	root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, &ignored);
-	if (!parse_info(root, response->body, info))
+	if (!parse_info(root, response->body, &op->info)) {
 		td_error_set(err, TD_ERR_PROTOCOL,
 			     "state, checkpoint_ts or create_time is missing or invalid");
+	} else if (strcmp(keyspace_of(root), op->keyspace) != 0) {
+		td_error_set(err, TD_ERR_PROTOCOL,
+			     "TiCDC ignores the keyspace \"%s\", and responds for \"%.100s\"",
+			     op->keyspace, keyspace_of(root));
+		err->cause = TD_ERROR_CAUSE_INVALID_NAME;
+	}
 	json_decref(root);
 }
 
@@ -91,6 +148,8 @@ struct td_ticdc_call *td_ticdc_get_changefeed(struct td_ticdc_client *client,
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver_info, NULL, userdata);
 
 	op->done = done;
+	td_snprintf_utf8(op->keyspace, sizeof(op->keyspace), "%.*s", (int)strcspn(changefeed, "/"),
+			 changefeed);
 	return td_ticdc_send(&op->call, &request, handle_info);
 }
 

@@ -6,6 +6,7 @@
 #include "ticdc/client.h"
 
 #define TD_CREATE_TIME_MAX 48
+#define TD_CHANGEFEED_ERROR_MAX 512
 /* The timeout of a pause or a resume. It is long, because a request that is cut off can leave
  * TiCDC's coordinator and etcd with different states. */
 #define TD_CHANGEFEED_REQUEST_MS 60000
@@ -30,11 +31,20 @@ struct td_changefeed_info {
 	/* True if the coordinator has assigned the maintainer to a capture. A pause undoes that at
 	 * once, however long the maintainer takes to close. */
 	bool is_assigned;
+	/* True if the changefeed has failed, or is being retried. The text is TiCDC's, or "". */
+	bool has_error;
+	char error[TD_CHANGEFEED_ERROR_MAX];
+	/* True if the sink is a message queue or a storage, from which other programs read. */
+	bool has_consumers;
+	/* True in TiCDC's bdr_mode, which leaves out the writes that come from the downstream. */
+	bool is_bidirectional;
 };
 
 typedef void (*td_ticdc_changefeed_fn)(const struct td_changefeed_info *info,
 				       const struct td_error *err, void *userdata);
 
+/* An ordinary build of TiCDC ignores the keyspace, and serves the changefeed of "default". Such a
+ * response is an error with TD_ERROR_CAUSE_INVALID_NAME, as is a name that TiCDC refuses. */
 struct td_ticdc_call *td_ticdc_get_changefeed(struct td_ticdc_client *client,
 					      const struct td_ticdc_endpoint *endpoint,
 					      const char *changefeed, td_ticdc_changefeed_fn done,

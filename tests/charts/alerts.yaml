@@ -262,7 +262,8 @@ tests:
               runbook: docs/operations.md#ticdcrowsatrisk
               summary: "A TiCDC pod has stopped in a way that may have lost rows. Hold TiDB's garbage collection now. Labels: namespace=db"
               description: >-
-                First hold TiDB's garbage collection, which by default leaves 10 minutes for a repair: SET GLOBAL tidb_gc_life_time = '24h', unless it is longer.
+                First hold TiDB's garbage collection: SET GLOBAL tidb_gc_life_time = '24h', unless it is longer.
+                Its default 10 minutes count from the lagging checkpoint, so after a long hang they are over soon after the changefeed advances.
                 This alert ends after an hour, with or without a repair.
                 To see the changefeeds and their checkpoints: kubectl ticdc-drain explain -n db
       - {alertname: TicdcRowsAtRisk, eval_time: 25m, exp_alerts: *rows_at_risk}

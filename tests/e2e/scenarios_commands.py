@@ -3,6 +3,7 @@
 import json
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 from claims import Stop, cluster_of, daemon_of, followers
@@ -127,6 +128,8 @@ def scenario_commands_replay_never_skips_unwritten_rows():
         assert replays(cluster) == []
 
         # The way out outlasts a further replay, and is known in each pod.
+        cluster.fault("sink_hangs", enabled=False)
+        cluster.fault("connection_hangs", capture=Stop(cluster).id, changefeeds=[FIRST], rate=0.1)
         for tso in (start, start - MINUTE_TSO):
             commands.run("replay", FIRST, "--from", tso, "--yes", says=f"--from {reached}\n")
             commands.run("pause", FIRST, says="its replay has not finished")
@@ -137,6 +140,65 @@ def scenario_commands_replay_never_skips_unwritten_rows():
         commands.run("pause", SECOND, THIRD)
         commands.run("replay", SECOND, THIRD, "--from", start, "--yes")
         assert accepted(cluster)[-2:] == [("replay", SECOND), ("replay", THIRD)], accepted(cluster)
+
+
+def table_starts(cluster):
+    return [event["unix_ms"] for event in cluster.judge()["timeline"] if event["event"] == "tables_start"]
+
+
+def scenario_commands_replay_into_a_read_only_sink():
+    """Following each message makes the tables start at the TSO, and never later."""
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        commands.run("pause", FIRST)
+        reached = commands.checkpoint(FIRST)
+        start = reached - 5 * MINUTE_TSO
+        again = f"replay default/{FIRST} --from {start}\n"
+        cluster.fault("sink_is_read_only", changefeeds=[FIRST], ddl_unix_ms=(reached - MINUTE_TSO) >> 18)
+        said = commands.refuses("replay", FIRST, "--from", start, "--yes", says=again)
+        assert "NOT replayed" in said and "--read-only" in said, said
+        commands.refuses("replay", FIRST, "--from", start, "--yes", says="NOT replayed")
+        commands.run("pause", FIRST, says=again)
+        cluster.fault("sink_is_read_only", enabled=False)
+        commands.refuses("replay", FIRST, "--from", start - 60 * MINUTE_TSO, "--yes", says="copy the tables")
+        commands.refuses("resume", FIRST, says=again)
+        commands.run("replay", FIRST, "--from", start, "--yes", says="its checkpoint advances")
+        assert table_starts(cluster) == [start >> 18], table_starts(cluster)
+
+
+def scenario_commands_replay_names_what_it_does_not_repair():
+    with cluster_of("N1", sim_args=("--sink-uri", "kafka+ssl://broker/topic"), **SMALL) as cluster:
+        commands = Commands(cluster)
+        cluster.fault("is_bidirectional", changefeeds=[SECOND])
+        commands.run("pause", FIRST, SECOND, THIRD)
+        start_ms = (commands.checkpoint(FIRST) >> 18) // 1000 * 1000 - 60000
+        start = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(start_ms / 1000))
+        said = commands.run("replay", FIRST, SECOND, THIRD, "--from", start, "--yes")
+        assert f"the sink of default/{FIRST} is read by consumers" in said, said
+        assert f"the replication of default/{SECOND} is bidirectional" in said, said
+        assert replays(cluster) == [start_ms << 18] * 3, replays(cluster)
+
+
+def scenario_commands_advise_to_wait_for_a_scan():
+    with cluster_of("N1", sim_args=("--scan-ms", "80000"), **SMALL) as cluster:
+        commands = Commands(cluster)
+        commands.run("pause", FIRST, SECOND)
+        lines = ("resume", FIRST), ("replay", SECOND, "--from", commands.checkpoint(SECOND) - MINUTE_TSO, "--yes")
+        for process in [commands.start(*words) for words in lines]:
+            expect(process, "Wait, because a scan", 1)
+        for words in lines:
+            commands.run(*words)
+        assert sorted(requests(cluster)) == ["pause", "pause", "replay", "resume"], requests(cluster)
+
+
+def scenario_commands_pause_the_good_names_beside_bad_names():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        said = commands.refuses("pause", "a_b", "c d", f"basic/{FIRST}", SECOND, says=f"{SECOND}: paused until")
+        assert said.count("\nerror: ") == 2 and 'ignores the keyspace "basic"' in said, said
+        commands.refuses("resume", f"tidb/{SECOND}", says="does not accept this name")
+        commands.refuses("replay", f"tidb/{SECOND}", "--from", commands.checkpoint(SECOND), "--yes", says="nothing was")
+        assert accepted(cluster) == [("pause", SECOND)], accepted(cluster)
 
 
 def scenario_commands_take_an_automatic_pause_over():

@@ -96,6 +96,42 @@ static void other_times_are_refused(void **state)
 	}
 }
 
+static void a_time_with_a_zone_is_read(void **state)
+{
+	static const struct {
+		const char *text;
+		int64_t ms;
+	} cases[] = {
+		{"2027-01-02T03:04:05Z", 0},	      {"2027-01-02t03:04:05z", 0},
+		{"2027-01-02 11:04:05+08:00", 0},     {"2027-01-01T21:34:05-0530", 0},
+		{"2027-01-02T03:04:05.5-00:00", 500}, {"2027-01-02T03:04:05.123999999Z", 123},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		int64_t ms;
+
+		assert_true(td_time_parse_zoned(cases[i].text, &ms));
+		assert_int_equal(ms, 1798859045000 + cases[i].ms);
+	}
+}
+
+static void a_time_without_a_valid_zone_is_refused(void **state)
+{
+	static const char *const ends[] = {"", ".", ".Z", "ZZ", " Z", "+", "+8", "+08", "+08:", "+08:0", "+24:00",
+					   "+08:60", "+08:000", "UTC", "+08:00Z"};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(ends); i++) {
+		char text[64];
+		int64_t ms;
+
+		(void)snprintf(text, sizeof(text), "2027-01-02T03:04:05%s", ends[i]);
+		if (td_time_parse_zoned(text, &ms))
+			fail_msg("%s", text);
+	}
+}
+
 static void what_is_written_is_read_back(void **state)
 {
 	(void)state;
@@ -116,6 +152,8 @@ int main(void)
 		cmocka_unit_test(extreme_times_stay_within_their_buffer),
 		cmocka_unit_test(times_of_kubernetes_are_read),
 		cmocka_unit_test(other_times_are_refused),
+		cmocka_unit_test(a_time_with_a_zone_is_read),
+		cmocka_unit_test(a_time_without_a_valid_zone_is_refused),
 		cmocka_unit_test(what_is_written_is_read_back),
 	};
 

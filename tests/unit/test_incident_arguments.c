@@ -20,7 +20,7 @@ static void names_get_their_keyspace_and_count_once(void **state)
 	assert_string_equal(arguments.names.at[0], "default/--lagging");
 	assert_string_equal(arguments.names.at[1], "default/b");
 	assert_string_equal(arguments.names.at[2], "other/b");
-	td_strv_done(&arguments.names);
+	td_arguments_done(&arguments);
 }
 
 static void a_tso_keeps_all_its_digits(void **state)
@@ -35,8 +35,32 @@ static void a_tso_keeps_all_its_digits(void **state)
 		assert_int_equal(td_arguments_parse(lines[i], &arguments, NULL), TD_OK);
 		assert_int_equal(arguments.from_tso, UINT64_C(471546789012345678));
 		assert_false(arguments.assumes_yes);
-		td_strv_done(&arguments.names);
+		td_arguments_done(&arguments);
 	}
+}
+
+static void a_time_becomes_its_first_tso(void **state)
+{
+	struct td_arguments arguments;
+
+	(void)state;
+	assert_int_equal(td_arguments_parse(WORDS("replay", "a", "--from=2027-01-02T11:04:05+08:00"), &arguments, NULL),
+			 TD_OK);
+	assert_int_equal(arguments.from_tso, UINT64_C(1798859045000) << 18);
+	td_arguments_done(&arguments);
+}
+
+static void only_a_pause_goes_on_beside_an_invalid_name(void **state)
+{
+	struct td_arguments arguments;
+
+	(void)state;
+	assert_int_equal(td_arguments_parse(WORDS("pause", "a b", "c"), &arguments, NULL), TD_OK);
+	assert_string_equal(arguments.names.at[0], "default/c");
+	assert_string_equal(arguments.invalid_names.at[0], "a b");
+	td_arguments_done(&arguments);
+	assert_int_equal(td_arguments_parse(WORDS("resume", "a b", "c"), &arguments, NULL), TD_ERR_INVALID);
+	td_arguments_done(&arguments);
 }
 
 static void an_error_names_what_is_wrong(void **state)
@@ -60,6 +84,11 @@ static void an_error_names_what_is_wrong(void **state)
 		{WORDS("replay", "a", "--from", "4715467890123456789"), "18 digits"},
 		{WORDS("replay", "a", "--from", "4.7154678901234e17"), "18 digits"},
 		{WORDS("replay", "a", "--from", TSO, "--from", TSO), "twice"},
+		{WORDS("replay", "a", "--from", "2027-01-02T03:04:05"), "no time zone"},
+		{WORDS("replay", "a", "--from", "2027-01-02 03:04:05.5"), "no time zone"},
+		{WORDS("replay", "a", "--from", "2027-02-30T03:04:05Z"), "or a time such as"},
+		{WORDS("replay", "a", "--from", "1970-01-01T00:00:00Z"), "or a time such as"},
+		{WORDS("replay", "a", "--from", "9999-01-01T00:00:00Z"), "or a time such as"},
 	};
 
 	(void)state;
@@ -70,7 +99,7 @@ static void an_error_names_what_is_wrong(void **state)
 		assert_int_equal(td_arguments_parse(cases[i].words, &arguments, &err), TD_ERR_INVALID);
 		if (!strstr(err.text, cases[i].error))
 			fail_msg("case %zu: %s", i, err.text);
-		td_strv_done(&arguments.names);
+		td_arguments_done(&arguments);
 	}
 }
 
@@ -79,6 +108,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_get_their_keyspace_and_count_once),
 		cmocka_unit_test(a_tso_keeps_all_its_digits),
+		cmocka_unit_test(a_time_becomes_its_first_tso),
+		cmocka_unit_test(only_a_pause_goes_on_beside_an_invalid_name),
 		cmocka_unit_test(an_error_names_what_is_wrong),
 	};
 

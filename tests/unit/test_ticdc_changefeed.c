@@ -7,12 +7,17 @@
 #define INFO(state)                                                                                                         \
 	"{'upstream_id':18446744073709551615,'state':'" state "','create_time':'t','checkpoint_ts':471546789012345679}"
 
+#define INFO_WITH(members) "{'create_time':'t','checkpoint_ts':471546789012345679," members "}"
+
+static struct td_changefeed_info last_info;
+
 static void on_info(const struct td_changefeed_info *info, const struct td_error *err, void *userdata)
 {
 	static const char *const states[] = {"running", "stopped", "failed", "gone"};
 	struct peer *peer = userdata;
 
 	assert_int_equal(info == NULL, err->code != TD_OK);
+	last_info = info ? *info : (struct td_changefeed_info){0};
 	if (info)
 		(void)snprintf(peer->got, sizeof(peer->got), "%s %" PRIu64 " %s", states[info->state], info->checkpoint_tso,
 			       info->create_time);
@@ -54,6 +59,27 @@ static void no_other_response_is_a_state(void **state)
 	assert_null(strstr(peer->err.text, "secret"));
 }
 
+static void a_refused_name_and_an_ignored_keyspace_have_their_cause(void **state)
+{
+	const struct peer *peer = *state;
+
+	assert_string_equal(get(*state, 400, FAULT("CDC:ErrAPIInvalidParam", "no")), "ERR");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_INVALID_NAME);
+	assert_string_equal(get(*state, 200, INFO_WITH("'state':'normal','keyspace':'other'")), "ERR");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_INVALID_NAME);
+	assert_string_equal(get(*state, 200, INFO_WITH("'state':'normal','namespace':'other'")), "ERR");
+	assert_string_not_equal(get(*state, 200, INFO_WITH("'state':'normal','namespace':'default'")), "ERR");
+}
+
+static void the_error_the_sink_and_the_mode_are_read(void **state)
+{
+	get(*state, 200, INFO_WITH("'state':'warning','error':{'message':'read-only'},'sink_uri':'pulsar+ssl://a'"));
+	assert_true(last_info.has_error && last_info.has_consumers && !last_info.is_bidirectional);
+	assert_string_equal(last_info.error, "read-only");
+	get(*state, 200, INFO_WITH("'state':'normal','sink_uri':'tidb://s3:x@a','config':{'bdr_mode':true}"));
+	assert_true(!last_info.has_error && !last_info.has_consumers && last_info.is_bidirectional);
+}
+
 static void on_done(const struct td_error *err, void *userdata)
 {
 	ended(userdata, err);
@@ -79,6 +105,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		peer_test(a_changefeed_is_read_exactly),
 		peer_test(no_other_response_is_a_state),
+		peer_test(a_refused_name_and_an_ignored_keyspace_have_their_cause),
+		peer_test(the_error_the_sink_and_the_mode_are_read),
 		peer_test(a_resume_names_no_checkpoint_and_knows_its_refusal),
 	};
 

@@ -50,13 +50,15 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "close_hangs": set(),
     "queue_blocks": {"changefeeds"},
     "exits_late": {"ms"},
-    "slow_pause": {"changefeeds", "ms"},  # this and the next six: see pauses.py
+    "slow_pause": {"changefeeds", "ms"},  # this and the next seven: see pauses.py
     "pause_meets_resignation": {"changefeeds"},
     "election_loses_checkpoint": {"changefeeds"},
     "resume_is_cut_off": {"changefeeds"},
     "sink_is_unreachable": {"changefeeds"},
     "manager_stays": {"changefeeds", "closed"},
     "table_does_not_start": {"changefeeds"},
+    "sink_is_read_only": {"changefeeds", "ddl_unix_ms"},
+    "is_bidirectional": {"changefeeds"},  # their configuration has bdr_mode
     "checkpoint_jumps": {"changefeed", "ms"},  # see own_checkpoints.py
     "waits_at_barrier": {"changefeeds", "unix_ms"},  # see own_checkpoints.py
     "kafka_blocks": {"changefeeds"},  # family C: a resignation waits for their sinks, see sinks.py

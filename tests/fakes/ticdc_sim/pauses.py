@@ -16,6 +16,9 @@ coordinator/controller.go. Each fault applies to the changefeeds that it names:
 - manager_stays: the pause leaves an empty dispatcher manager in the fault's capture. It does a resume no harm,
   unless the fault says `closed`. The checkpoint then stands still after the resume, until the next pause.
 - table_does_not_start: after the resume the state is normal, but the checkpoint stands still until the next pause.
+- sink_is_read_only: each start fails, and TiCDC shows a warning until it retries, 10 s later. Only the first start of
+  a replay clears the sink's record of its last DDL, at `ddl_unix_ms`, so any other start begins no earlier than that.
+  In TiCDC, that applies only to the tables that have had a DDL.
 
 The faults were seen on release-8.5. They are no claims of tests/contract, which has only healthy clusters.
 Not simulated: the DDLs of a replay, that six unfinished pauses keep other maintainers from starting, and that a
@@ -30,6 +33,7 @@ LOST_CHECKPOINT_TSO = 1
 _SETTLE_MS = 3000
 _HUNG_COMMIT_MS = 120000
 _GC_LIFE_MS = 600000
+_RETRY_MS = 10000
 _RESUMABLE = ("stopped", "failed", "finished")
 
 
@@ -48,6 +52,8 @@ class Pause:
         self.stray_maintainer = None  # the capture with a maintainer that the coordinator does not know
         self.stray_managers = []  # the captures with a dispatcher manager that no pause closes
         self.has_closed_manager = False
+        self.retry_ms = None  # when TiCDC retries a start that has failed
+        self.last_ddl_ms = 0  # as the sink has recorded it
 
 
 def _take_fault(cluster, name, changefeed, capture=None):
@@ -65,7 +71,7 @@ def shown_state(changefeed):
     """Returns the state in the coordinator's memory."""
     if changefeed.pause.has_missed:
         return "stopped"
-    if changefeed.pause.has_two_maintainers:
+    if changefeed.pause.has_two_maintainers or changefeed.pause.retry_ms:
         return "warning"
     return "normal" if changefeed.pause.awaits_start else changefeed.state
 
@@ -105,6 +111,7 @@ def pause(cluster, changefeed):
     if state.has_missed:
         return
     state.awaits_start = False
+    state.retry_ms = None
     state.is_cut_off = False
     state.has_two_maintainers = False
     state.lacks_table = False
@@ -163,6 +170,21 @@ def resume(cluster, changefeed, start_tso=0):
     state.lacks_table |= state.has_closed_manager
     state.has_closed_manager = False
     state.stray_managers = []
+    _start(cluster, changefeed, is_replay=bool(start_tso))
+
+
+def _start(cluster, changefeed, is_replay):
+    state = changefeed.pause
+    read_only = _take_fault(cluster, "sink_is_read_only", changefeed)
+    if read_only:
+        state.last_ddl_ms = read_only["ddl_unix_ms"]
+        state.retry_ms = cluster.now() + _RETRY_MS
+        return
+    if is_replay:
+        state.last_ddl_ms = 0
+    changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, state.last_ddl_ms)
+    cluster.judge.event("tables_start", changefeed=changefeed.id, unix_ms=changefeed.checkpoint_ms)
+    state.retry_ms = None
     state.awaits_start = True
 
 
@@ -191,6 +213,8 @@ def note_take_over(cluster, changefeed):
 
 def step(cluster, now):
     for changefeed in cluster.changefeeds.values():
+        if changefeed.pause.retry_ms and now >= changefeed.pause.retry_ms:
+            _start(cluster, changefeed, is_replay=False)
         if is_closing(cluster, changefeed):
             changefeed.pause.closing_ms = now
         elif changefeed.pause.awaits_start and cluster.try_restart(changefeed):

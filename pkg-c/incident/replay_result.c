@@ -1,0 +1,135 @@
+/* Implements replay_result.h. */
+#include "incident/replay_result.h"
+
+#include "incident/console.h"
+
+#include <inttypes.h>
+
+static void show_way_out(const struct td_job *job)
+{
+	const struct td_note *note = &job->last_replay;
+
+	if (note->from_tso != note->reached_tso)
+		td_say("  If it gets stuck at a DDL, pause it, and skip the rest: kubectl "
+		       "ticdc-drain replay %s --from %" PRIu64,
+		       job->pause.changefeed, note->reached_tso);
+}
+
+/* The pause comes first, because a changefeed that goes on releases TiDB's garbage collection. */
+static void advise_second_replay(const struct td_job *job)
+{
+	const char *name = job->pause.changefeed;
+
+	td_say("  Pause it now, and do not resume it: kubectl ticdc-drain pause %s", name);
+	td_say("  When its sink works, replay again: kubectl ticdc-drain replay %s --from %" PRIu64,
+	       name, job->from_tso);
+}
+
+static void report_failed_start(const struct td_replay_start *start)
+{
+	const struct td_job *job = start->job;
+
+	td_complain(
+		"%s: NOT replayed, because it has failed or was paused at its start. Any further "
+		"start can silently leave out changes%s%s",
+		job->pause.changefeed, start->error[0] ? ". The error: " : "", start->error);
+	advise_second_replay(job);
+	if (job->info.checkpoint_tso > job->from_tso)
+		show_way_out(job);
+}
+
+static void report_unproven_start(const struct td_job *job)
+{
+	td_complain("%s: runs, but may NOT have started from %" PRIu64
+		    ", and TiCDC does not say where it did",
+		    job->pause.changefeed, job->from_tso);
+	advise_second_replay(job);
+}
+
+/* Returns false if there is nothing to report yet. */
+static bool report_started(const struct td_job *job, bool is_late)
+{
+	const char *name = job->pause.changefeed;
+
+	if (job->info.has_error)
+		td_complain("%s: the replay has begun, but has an error. It goes on when that is "
+			    "fixed, after a resume if the changefeed has failed. The error: %s",
+			    name, job->info.error);
+	else if (job->info.state != TD_CHANGEFEED_RUNNING)
+		td_complain("%s: the replay has begun, but was paused since. A resume continues it",
+			    name);
+	else if (job->info.checkpoint_tso > job->from_tso && job->is_repetition)
+		td_say("%s: this replay has already begun. To replay again, pause first", name);
+	else if (job->info.checkpoint_tso > job->from_tso)
+		td_say("%s: the replay has begun, and its checkpoint advances", name);
+	else if (is_late)
+		td_complain("%s: runs from the TSO, but " TD_WAIT_FOR_ADVANCE, name);
+	else
+		return false;
+	show_way_out(job);
+	return true;
+}
+
+static void note_start(struct td_job *job, struct td_notes *notes)
+{
+	job->last_replay.has_begun = true;
+	td_notes_set(notes, TD_NOTE_REPLAY, &job->pause, &job->last_replay);
+}
+
+static void check_job(struct td_job *job, const struct td_replay_start *start,
+		      struct td_notes *notes)
+{
+	bool is_late = td_invocation_is_late(notes->run);
+
+	switch (td_replay_start_judge(start, &notes->run->census)) {
+	case TD_REPLAY_STARTED:
+		note_start(job, notes);
+		job->is_finished = report_started(job, is_late);
+		return;
+	case TD_REPLAY_PENDING:
+		if (!is_late)
+			return;
+		td_complain(
+			"%s: NOT replayed, because none of its tables was seen to start in time. "
+			"A later start can silently leave out changes",
+			job->pause.changefeed);
+		advise_second_replay(job);
+		break;
+	case TD_REPLAY_FAILED:
+		report_failed_start(start);
+		break;
+	case TD_REPLAY_UNPROVEN:
+		report_unproven_start(job);
+		break;
+	}
+	job->is_finished = true;
+}
+
+static void look(struct td_jobs *jobs, struct td_replay_start *starts)
+{
+	bool is_any_unproven = false;
+
+	td_jobs_foreach (jobs, job) {
+		if (td_invocation_is_late(jobs->run) || !td_job_read(jobs, job))
+			continue;
+		td_replay_start_observe(&starts[job - jobs->at], &job->info);
+		is_any_unproven |= !job->last_replay.has_begun;
+	}
+	if (is_any_unproven)
+		td_invocation_take_census(jobs->run);
+}
+
+void td_replay_await_results(struct td_jobs *jobs, struct td_replay_start *starts,
+			     struct td_notes *notes)
+{
+	while (td_jobs_next(jobs, NULL)) {
+		look(jobs, starts);
+		td_jobs_foreach (jobs, job)
+			check_job(job, &starts[job - jobs->at], notes);
+		/* Without the note, a later command asks for a second replay, which loses no row.
+		 */
+		(void)td_notes_save(notes);
+		if (td_jobs_next(jobs, NULL))
+			td_invocation_wait(jobs->run, NULL, TD_CENSUS_INTERVAL_MS);
+	}
+}
