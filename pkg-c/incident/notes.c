@@ -17,9 +17,10 @@
 
 bool td_note_awaits_start(const struct td_note *replay, uint64_t checkpoint_tso)
 {
-	bool is_set_back = checkpoint_tso < replay->reached_tso;
+	bool is_replaying =
+		replay->from_tso <= checkpoint_tso && checkpoint_tso < replay->reached_tso;
 
-	return !replay->has_begun && is_set_back && checkpoint_tso <= replay->from_tso;
+	return is_replaying && !replay->has_begun;
 }
 
 static void format_key(enum td_note_kind kind, const struct td_pause *subject, char into[KEY_MAX])

@@ -26,8 +26,8 @@ struct td_note {
 	bool has_begun;
 };
 
-/* True if a replay has set the changefeed back to this checkpoint, and has yet to start there. A
- * plain resume could start later (replay_start.h). */
+/* True if this checkpoint lies within a replay that is not known to have started at its TSO. A
+ * plain resume could then leave out changes (replay_start.h). */
 bool td_note_awaits_start(const struct td_note *replay, uint64_t checkpoint_tso);
 
 struct td_notes {

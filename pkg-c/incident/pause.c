@@ -232,16 +232,14 @@ static void warn_of_replay(const struct td_job *job, const struct td_notes *note
 	const struct td_note replay = td_notes_get(notes, TD_NOTE_REPLAY, &job->pause);
 	const char *name = job->pause.changefeed;
 
-	if (job->info.checkpoint_tso >= replay.reached_tso)
-		return;
-	if (replay.has_begun)
-		td_say("%s: its replay has not finished, so downstream rows keep older values "
-		       "until you resume it",
-		       name);
-	else
+	if (td_note_awaits_start(&replay, job->info.checkpoint_tso))
 		td_say("%s: its replay is not known to have started, so do not resume it, but run: "
 		       "kubectl ticdc-drain replay %s --from %" PRIu64,
 		       name, name, replay.from_tso);
+	else if (job->info.checkpoint_tso < replay.reached_tso)
+		td_say("%s: its replay has not finished, so downstream rows keep older values "
+		       "until you resume it",
+		       name);
 }
 
 /* The notes end any resume that still waits. They also tell a later resume how long to wait. */

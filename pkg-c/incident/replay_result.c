@@ -23,6 +23,7 @@ static void advise_second_replay(const struct td_job *job)
 	td_say("  Pause it now, and do not resume it: kubectl ticdc-drain pause %s", name);
 	td_say("  When its sink works, replay again: kubectl ticdc-drain replay %s --from %" PRIu64,
 	       name, job->from_tso);
+	show_way_out(job);
 }
 
 static void report_failed_start(const struct td_replay_start *start)
@@ -34,8 +35,6 @@ static void report_failed_start(const struct td_replay_start *start)
 		"start can silently leave out changes%s%s",
 		job->pause.changefeed, start->error[0] ? ". The error: " : "", start->error);
 	advise_second_replay(job);
-	if (job->info.checkpoint_tso > job->from_tso)
-		show_way_out(job);
 }
 
 static void report_unproven_start(const struct td_job *job)
@@ -47,8 +46,9 @@ static void report_unproven_start(const struct td_job *job)
 }
 
 /* Returns false if there is nothing to report yet. */
-static bool report_started(const struct td_job *job, bool is_late)
+static bool report_started(const struct td_replay_start *start, bool is_late)
 {
+	const struct td_job *job = start->job;
 	const char *name = job->pause.changefeed;
 
 	if (job->info.has_error)
@@ -58,9 +58,9 @@ static bool report_started(const struct td_job *job, bool is_late)
 	else if (job->info.state != TD_CHANGEFEED_RUNNING)
 		td_complain("%s: the replay has begun, but was paused since. A resume continues it",
 			    name);
-	else if (job->info.checkpoint_tso > job->from_tso && job->is_repetition)
+	else if (start->has_advanced && job->is_repetition)
 		td_say("%s: this replay has already begun. To replay again, pause first", name);
-	else if (job->info.checkpoint_tso > job->from_tso)
+	else if (start->has_advanced)
 		td_say("%s: the replay has begun, and its checkpoint advances", name);
 	else if (is_late)
 		td_complain("%s: runs from the TSO, but " TD_WAIT_FOR_ADVANCE, name);
@@ -84,7 +84,7 @@ static void check_job(struct td_job *job, const struct td_replay_start *start,
 	switch (td_replay_start_judge(start, &notes->run->census)) {
 	case TD_REPLAY_STARTED:
 		note_start(job, notes);
-		job->is_finished = report_started(job, is_late);
+		job->is_finished = report_started(start, is_late);
 		return;
 	case TD_REPLAY_PENDING:
 		if (!is_late)
@@ -105,31 +105,48 @@ static void check_job(struct td_job *job, const struct td_replay_start *start,
 	job->is_finished = true;
 }
 
+/* A census can take half a minute, so that of the resume serves as long as it decides. */
+static bool needs_census(const struct td_job *job, const struct td_replay_start *start,
+			 const struct td_census *census)
+{
+	if (job->last_replay.has_begun)
+		return false;
+	return !census->began_wall_ms || td_replay_start_judge(start, census) == TD_REPLAY_PENDING;
+}
+
 static void look(struct td_jobs *jobs, struct td_replay_start *starts)
 {
-	bool is_any_unproven = false;
+	bool is_census_due = false;
 
 	td_jobs_foreach (jobs, job) {
+		struct td_replay_start *start = &starts[job - jobs->at];
+
 		if (td_invocation_is_late(jobs->run) || !td_job_read(jobs, job))
 			continue;
-		td_replay_start_observe(&starts[job - jobs->at], &job->info);
-		is_any_unproven |= !job->last_replay.has_begun;
+		td_replay_start_observe(start, &job->info);
+		is_census_due |= needs_census(job, start, &jobs->run->census);
 	}
-	if (is_any_unproven)
+	if (is_census_due)
 		td_invocation_take_census(jobs->run);
 }
 
 void td_replay_await_results(struct td_jobs *jobs, struct td_replay_start *starts,
 			     struct td_notes *notes)
 {
+	bool is_saved = true;
+
 	while (td_jobs_next(jobs, NULL)) {
 		look(jobs, starts);
 		td_jobs_foreach (jobs, job)
 			check_job(job, &starts[job - jobs->at], notes);
-		/* Without the note, a later command asks for a second replay, which loses no row.
-		 */
-		(void)td_notes_save(notes);
+		if (notes->err.code != TD_OK)
+			td_notes_reload(notes);
+		is_saved = td_notes_save(notes);
 		if (td_jobs_next(jobs, NULL))
 			td_invocation_wait(jobs->run, NULL, TD_CENSUS_INTERVAL_MS);
 	}
+	if (!is_saved)
+		td_say("The replay's start cannot be noted in the Lease, so later commands may ask "
+		       "for a second replay, which it does not need. The error: %s",
+		       notes->err.text);
 }

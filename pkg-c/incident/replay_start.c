@@ -9,10 +9,16 @@
 
 /* ---- watching ---- */
 
-/* True if the checkpoint is lower than before the request. Only a replay sets it back. */
-static bool is_set_back(const struct td_job *job, const struct td_changefeed_info *info)
+/* If the response is late or lost, a lower checkpoint shows that TiCDC has taken the request. */
+static bool is_request_taken(const struct td_job *job, const struct td_changefeed_info *info)
 {
-	return info->checkpoint_tso < job->last_replay.checkpoint_tso;
+	bool is_unanswered = job->request == TD_SEND_RESUME && job->reply.err.code != TD_ERR_HTTP;
+
+	if (info->state == TD_CHANGEFEED_STOPPED)
+		return false;
+	if (td_job_is_resume_accepted(job))
+		return true;
+	return is_unanswered && info->checkpoint_tso < job->last_replay.checkpoint_tso;
 }
 
 static bool is_overdue(const struct td_replay_start *start)
@@ -24,31 +30,39 @@ void td_replay_start_observe(struct td_replay_start *start, const struct td_chan
 {
 	const struct td_job *job = start->job;
 	bool is_after_gap = is_overdue(start);
-	bool is_running = info->state == TD_CHANGEFEED_RUNNING;
 
 	start->last_read_ms = td_invocation_now_ms(start->run);
 	if (start->has_advanced || start->has_failed)
 		return;
-	if (is_running)
-		start->is_requested |= td_job_is_resume_accepted(job) || is_set_back(job, info);
+	start->is_requested |= is_request_taken(job, info);
 	if (!start->is_requested)
 		return;
 	start->has_gap |= is_after_gap;
-	start->has_failed = !is_running || info->has_error;
+	start->has_failed = info->state != TD_CHANGEFEED_RUNNING || info->has_error;
 	start->has_advanced = info->checkpoint_tso > job->from_tso;
+	start->observed_wall_ms = td_invocation_wall_ms(start->run);
 	memcpy(start->error, info->error, sizeof(start->error));
+}
+
+/* The coordinator's ID does not show an election that the same capture wins. */
+static bool shows_election(const struct td_error *err)
+{
+	return err->cause == TD_ERROR_CAUSE_NO_LEADER ||
+	       err->cause == TD_ERROR_CAUSE_COORDINATOR_STARTING;
 }
 
 static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
 			  void *userdata)
 {
 	struct td_replay_start *start = userdata;
+	const struct td_job *job = start->job;
 
-	(void)err;
 	start->call = NULL;
 	if (info)
 		td_replay_start_observe(start, info);
-	if (!start->has_advanced && !start->has_failed && !start->job->is_finished)
+	else if (job->request == TD_SEND_RESUME && !start->has_advanced)
+		start->has_gap |= shows_election(err);
+	if (!start->has_advanced && !start->has_failed && !job->is_finished)
 		td_timer_arm(start->timer, TD_ROUND_MS);
 }
 
@@ -90,11 +104,21 @@ static bool can_start_later(const struct td_job *job, const struct td_census *ce
 	return !census->is_classic && !job->info.has_consumers;
 }
 
+/* True if tables ran by the time of the census, and the reads reach up to that time. */
+static bool shows_running_tables(const struct td_replay_start *start,
+				 const struct td_census *census)
+{
+	bool has_tables = td_census_has_tables(census, start->job->pause.changefeed);
+
+	if (start->has_advanced)
+		return has_tables || census->began_wall_ms >= start->observed_wall_ms;
+	return has_tables && !is_overdue(start);
+}
+
 enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start,
 					     const struct td_census *census)
 {
 	const struct td_job *job = start->job;
-	bool has_tables = td_census_has_tables(census, job->pause.changefeed);
 
 	if (job->last_replay.has_begun)
 		return TD_REPLAY_STARTED;
@@ -110,7 +134,5 @@ enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start
 		return TD_REPLAY_PENDING;
 	if (strcmp(census->coordinator_id, job->coordinator_id) != 0)
 		return TD_REPLAY_UNPROVEN;
-	if (start->has_advanced || (has_tables && !is_overdue(start)))
-		return TD_REPLAY_STARTED;
-	return TD_REPLAY_PENDING;
+	return shows_running_tables(start, census) ? TD_REPLAY_STARTED : TD_REPLAY_PENDING;
 }

@@ -26,6 +26,8 @@ struct td_replay_start {
 	const struct td_job *job;
 	/* TiCDC's text of the first error, or "". */
 	char error[TD_CHANGEFEED_ERROR_MAX];
+	/* True if a read has shown the checkpoint beyond the TSO. Later reads do not count. */
+	bool has_advanced;
 
 	/* Only replay_start.c uses the members from here on. */
 	struct td_invocation *run;
@@ -34,10 +36,10 @@ struct td_replay_start {
 	int64_t last_read_ms;
 	/* True if TiCDC has taken the replay's request. */
 	bool is_requested;
-	/* What the reads since then have shown, up to the first that has an advanced checkpoint. */
+	/* What the reads since then have shown, and when the last that counts has arrived. */
 	bool has_failed;
 	bool has_gap;
-	bool has_advanced;
+	int64_t observed_wall_ms;
 };
 
 /* Begins to watch a job whose replay is about to be requested. The job is borrowed. */
@@ -54,7 +56,7 @@ void td_replay_start_done(struct td_replay_start *start);
 /* Records a read of the job's changefeed. */
 void td_replay_start_observe(struct td_replay_start *start, const struct td_changefeed_info *info);
 
-/* Judges by the job's last read, and by a census that has followed it. */
+/* Judges by the reads so far, and by the last census. */
 enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start,
 					     const struct td_census *census);
 

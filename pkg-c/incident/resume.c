@@ -38,9 +38,13 @@ static bool is_refused(const struct td_job *job)
 	return err->cause == TD_ERROR_CAUSE_GARBAGE_COLLECTED;
 }
 
+/* A replay that fails at once counts too, because its cure is no resume (replay_result.h). */
 static bool is_resumed(const struct td_job *job)
 {
-	return job->pause.state == TD_PAUSE_ENDED && job->info.state == TD_CHANGEFEED_RUNNING;
+	bool is_replayed = job->from_tso && td_job_is_resume_accepted(job);
+
+	return job->pause.state == TD_PAUSE_ENDED &&
+	       (job->info.state == TD_CHANGEFEED_RUNNING || is_replayed);
 }
 
 static bool is_hopeless(const struct td_job *job)
@@ -251,19 +255,16 @@ static void protect_replay(struct td_job *job, const struct td_notes *notes)
 {
 	const struct td_note replay = td_notes_get(notes, TD_NOTE_REPLAY, &job->pause);
 	const char *name = job->pause.changefeed;
-	bool is_replaying = job->info.checkpoint_tso < replay.reached_tso;
 
-	if (td_note_awaits_start(&replay, job->info.checkpoint_tso)) {
-		td_complain("%s: NOT resumed, because its replay has not started, and a resume can "
-			    "silently leave out changes. Run: kubectl ticdc-drain replay %s --from "
-			    "%" PRIu64,
-			    name, name, replay.from_tso);
-		job->is_finished = true;
-	} else if (is_replaying && !replay.has_begun) {
-		td_say("%s: its replay from %" PRIu64 " may have started later. Compare the data "
-		       "when the lag is gone",
-		       name, replay.from_tso);
-	}
+	if (!td_note_awaits_start(&replay, job->info.checkpoint_tso))
+		return;
+	td_complain(
+		"%s: NOT resumed, because its replay is not known to have started, and a resume "
+		"can silently leave out changes. Run: kubectl ticdc-drain replay %s --from "
+		"%" PRIu64,
+		name, name, replay.from_tso);
+	td_say("  To give the repair up, use --from %" PRIu64 " instead.", replay.reached_tso);
+	job->is_finished = true;
 }
 
 static void resume_all(struct td_jobs *jobs, const struct td_pause_record *automatic)

@@ -8,7 +8,7 @@
 void td_command_resume(struct td_invocation *run, const struct td_arguments *arguments);
 
 /* Takes the steps of a resume for locked jobs. Afterwards, each job has failed, or its changefeed
- * runs. */
+ * has been resumed. */
 void td_jobs_resume(struct td_jobs *jobs, struct td_notes *notes);
 
 #endif

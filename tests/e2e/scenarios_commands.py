@@ -156,7 +156,7 @@ def scenario_commands_replay_into_a_read_only_sink():
         again = f"replay default/{FIRST} --from {start}\n"
         cluster.fault("sink_is_read_only", changefeeds=[FIRST], ddl_unix_ms=(reached - MINUTE_TSO) >> 18)
         said = commands.refuses("replay", FIRST, "--from", start, "--yes", says=again)
-        assert "NOT replayed" in said and "--read-only" in said, said
+        assert "NOT replayed" in said and "--read-only" in said and f"--from {reached}\n" in said, said
         commands.refuses("replay", FIRST, "--from", start, "--yes", says="NOT replayed")
         commands.run("pause", FIRST, says=again)
         cluster.fault("sink_is_read_only", enabled=False)

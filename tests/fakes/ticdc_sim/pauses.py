@@ -53,6 +53,7 @@ class Pause:
         self.stray_managers = []  # the captures with a dispatcher manager that no pause closes
         self.has_closed_manager = False
         self.retry_ms = None  # when TiCDC retries a start that has failed
+        self.replayed_tso = 0  # TiCDC shows all its digits until the checkpoint advances
         self.last_ddl_ms = 0  # as the sink has recorded it
 
 
@@ -150,6 +151,7 @@ def note_resume(cluster, changefeed, start_tso):
         return
     cluster.judge.event("replay", changefeed=changefeed.id, start_tso=start_tso)
     changefeed.checkpoint_ms = start_tso >> 18
+    changefeed.pause.replayed_tso = start_tso
 
 
 def resume(cluster, changefeed, start_tso=0):
