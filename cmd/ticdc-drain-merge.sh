@@ -145,7 +145,7 @@ END
 # Reads the settings of a release, also of an older or a half-removed one.
 #
 # Sets these shared variables: account, chart_name, container, grace, helm_release, its_grace,
-# labels, made_with, merge, namespace, new_image, not_as_root, options, port, release,
+# labels, made_with, merge, namespace, new_image, not_as_root, options, port, problem, release,
 # release_owner, run_as, selector, target_field, target_name, their_containers, tls, values_prefix.
 
 # A release before 0.3 does not record whether it is part of another chart. It counts as a part if
@@ -855,8 +855,8 @@ Fix this error, then run the same command again: $response" ;;
 #
 # Merges the sidecar into a StatefulSet or takes it out, and checks what a merge would do.
 #
-# Sets these shared variables: containers, inits, its_grace, manager, own_strategy, revision,
-# volumes.
+# Sets these shared variables: containers, inits, its_grace, manager, own_strategy, probes,
+# revision, volumes.
 
 # The annotation that keeps a StatefulSet's own update strategy while its pods are replaced.
 OWN_STRATEGY=drain.ticdc.dev/update-strategy

@@ -81,6 +81,7 @@ PLUGIN_VERSION=0.14.0
 . ./lib/settings.sh
 . ./lib/hand_over.sh
 . ./lib/arguments.sh
+. ./lib/probes.sh
 . ./commands/status.sh
 . ./commands/explain.sh
 . ./commands/check.sh

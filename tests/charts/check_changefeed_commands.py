@@ -30,6 +30,12 @@ echo "$now"
 HANG = "echo $$ >hanging; trap 'rm hanging; kill $!; exit 143' TERM; sleep 100 & wait"
 ASK = 'printf "Go on? "; echo $$ >hanging; read -r answer; rm hanging; [ "$answer" = y ] || finish 1'
 OLDER = "finish 2"
+# This clock runs at ten times the real speed. `after` waits for seconds of that clock.
+FAST_DATE = "#!/bin/sh\necho $(($(/bin/date +%s%N) / 100000000))\n"
+
+
+def after(seconds, script):
+    return f"trap 'kill $!; exit 143' TERM; sleep {seconds / 10} & wait; {script}"
 
 
 class PluginVersion(Plugin):
@@ -119,6 +125,11 @@ class ChangefeedCommands(Plugin):
                              ["ticdc-0", "resume", "--yes", "--", *names])
         self.assertFalse(self.file("x").exists())
 
+    def test_the_program_judges_the_names(self):
+        self.sidecar("ticdc-0", command="echo a_b is invalid >&2; finish 1")
+        self.assertRegex(self.error("pause", "a_b", "orders", "x/y/z"), "a_b is invalid\n$")
+        self.assertEqual(self.calls(), ["ticdc-0", "pause", "--", "a_b", "orders", "x/y/z"])
+
     def test_options_reach_only_their_commands(self):
         self.sidecar("ticdc-0")
         self.assertEqual(self.called("pause", "--lagging"), ["ticdc-0", "pause", "--lagging"])
@@ -149,6 +160,40 @@ class ChangefeedCommands(Plugin):
         self.assertRegex(self.error("pause", "a"), "0: .*too old.*0.13.0.*\n.*1: no response.*\n.*2: .*does not run")
         self.controller()
         self.assertEqual(self.called("pause", "a")[0], "controller")
+
+    def use_fast_clock(self):
+        for shell, _ in self.ways:
+            self.file(f"{shell}/date").write_text(FAST_DATE)
+
+    def test_a_slow_cluster_gets_the_command(self):
+        self.use_fast_clock()
+        for way, (pods, seconds) in enumerate(((1, 25), (3, 12), (10, 25))):
+            for number in range(pods):
+                self.sidecar(f"ticdc-{pods}-{number}", probe=after(seconds, "true"))
+            self.assertEqual(self.called("pause", "--lagging", way=way), [f"ticdc-{pods}-0", "pause", "--lagging"])
+            self.api.objects["pods"].clear()
+
+    def test_a_slow_cluster_skips_an_older_or_silent_best_pod(self):
+        self.use_fast_clock()
+        self.sidecar("ticdc-0")
+        self.sidecar("ticdc-1", probe=after(25, "true"))
+        for probe in OLDER, after(25, OLDER), after(1000, "true"):
+            self.file("ticdc-0.probe").write_text(probe)
+            self.assertEqual(self.called("pause", "a"), ["ticdc-1", "pause", "--", "a"])
+
+    def test_a_slow_exec_leaves_the_program_its_whole_time(self):
+        self.use_fast_clock()
+        self.sidecar("ticdc-0", probe=after(25, "true"), command=after(25 + 75, "echo done"))
+        self.assertEqual(self.called("pause", "a")[0], "ticdc-0")
+
+    def test_the_user_may_think_for_long_on_a_cluster_that_has_become_slow(self):
+        self.use_fast_clock()
+        self.file("slow").write_text(after(25, "true"))
+        self.sidecar("ticdc-0", command=f"cp slow ticdc-0.probe; echo Think.; {after(120, ASK)}")
+        plugin = self.start("replay", "a")
+        self.assertEqual([plugin.stdout.readline() for _ in range(2)], ["Think.\n", "Go on? \n"])
+        errors = plugin.communicate("y\n", timeout=60)[1]
+        self.assertEqual(plugin.returncode, 0, errors)
 
     def test_the_user_chooses_between_clusters(self):
         for other in ({"args": ["--cluster", "b"]}, {"args": ["--pod-selector=app=b"]},

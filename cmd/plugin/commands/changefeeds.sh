@@ -3,15 +3,18 @@
 # The program does the work, in a sidecar's or the controller's container, where it has TiCDC's
 # certificates and password. The plugin chooses that container, and passes the command on.
 #
-# Sets these shared variables: answer, background, deadline, plugin, program_options.
+# Sets these shared variables: PROGRAM, WITHOUT_PROGRAM, answer, background, deadline, plugin,
+# probe_seconds, program_options, programs.
 
 PROGRAM=/usr/local/bin/ticdc-drain-sidecar
 WITHOUT_PROGRAM='For the steps without this command, see docs/reference/plain-commands.md'
 
 # The program ends by itself within 75 s, so these limits are for a node or a connection that hangs.
+# The search for a pod and the command each have COMMAND_SECONDS, so a slow search cuts nothing off.
 COMMAND_SECONDS=85
 LIST_SECONDS=30
-PROBE_SECONDS=10
+# While the user thinks, the pod is probed again whenever only this time is left.
+RECHECK_SECONDS=60
 
 # Prints POD|CONFIGMAP|ARGUMENTS|INSTANCE|TRAITS for each pod. CONFIGMAP has the program's settings,
 # its ARGUMENTS are encoded as in a URL, and INSTANCE is the name of the pod's TidbCluster or Helm
@@ -65,10 +68,12 @@ first_of_each_cluster() {
 
 run_in_program() {
   refuse_rollout_options
+  probe_seconds=0
   reset_deadline
   make_scratch
   list_programs
   choose_program
+  reset_deadline
   plugin="$plugin${release_option:+ --release $(quoted "$release_option")}"
   plugin="$plugin${pod_option:+ --pod $(quoted "$pod_option")}"
   # A script gets the warning, but must not leave a changefeed paused for lack of a person.
@@ -80,8 +85,9 @@ run_in_program() {
   follow_program
 }
 
+# An exec takes about as long to start as the probe took. It gets twice that, because load varies.
 reset_deadline() {
-  deadline=$(($(date +%s) + COMMAND_SECONDS))
+  deadline=$(($(date +%s) + COMMAND_SECONDS + 2 * probe_seconds))
 }
 
 seconds_left() {
@@ -111,34 +117,6 @@ list_programs() {
   programs=$(say "$programs" | grep "|$cluster|")
 }
 
-# probe_program POD: the exit code is 0 if its program has the command, and 2 if that is older.
-probe_program() {
-  document_within "$PROBE_SECONDS" exec "$1" -c ticdc-drain -- "$PROGRAM" "$command" --help \
-    >/dev/null
-}
-
-# Sets program_pod to the first of $programs that responds, and has the command.
-choose_program() {
-  problems=''
-  for program in $programs; do
-    read_row "$program" program_pod _ program_state
-    if [ "$program_state" != running ]; then
-      problem='its container ticdc-drain does not run'
-    elif [ "$(seconds_left)" -lt "$((2 * PROBE_SECONDS))" ]; then
-      problem="there was no time left to try it. To try it first, add --pod $program_pod"
-    elif problem=$(probe_program "$program_pod" 2>&1); then
-      return
-    elif [ $? = 2 ]; then
-      problem='its ticdc-drain is too old. This command needs 0.13.0 or later'
-    elif contains "$problem" '"pods/exec"'; then
-      die "Nothing was done: you need the right to use pods/exec in this namespace: $problem"
-    fi
-    problems="$problems$BREAK$program_pod: ${problem:-kubectl exec has failed}"
-  done
-  die "Nothing was done: no sidecar and no controller can run \"$command\".$problems" \
-    "$BREAK$WITHOUT_PROGRAM"
-}
-
 program_may_ask() {
   has_word "$command" 'resume replay' && ! has_word --yes "$program_options"
 }
@@ -154,6 +132,8 @@ relay_answer() {
 start_program() {
   input=/dev/null
   relay_pid=''
+  recheck_pid=''
+  recheck_has_failed=''
   if program_may_ask; then
     input=$scratch/answer
     mkfifo "$input" || exit 1
@@ -184,7 +164,7 @@ follow_program() {
     [ "$(seconds_left)" -gt 0 ] || die_of_silent_pod
     sleep_briefly
   done
-  background=$relay_pid
+  background="$relay_pid $recheck_pid"
   sizes=$(output_sizes)
   show_new_output
 
@@ -202,11 +182,27 @@ allow_time_to_answer() {
   [ -n "$relay_pid" ] || return 0
   if ! is_running "$relay_pid"; then
     relay_pid=''
-    background=$exec_pid
     ! has_shown_output || reset_deadline
-  elif has_shown_output && [ "$(seconds_left)" -le "$PROBE_SECONDS" ]; then
-    probe_program "$program_pod" 2>/dev/null || die_of_silent_pod
-    reset_deadline
+  elif has_shown_output; then
+    recheck_pod
+  fi
+  background="$exec_pid $relay_pid $recheck_pid"
+}
+
+# The probe runs in the background, so it can be slow without holding up the program's output.
+# After a failed probe the deadline stays, because the program may still finish in time.
+recheck_pod() {
+  if [ -n "$recheck_pid" ]; then
+    ! is_running "$recheck_pid" || return 0
+    if wait "$recheck_pid"; then
+      reset_deadline
+    else
+      recheck_has_failed=yes
+    fi
+    recheck_pid=''
+  elif [ -z "$recheck_has_failed" ] && [ "$(seconds_left)" -le "$RECHECK_SECONDS" ]; then
+    start_probe "$program_pod" /dev/null
+    recheck_pid=$!
   fi
 }
 

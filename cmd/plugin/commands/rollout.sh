@@ -1,7 +1,7 @@
 # The commands rollout and upgrade set the mode of the SidecarTemplate, on which the controller
 # acts.
 #
-# Sets no shared variable.
+# Sets these shared variables: problem.
 
 run_rollout() {
   if [ -n "$remove" ]; then

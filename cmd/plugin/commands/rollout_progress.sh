@@ -1,7 +1,7 @@
 # Follows the controller's progress for the commands rollout and upgrade, and decides what to do
 # when there is none.
 #
-# Sets no shared variable.
+# Sets these shared variables: problem.
 
 # follow_rollout MODE: prints the progress until the rollout is done, or needs help. A single odd
 # observation ends nothing, because Ctrl-C may reach kubectl before it reaches this shell.

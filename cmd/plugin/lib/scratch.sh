@@ -7,6 +7,13 @@ make_scratch() {
   scratch=${TMPDIR:-/tmp}/ticdc-drain.$boundary
   mkdir -m 700 "$scratch" || die "This command needs a temporary folder. Set TMPDIR."
   background=''
-  trap '[ -z "$background" ] || kill $background 2>/dev/null; rm -rf "$scratch"' EXIT
+  trap 'end_background; rm -rf "$scratch"' EXIT
   trap 'exit 130' HUP INT PIPE TERM
+}
+
+end_background() {
+  for background_pid in $background; do
+    kill "$background_pid" 2>/dev/null
+  done
+  background=''
 }

@@ -1,7 +1,7 @@
 # Reads the settings of a release, also of an older or a half-removed one.
 #
 # Sets these shared variables: account, chart_name, container, grace, helm_release, its_grace,
-# labels, made_with, merge, namespace, new_image, not_as_root, options, port, release,
+# labels, made_with, merge, namespace, new_image, not_as_root, options, port, problem, release,
 # release_owner, run_as, selector, target_field, target_name, their_containers, tls, values_prefix.
 
 # A release before 0.3 does not record whether it is part of another chart. It counts as a part if

@@ -1,7 +1,7 @@
 # Merges the sidecar into a StatefulSet or takes it out, and checks what a merge would do.
 #
-# Sets these shared variables: containers, inits, its_grace, manager, own_strategy, revision,
-# volumes.
+# Sets these shared variables: containers, inits, its_grace, manager, own_strategy, probes,
+# revision, volumes.
 
 # The annotation that keeps a StatefulSet's own update strategy while its pods are replaced.
 OWN_STRATEGY=drain.ticdc.dev/update-strategy
