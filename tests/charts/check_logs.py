@@ -25,8 +25,8 @@ def line(message, fields):
     return f'[{TIME}] [INFO] [file.go:1] ["{message}"] {fields}\n'
 
 
-def job(table, tso=TSO, kind="create table", sql="CREATE TABLE t (id INT)"):
-    return line("handle a ddl job", f'[schemaID=2] [schemaName=shop] [tableID={table}] [tableName=t{table}] '
+def job(table, tso=TSO, kind="create table", sql="CREATE TABLE t (id INT)", database=2):
+    return line("handle a ddl job", f'[schemaID={database}] [schemaName=shop] [tableID={table}] [tableName=t{table}] '
                 f'[type="{kind}"] [DDL={json.dumps(sql)}] [schemaVersion=9] [jobFinishTs={tso}] [storeSchemaVersion=8]')
 
 
@@ -87,6 +87,7 @@ class CheckLogs(unittest.TestCase):
                                   capture_output=True, text=True, check=False, timeout=120)
             self.assertEqual((done.returncode, len(done.stderr.splitlines())), (code, code), (awk, done))
             outputs.add(done.stdout)
+            self.advice = done.stderr
         self.assertEqual(len(outputs), 1, outputs)
         return outputs.pop()
 
@@ -124,6 +125,39 @@ class CheckLogs(unittest.TestCase):
     def test_logs_without_a_new_table_are_no_pass(self):
         self.assertEqual(self.check(), NOTHING)
         self.assertEqual(self.check(started(7)), NOTHING)
+
+    def test_the_advice_tells_no_new_table_from_a_failure(self):
+        self.check(started(7))
+        self.assertRegex(self.advice, "^These logs show no new table, so there was nothing to check")
+        self.check(HEALTHY, since=TSO + 2 * SECOND)
+        self.assertIn("give --since an earlier time", self.advice)
+        for logs in [], [""], [job(7)]:
+            self.check(*logs)
+            self.assertIn("NOT passed", self.advice)
+
+    def test_a_skip_does_not_hide_behind_another_changefeed(self):
+        for kind, table in ("create table", 7), ("truncate table", 8), ("add partition", 8), ("create tables", 8):
+            log = job(7, kind=kind, sql="CREATE TABLE a (id INT)") + added(table, TSO, "b") + started(table, TSO, "b")
+            said = self.check(HEALTHY + added(1, TSO + SECOND, "b") + started(1, TSO + SECOND, "b"), log)
+            self.assertRegex(said, f"^NOT CHECKED: table {table} .* in default/orders, .*\n.*INCOMPLETE.\n$")
+
+    def test_a_changefeed_is_in_doubt_only_for_its_own_databases(self):
+        for kind in "create table", "add column":
+            for database, code in (2, 1), (3, 0):
+                old_table = job(5, TSO - 60 * SECOND, kind, database=database) + started(5, changefeed="users")
+                said = self.check(HEALTHY, old_table + started(0) + started(0, changefeed="users"), code=code)
+                self.assertEqual("default/users" in said, bool(code), said)
+
+    def test_changefeeds_of_unknown_databases_are_noted(self):
+        log = job(0, kind="create schema") + "".join(started(0, changefeed=f"c{number}") for number in range(7))
+        self.assertRegex(self.check(HEALTHY + log, code=0), f"^These .*: default/c0 .*/c4 and 2 more\n{PASSED}$")
+
+    def test_a_start_does_not_hide_behind_another_changefeed(self):
+        timely = job(7) + added(7) + started(7)
+        for logs in (timely, started(7, TSO + 1, "users")), (started(7, TSO + 1, "users"), timely):
+            self.assertRegex(self.check(*logs), "^default/users: table 7 .*\n1 of 2 ")
+        self.assertIn("its start in other/orders", self.check(timely, added(7, changefeed="other/orders")))
+        self.assertEqual(self.check(job(7) + added(7, changefeed="default/orders") + started(7), code=0), PASSED)
 
     def test_a_table_without_a_start_is_named(self):
         self.assertRegex(self.check(HEALTHY, job(7)), r"^NOT CHECKED: table 7 \(shop.t7\).*\n.*INCOMPLETE")

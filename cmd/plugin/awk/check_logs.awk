@@ -9,7 +9,8 @@
 # The input has the logs, between lines that begin with $boundary: "file NAME" precedes a log,
 # "unreadable" follows one that could not be read to its end, and "end" follows all of them.
 # $since is a TSO or empty, $max_bytes is where lines were cut, and $spool is a temporary file.
-# Each line of the output begins with a digit by which to sort it. The exit code is 0 for a pass.
+# Each line of the output begins with a digit by which to sort it. The exit code is 0 for a pass,
+# 3 for readable logs without a new table, and otherwise 1.
 
 BEGIN {
   BOUNDARY = ENVIRON["boundary"]
@@ -19,6 +20,7 @@ BEGIN {
 
   TSOS_PER_SECOND = 1000 * 262144
   MAX_NAMED_LINES = 5
+  MAX_NAMED_CHANGEFEEDS = 5
   DOCKER_PIECE_BYTES = 16384
   # A running capture logs a job within about this time.
   JOB_DELAY_SECONDS = 10
@@ -81,6 +83,13 @@ function count_tables(sql, schema,    statements, count, i, text, name, partitio
   return total
 }
 
+# A table can change its database, so that of its creation counts before that of another job.
+# The ID 0 is no table: each changefeed starts it, for its DDLs.
+function note_database(table, database, is_creation) {
+  if (are_numbers(table, database) && table != "0" && (is_creation || !(table in database_of)))
+    database_of[table] = database
+}
+
 # Each read_ function returns false if its record is incomplete.
 function read_job(record,    type, kind, table, tso, pieces, count, schema) {
   type = field(record, "type")
@@ -88,13 +97,14 @@ function read_job(record,    type, kind, table, tso, pieces, count, schema) {
   gsub(/ /, "", kind)
   if (kind !~ /^[a-z]/ || kind == "none")
     return 0
+  table = field(record, "tableID")
+  note_database(table, field(record, "schemaID"), kind == "createtable")
   if (kind !~ ADDS_NEW_IDS && kind !~ ADDS_OLD_IDS)
     return 1
 
   # The SQL can have any text, so the last field of this name counts.
   count = split(record, pieces, /\] \[jobFinishTs=/)
   tso = substr(pieces[count], 1, index(pieces[count], "]") - 1)
-  table = field(record, "tableID")
   if (!are_numbers(table, tso))
     return 0
 
@@ -126,10 +136,12 @@ function read_addition(record,    table, tso, changefeed) {
   if (!(table in is_added))
     additions[tso]++
   is_added[table] = 1
-  awaits_start[without_keyspace(changefeed) " " table] = 1
+  note_database(table, field(record, "schema"), 1)
+  awaits_start[changefeed " " table] = 1
   return 1
 }
 
+# An addition can name its changefeed without the keyspace, which a start has.
 function without_keyspace(changefeed) {
   return substr(changefeed, index(changefeed, "/") + 1)
 }
@@ -225,6 +237,7 @@ function end_file() {
 index($0, BOUNDARY) == 1 {
   end_file()
   file = $2 == "file" ? substr($0, length(BOUNDARY " file ") + 1) : ""
+  has_files = has_files || file != ""
   file_start = NR
   has_ended = $2 == "end"
   next
@@ -292,18 +305,37 @@ function is_new(table) {
   return table in created && is_in_period(created[table]) && !(created[table] in reuses_ids)
 }
 
-function check_starts(    status, started, key, part) {
+# Notes that the changefeed has started a table, and so replicates at least a part of its database.
+function note_reader(changefeed, table,    database) {
+  if (!(changefeed in is_judged)) {
+    is_judged[changefeed] = 0
+    changefeeds[++changefeed_count] = changefeed
+  }
+  if (is_new(table) || table in database_of)
+    is_judged[changefeed] = 1
+  if (!(table in database_of))
+    return
+  database = database_of[table]
+  if (!((database, changefeed) in is_reader))
+    readers[database] = readers[database] " " changefeed
+  is_reader[database, changefeed] = 1
+}
+
+function check_starts(    status, key, part) {
   if (close(SPOOL))
     not_checked("a temporary file could not be written.")
-  while ((status = (getline <SPOOL)) > 0)
+  while ((status = (getline <SPOOL)) > 0) {
+    note_reader($1, $2)
     if (is_new($2))
       keep_oldest(started, $1 " " $2, $3)
+  }
   if (status < 0)
     not_checked("a temporary file could not be read.")
   for (key in started) {
     split(key, part, " ")
     checked++
     has_started[part[2]] = 1
+    delete awaits_start[key]
     delete awaits_start[without_keyspace(key)]
     if (is_older(created[part[2]], started[key])) {
       late++
@@ -322,6 +354,35 @@ function check_missing_starts(    key, part, table) {
   for (table in own_name)
     if (is_new(table) && !(table in has_started) && !(created[table] in additions))
       not_checked(describe(table) ", but no log shows its start.")
+}
+
+# A changefeed that skips a DDL logs nothing, so another changefeed could hide that. The logs do not
+# show the filters, so each changefeed with another table of the database is in doubt.
+function check_other_readers(table,    names, i, key) {
+  for (i = split(readers[database_of[table]], names, " "); i > 0; i--) {
+    key = names[i] " " table
+    if (!(key in started || key in awaits_start || without_keyspace(key) in awaits_start))
+      not_checked(describe(table) ", but no log shows its start in " names[i] ", which has" \
+        " other tables of that database. Unless its filter leaves the table out, it may lack rows.")
+  }
+}
+
+function check_skips(    table) {
+  for (table in database_of)
+    if (is_new(table) && (table in has_started || table in is_added))
+      check_other_readers(table)
+}
+
+# Only a DDL tells the database of a table, so these changefeeds cannot be judged.
+function note_unknown_readers(    i, count, names) {
+  for (i = 1; i <= changefeed_count; i++)
+    if (!is_judged[changefeeds[i]] && ++count <= MAX_NAMED_CHANGEFEEDS)
+      names = names " " changefeeds[i]
+  if (count > MAX_NAMED_CHANGEFEEDS)
+    names = names " and " (count - MAX_NAMED_CHANGEFEEDS) " more"
+  if (count)
+    print "3These changefeeds took no new table, and the logs do not show their databases." \
+      " If one should have taken a new table, compare its rows:" names
 }
 
 # A job does not log the IDs that it creates, so only the additions at its TSO tell them.
@@ -343,7 +404,10 @@ END {
     not_checked("the folder could not be read to its end.")
   check_starts()
   check_missing_starts()
+  check_skips()
   check_jobs()
+  if (checked)
+    note_unknown_readers()
   if (older_jobs && SINCE == "")
     print "3The logs begin at " logs_begin_text ". Earlier DDLs are left out: " older_jobs "."
   if (!checked)
@@ -351,5 +415,7 @@ END {
   else
     print "4" (late + 0) " of " checked " new tables began late" \
       (unchecked ? ", but the check is INCOMPLETE." : ".")
+  if (has_files && !checked && !unchecked)
+    exit 3
   exit late || unchecked || !checked
 }

@@ -19,10 +19,22 @@ run_check_logs() {
       awk "$CHECK_LOGS" >"$scratch/findings"
   exit_code=$?
   sort "$scratch/findings" | cut -b 2- | checked_lines
-  [ "$exit_code" = 0 ] ||
-    die "The check has NOT passed. A table also seems late if the log of its first start is" \
-      "missing. So add the logs of all pods, or give --since a TSO that all logs cover." \
-      "For the repair, see docs/operations.md#check-new-tables"
+  case $exit_code in
+    0) ;;
+    3) die_of_no_new_table ;;
+    *)
+      die "The check has NOT passed. A table also seems late if the log of its first start is" \
+        "missing. So add the logs of all pods, or give --since a time that all logs cover." \
+        "For the repair, see docs/operations.md#check-new-tables"
+      ;;
+  esac
+}
+
+# The exit code is 1, because logs of the wrong pods or hours look the same.
+die_of_no_new_table() {
+  die "These logs show no new table${since_option:+ from --since on}, so there was nothing to" \
+    "check. If no table was created during the restart, none began late. Otherwise add the logs" \
+    "of all pods for that time${since_option:+, or give --since an earlier time}."
 }
 
 # Prints the input of CHECK_LOGS, from all files in and below the folder.
