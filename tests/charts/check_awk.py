@@ -30,7 +30,7 @@ class AwkPrograms(unittest.TestCase):
         for awk in AWKS:
             done = subprocess.run([*awk, *options, program], input="".join(f"{line}\n" for line in lines),
                                   env={"PATH": os.environ["PATH"], "LC_ALL": "C", **environment},
-                                  capture_output=True, text=True, check=False)
+                                  capture_output=True, encoding="utf-8", errors="surrogateescape", check=False)
             self.assertEqual((done.returncode, done.stderr), (code, ""), awk)
             outputs.append(order(done.stdout.splitlines()))
             self.assertEqual(outputs[-1], outputs[0], awk)
@@ -59,6 +59,15 @@ class AwkPrograms(unittest.TestCase):
         }
         lines = [f"@@{row}@@<end>" for row in rows] + ["@@<name>cut@@<name>off"]
         self.assertEqual(self.awk(source("decoder"), lines, boundary="@@"), list(rows.values()))
+
+    def test_visible_utf8(self):
+        visible = ["a ~", "é ß я ก 订单 한 – \U00020000"]
+        self.assertEqual(self.awk(source("visible_utf8"), visible), visible)
+        invisible = "\x1b\x7f\x85\x9b\xa0\xad\u061c\u200b\u200f\u2028\u202e\u2066\ufeff"
+        self.assertEqual(self.awk(source("visible_utf8"), [f"a{invisible}b"]), [f"a{'?' * len(invisible)}b"])
+        invalid = b"\x9b", b"\xc0\x9b", b"\xe0\x82\x9b", b"\xed\xa0\x80", b"\xe8\xae", b"\xf3\xa0\x80\x81", b"\xff"
+        lines = [sequence.decode(errors="surrogateescape") for sequence in invalid]
+        self.assertEqual(self.awk(source("visible_utf8"), lines), ["?" * len(sequence) for sequence in invalid])
 
     def test_advise_pause_once(self):
         own, other = (f"{verb} (docs/operations.md#the-safe-order)." for verb in ("Pause", "Wait"))

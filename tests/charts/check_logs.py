@@ -84,7 +84,7 @@ class CheckLogs(unittest.TestCase):
         outputs = set()
         for awk in self.awks:
             done = subprocess.run(["sh", PLUGIN, "check-logs", *args], env={"PATH": str(self.root / awk)},
-                                  capture_output=True, text=True, check=False, timeout=120)
+                                  capture_output=True, encoding="utf-8", check=False, timeout=120)
             self.assertEqual((done.returncode, len(done.stderr.splitlines())), (code, code), (awk, done))
             outputs.add(done.stdout)
             self.advice = done.stderr
@@ -201,6 +201,11 @@ class CheckLogs(unittest.TestCase):
         sql = f'CREATE TABLE t COMMENT \'["add new table"] [tableID=9] [jobFinishTs={TSO + 5}]\''
         log = job(7, sql=sql).replace("t7", "\033[2J") + line("Execute DDL succeeded", f"[query={json.dumps(sql)}]")
         self.assertRegex(self.check(log, started(7, TSO + 5)), r"^.* 7 \(shop.\?\[2J\).*\n1 of 1 .* late.\n$")
+
+    def test_a_name_keeps_its_letters_in_each_format(self):
+        log = job(7).replace("t7", "订单_café\u202e\x9b") + started(7, TSO + 1)
+        for name in "plain", "Docker", "JSON in JSON", "gzip":
+            self.assertIn("(shop.订单_café??)", self.check(FORMATS[name](log)), name)
 
     def test_wrong_arguments(self):
         for args in [], [self.root / "missing"], [PLUGIN], [self.root, "--since", "10m"], [self.root, "--yes"]:

@@ -22,6 +22,7 @@ BEGIN {
   MAX_NAMED_LINES = 5
   MAX_NAMED_CHANGEFEEDS = 5
   DOCKER_PIECE_BYTES = 16384
+  FOUR_HEX_DIGITS = "^[0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f]"
   # A running capture logs a job within about this time.
   JOB_DELAY_SECONDS = 10
 
@@ -184,9 +185,34 @@ function names_a_message(text) {
     index(text, "add new table")
 }
 
+# Returns the UTF-8 of four hexadecimal digits, for a character beyond ASCII.
+function utf8(digits,    i, code, last_byte) {
+  for (i = 1; i <= 4; i++)
+    code = code * 16 + index("123456789abcdef", tolower(substr(digits, i, 1)))
+  last_byte = sprintf("%c", 128 + code % 64)
+  if (code < 2048)
+    return sprintf("%c", 192 + int(code / 64)) last_byte
+  return sprintf("%c%c", 224 + int(code / 4096), 128 + int(code / 64) % 64) last_byte
+}
+
+# JSON can write the letters of a name as escapes.
+function with_letters(line,    pieces, count, i) {
+  count = split(line, pieces, /\\u/)
+  line = pieces[1]
+  for (i = 2; i <= count; i++) {
+    if (pieces[i] ~ FOUR_HEX_DIGITS && pieces[i] !~ /^00[0-7]/)
+      line = line utf8(pieces[i]) substr(pieces[i], 5)
+    else
+      line = line "\\u" pieces[i]
+  }
+  return line
+}
+
 # Without its quotes and escapes, a record is the same in any depth of JSON.
 function unquoted(line) {
   if (index(line, "\\")) {
+    if (index(line, "handle a ddl job"))
+      line = with_letters(line)
     gsub(/\\u003[dD]/, "=", line)
     gsub(/\\u002[bB]/, "+", line)
     gsub(/\\[nrt]/, " ", line)

@@ -18,7 +18,7 @@ run_check_logs() {
     boundary=$boundary since=$since_option max_bytes=$MAX_LOG_LINE_BYTES spool=$scratch/starts \
       awk "$CHECK_LOGS" >"$scratch/findings"
   exit_code=$?
-  sort "$scratch/findings" | cut -b 2- | checked_lines
+  sort "$scratch/findings" | cut -b 2- | checked_utf8_lines
   case $exit_code in
     0) ;;
     3) die_of_no_new_table ;;
