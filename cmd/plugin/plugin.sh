@@ -25,20 +25,23 @@
 #   pause NAME...       pause changefeeds. An automatic pause then no longer ends by itself
 #   pause --lagging     pause each changefeed that lags by more than 10 s
 #   resume NAME...      resume changefeeds. If rows are at risk, it warns, and asks in a terminal
-#   replay NAME... --from TSO
+#   replay NAME... --from TSO|TIME
 #                       resume paused changefeeds from an earlier checkpoint. It asks first
 #           --yes       do not ask
 #           --pod POD   use the TiCDC cluster of this pod, if the namespace has several
 #
 #   check-logs FOLDER   find new tables whose replication began late, in the logs of all TiCDC pods.
 #                       It needs no cluster, and reads plain, CRI, JSON-wrapped and gzip logs
-#           --since TSO check the tables created since then, instead of since the logs begin
+#           --since TSO|TIME
+#                       check the tables created since then, instead of since the logs begin
 #   --version           show the plugin's version
 #
 # If a changefeed is stalled or backlogged, follow docs/operations.md#the-safe-order before you
 # delete or abort a pod. Otherwise TiCDC's new architecture can lose rows.
 #
 # With Flux or Argo CD, suspend the release's sync before "off". Otherwise they can undo it at once.
+#
+# TIME needs a zone, as in 2027-01-02T03:04:05Z or "2027-01-02 11:04:05.678+08:00".
 #
 # PODS is the name of a StatefulSet, tidbcluster/NAME or ticdcgroup/NAME. The default is all TiCDC
 # pods of the Helm release.

@@ -47,6 +47,31 @@ class AwkPrograms(unittest.TestCase):
         self.assertEqual(self.awk(program, times), expected)
         self.assertEqual(self.awk(program, ["", "INVALID", "2027-01-02"]), ["", "", ""])
 
+    def to_tso(self, value, code=0):
+        return self.awk(source("unix_time") + source("time_to_tso"), [], code=code, value=value)[0]
+
+    def test_time_to_tso(self):
+        self.assertEqual(self.to_tso(str(TSO + 1)), str(TSO + 1))
+        epoch = datetime.datetime.fromtimestamp(0, datetime.timezone.utc)
+        for value in ("2027-01-02T03:04:05Z", "2027-01-02t03:04:05.6z", "2027-01-02 03:04:05.0019999+08:00",
+                      "2027-12-31T23:59:59.999-0330", "2028-02-29T08:09:09-00:30", "2000-02-29T00:00:00+2359"):
+            since_1970 = datetime.datetime.fromisoformat(value.upper()) - epoch
+            self.assertEqual(self.to_tso(value), str(since_1970 // datetime.timedelta(milliseconds=1) << 18), value)
+
+    def test_time_to_tso_names_the_problem(self):
+        problems = {
+            "no time zone": ["2027-01-02T03:04:05", "2027-01-02 03:04:05.678"],
+            "impossible": ["2027-02-29T00:00:00Z", "2100-02-29T00:00:00Z", "2027-04-31T00:00:00Z",
+                           "2027-13-01T00:00:00Z", "2027-00-01T00:00:00Z", "2027-01-00T00:00:00Z",
+                           "2027-01-02T24:00:00Z", "2027-01-02T03:60:00Z", "2027-01-02T03:04:60Z",
+                           "2027-01-02T03:04:05+24:00", "2027-01-02T03:04:05+0860"],
+            "years": ["1969-12-31T23:59:59Z", "9999-01-01T00:00:00Z"],
+            "neither": ["", "10m", "1798859045", "2027-01-02", "2027-01-02T03:04Z", "2027-01-02T03:04:05.Z",
+                        "2027-01-02T03:04:05+08", "2027-01-02T03:04:05Z ", f"{TSO}\nx", "x\n2027-01-02T03:04:05Z"]}
+        for problem, values in problems.items():
+            for value in values:
+                self.assertIn(problem, self.to_tso(value, code=1), value)
+
     def test_decoder(self):
         rows = {
             "<name>ticdc-0@@<number>30@@<name><no value>": "ticdc-0|30|",

@@ -138,6 +138,14 @@ class ChangefeedCommands(Plugin):
         for line in "resume --lagging", "off --pod ticdc-0", "rollout --yes", "pause a --force":
             self.assertRegex(self.error(*line.split()), "has no (such )?option")
 
+    def test_a_time_reaches_the_program_unchanged(self):
+        self.sidecar("ticdc-0")
+        times = "2027-01-02T03:04:05Z", "2027-01-02 03:04:05.678+08:00", "2027-01-02t03:04:05-0330"
+        for way, time in enumerate(times):
+            for option in ["--from", time], [f"--from={time}"]:
+                self.assertEqual(self.called("replay", "a", *option, "--yes", way=way),
+                                 ["ticdc-0", "replay", "--from", time, "--yes", "--", "a"])
+
     def test_the_pod_that_is_likeliest_to_stay_is_preferred(self):
         lose_node(self.sidecar("a-lost"))
         self.sidecar("b-terminating", deletionTimestamp="2030-01-01T00:00:00Z")

@@ -122,6 +122,12 @@ class CheckLogs(unittest.TestCase):
         self.assertIn("1 of 2", self.check(*logs, since=old))
         self.assertIn("1 of 2", self.check(*logs, added(7, old)))
 
+    def test_since_takes_a_time_with_its_zone(self):
+        self.assertEqual(self.check(HEALTHY, since="2027-01-01 15:30:01+05:30", code=0), PASSED)
+        self.assertEqual(self.check(HEALTHY, since="2027-01-01T10:00:01.001Z"), NOTHING)
+        self.assertEqual(self.check(HEALTHY, since="2027-01-01T10:00:01"), "")
+        self.assertRegex(self.advice, "^--since: 2027-01-01T10:00:01 has no time zone. Add Z")
+
     def test_logs_without_a_new_table_are_no_pass(self):
         self.assertEqual(self.check(), NOTHING)
         self.assertEqual(self.check(started(7)), NOTHING)

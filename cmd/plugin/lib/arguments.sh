@@ -97,9 +97,8 @@ set_option() {
       return
       ;;
     --since)
-      say "$2" | grep -Eqx '[1-9][0-9]{17}' || die "--since takes a TSO, which has 18 digits."
+      since_option=$(tso_of "$2") || die "--since: $(quoted "$2") $since_option"
       own_options="$own_options $1"
-      since_option=$2
       return
       ;;
     --from)
