@@ -7,7 +7,9 @@ run_explain() {
   report_pauses
   report_ended_pauses
   choose_release
-  if [ -n "$target_name" ]; then
+  if [ -n "$target_name" ] && pod_is_unknown; then
+    explain_unknown_pod
+  elif [ -n "$target_name" ]; then
     {
       explain_pod
       explain_incidents
@@ -18,6 +20,35 @@ run_explain() {
     die "No report has the checkpoint of a lagging changefeed." \
       "Name the pod to explain: $plugin explain POD"
   fi
+}
+
+# True if the name is probably mistyped: it is of no pod that exists, has gone, or is yet to come.
+pod_is_unknown() {
+  [ -z "$(rows pod "$target_name")$(rows drain "$target_name")" ] || return 1
+  ! statefulset_wants_pod || return 1
+  [ -z "$(events "involvedObject.kind=Pod,involvedObject.name=$target_name")" ]
+}
+
+# Any name serves to show the cluster's incidents, so this fails only if there are none.
+explain_unknown_pod() {
+  explain_pod
+  known_pods=$(names_of "$(pods_where "$(rows pod)" pod_is_worth_explaining)")
+  name_advice="Check the name $target_name. The TiCDC pods are: $known_pods"
+  [ -n "$known_pods" ] || name_advice='No TiCDC pod was found either. Check the namespace (-n).'
+  explain_incidents | advise_pause_once | grep . || die "$name_advice"
+  say "$name_advice"
+}
+
+statefulset_wants_pod() {
+  rows statefulset "${target_name%-*}" | ordinal=${target_name##*-} awk -F '|' '
+    ENVIRON["ordinal"] ~ /^[0-9]+$/ && ENVIRON["ordinal"] + 0 < $2 + 0 { found = 1 }
+    END { exit !found }'
+}
+
+# True if the pod is selected, or has a sidecar. The controller's pod has no other container.
+pod_is_worth_explaining() {
+  pod_is_selected && return
+  pod_has_sidecar && [ "$pod_containers" != ticdc-drain ]
 }
 
 ADVISE_PAUSE_ONCE=$(cat awk/advise_pause_once.awk)
