@@ -241,6 +241,8 @@ report_opt_out() {
 next_step() {
   if [ "$template_reason" = WaitingForRelease ]; then
     with_options "$template_message"
+  elif is_ordinary_restart; then
+    say "wait for the pods: $(describe_ordinary_restart)"
   elif has_word "$template_reason" 'WaitingForPod Draining Replacing NewImage'; then
     say "wait for the rollout: $(with_options "$template_message")"
   elif [ "$template_reason" = Complete ] || has_word "$template_mode" 'AllPods Remove'; then

@@ -31,8 +31,40 @@ show_status() {
   for_each_pod "$ticdc_pods" print_pod_status
   report_drained_pods "$ticdc_pods"
   name_pods 'With the exit timer' pod_has_exit_timer
-  name_pods 'Without the exit timer (docs/drains.md#the-exit-timer)' pod_lacks_exit_timer
+  name_pods_without_exit_timer
 }
+
+# Prints a line for each cause, with its pods.
+name_pods_without_exit_timer() {
+  for_each_pod "$(pods_where "$ticdc_pods" pod_lacks_exit_timer)" print_timer_cause | awk -F '|' '
+    !($2 in pods) { causes[++count] = $2 }
+    { pods[$2] = pods[$2] " " $1 }
+    END {
+      for (i = 1; i <= count; i++)
+        print "Without the exit timer (docs/drains.md#the-exit-timer), because " \
+          causes[i] ":" pods[causes[i]]
+    }'
+}
+
+# Prints POD|CAUSE. The hook that a pod had before the injection is gone, so one cause stays vague.
+print_timer_cause() (
+  hook_row=$(rows hook "$pod_name|$container")
+  if [ -n "$(rows hook "$pod_name|$container|shared")" ]; then
+    cause='the pod has hostPID or shareProcessNamespace'
+  elif [ -z "$pod_former_grace" ] && [ -z "$pod_made_with" ]; then
+    cause='the sidecar was not injected'
+  elif [ -z "$pod_former_grace" ]; then
+    cause='the grace period was not raised, so that none is needed'
+  elif contains "$hook_row" exit-within=; then
+    cause="the deletion's grace period exceeds the pod's"
+  elif ! contains "$template_text" drain.ticdc.dev/exit-timer; then
+    cause='the release has the value ticdc.hook, or is older than the timer'
+  else
+    cause="neither TiCDC's command nor its own preStop hook begins with sh or bash,"
+    cause="$cause or the pod is older than the timer"
+  fi
+  say "$pod_name|$cause"
+)
 
 show_rollout_state() {
   reasons=$(doubts)
@@ -50,9 +82,34 @@ show_rollout_state() {
     say "$reasons" | prefix_messages 'No current status: '
     say "OLD STATUS (may no longer be true): $state" \
       "The controller's last message: $(with_options "$template_message")"
+  elif is_ordinary_restart; then
+    say "Rollout mode $template_mode, state $template_reason: $(describe_ordinary_restart)"
   else
     say "$state The controller reports: $(with_options "$template_message")"
   fi
+}
+
+# True if the controller only waits for a pod that something else has restarted. Its count of the
+# pods that are up to date leaves out those that are terminating or missing.
+is_ordinary_restart() (
+  [ "$template_reason" = WaitingForPod ] && has_word "$template_mode" 'NewPods AllPods' || return 1
+  [ -z "$template_started$template_only" ] || return 1
+  [ -z "$(pods_where "$(selected_pods)" pod_awaits_sidecar)" ] || return 1
+  staying=$(pods_where "$(selected_pods)" pod_is_not_terminating | grep -c .)
+  [ "$staying" -gt 0 ] && [ "${template_updated:-0}" -ge "$staying" ]
+)
+
+pod_awaits_sidecar() {
+  ! pod_has_sidecar && ! pod_opts_out
+}
+
+pod_is_not_terminating() {
+  ! pod_is_terminating
+}
+
+describe_ordinary_restart() {
+  say "no rollout is under way, and no sidecar needs a change. The controller reports:" \
+    "$(with_options "$(replace_all "$template_message" "$PHRASE_ROLLOUT_WAITS" 'it waits')")"
 }
 
 # True if the release has no SidecarTemplate, although it brings one or its pods have had one.

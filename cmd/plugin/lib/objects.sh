@@ -94,6 +94,7 @@ OBJECT_QUERY='go-template=
     <number>{{.status.pods}}
     <number>{{.status.updated}}
     <name>{{.status.pod}}
+    <name>{{.status.startTime}}
     <name>
       {{range .status.conditions}}
         {{if and (eq .type "Ready" "Stalled") (eq .status "True")}}{{.type}}{{end}}

@@ -41,6 +41,7 @@ PHRASE_COMMAND_BELOW='The command below'
 # In outcome.c:
 PHRASE_LONGER_TIMEOUT='Create a new DrainRequest with a longer timeoutSeconds'
 # In plan_text.c:
+PHRASE_ROLLOUT_WAITS='the rollout waits'
 PHRASE_WOULD_WAIT='a DrainRequest or a rollout would wait'
 # In pod_trial.c:
 PHRASE_WEBHOOK_PODS="its webhook's pods"

@@ -152,7 +152,8 @@ die_of_damaged_release() {
 read_template() {
   read_row "$(rows template "$release")" template_name template_source template_generation \
     template_observed template_mode template_only template_injecting_since template_uses_tls \
-    template_pods template_updated template_pod template_state template_reason template_message
+    template_pods template_updated template_pod template_started template_state template_reason \
+    template_message
   if [ -z "$template_name" ]; then
     template_source=$text_source
     return 1
