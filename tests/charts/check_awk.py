@@ -98,10 +98,13 @@ class AwkPrograms(unittest.TestCase):
         own, other = (f"{verb} (docs/operations.md#the-safe-order)." for verb in ("Pause", "Wait"))
         for lines, expected in (
             (["It is Ready."], ["It is Ready."]),
-            ([own, f"{own} Stop it.", other, other], [f"{own} To pause all that lag: PAUSE", "Stop it.", other]),
-            ([f"{other} Stop it.", own], ["The command for the pause in the next line: PAUSE", f"{other} Stop it."]),
+            ([f"{own} Or not.", f"{own} Or not. Stop it.", other, other],
+             [f"{own} Or not. To pause all that lag: PAUSE", "Stop it.", other]),
+            ([f"{other} Stop it.", f"{own} Or not."],
+             ["The command for the pause in the next line: PAUSE", f"{other} Or not. Stop it."]),
         ):
-            advised = self.awk(source("advise_pause_once"), lines, own=own, subject="all that lag", pause="PAUSE")
+            advised = self.awk(source("advise_pause_once"), lines, own=own, exception="Or not.",
+                               subject="all that lag", pause="PAUSE")
             self.assertEqual(advised, expected)
 
     def test_pause_notes(self):

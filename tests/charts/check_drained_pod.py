@@ -53,6 +53,10 @@ class DrainedPod(Managed):
         self.assert_named()
         self.assertNotIn("no work", self.run_plugin("explain", "ticdc-0").stdout)
 
+    def test_its_restart_waits_for_a_resumed_changefeed(self):
+        self.request()
+        self.assertRegex(self.run_plugin("status").stdout, f"{DELETION} +If you can, let a resumed .* catch up")
+
     def test_its_request_is_there_beside_a_later_duplicate(self):
         self.request()
         self.request("second", phase="Failed", reason="Duplicate")

@@ -135,6 +135,11 @@ class OffAndOn(Emergency):
         said = self.call("off")
         self.assertRegex(said, r"the-safe-order.*\n.*\n  ticdc-0: DrainRequest open .*\nAlready terminating.*: ticdc-1")
 
+    def test_each_advice_to_pause_spares_a_scan_and_an_automatic_pause(self):
+        self.add_report("open", phase="Draining")
+        advice, = [line for line in self.call("off").splitlines() if "pause it" in line]
+        self.assertRegex(advice, "^If a running changefeed .* unless a pod must stop, because a pause begins that scan")
+
     def test_other_forms_of_settings_are_left_alone(self):
         for text in json.dumps({"log-level": "info"}), "max-drain-seconds:\n  90\n":
             self.data["settings.yaml"] = text

@@ -40,6 +40,12 @@ class Incidents(AtOneMoment):
         for advice in "garbage collection", "pause --lagging", "compare the data", "its earlier incident":
             self.assertEqual(said.count(advice), 1, said)
 
+    def test_the_advice_does_not_undo_a_replay_that_has_begun(self):
+        self.stop(60, entry(100, True))
+        said = self.both_ways("explain")
+        self.assertRegex(said, "a pause begins that scan again. To pause all that lag: ")
+        self.assertRegex(said, "(?s)do not pause again.* Repeat that command .* --from ")
+
     def test_a_harmless_stop_of_the_same_incident_hides_no_checkpoint(self):
         self.stop(600, entry(620, False))
         self.stop(60, entry(100, True))
@@ -83,7 +89,7 @@ class Incidents(AtOneMoment):
         self.api.add("events", "e", reason="NotReady", message=message, involvedObject={"uid": "uid-of-ticdc-2"})
         self.stop(60, entry(100, True), pod="ticdc-2", uid="uid-of-ticdc-2", phase="Draining", message=message)
         said = self.both_ways("explain", "ticdc-2")
-        self.assertEqual(said.count("#the-safe-order"), 1, said)
+        self.assertEqual((said.count("#the-safe-order"), said.count("begins that scan again")), (1, 1), said)
         self.assertRegex(said, "(?s)pause --lagging\n.*It waits. Then go on.*--grace-period")
 
     def test_status_and_check_name_the_last_stop_with_rows_at_risk(self):

@@ -63,7 +63,8 @@ advise_pause_once() (
     subject='a changefeed that lags and still runs'
     selection=NAME
   fi
-  own=$SAFE_ORDER subject=$subject pause="$plugin pause $selection" awk "$ADVISE_PAUSE_ONCE"
+  own=$PAUSE_FIRST exception=$AWAIT_SCAN subject=$subject pause="$plugin pause $selection" \
+    awk "$ADVISE_PAUSE_ONCE"
 )
 
 explain_pod() {

@@ -216,8 +216,7 @@ list_unfinished_work() {
     say "  ${drain_pod:-a pod}: DrainRequest $drain_name (${drain_summary:-not begun})"
   done)
   if [ -n "$unfinished" ]; then
-    say "These drains in the namespace are unfinished, and go on. If a changefeed is stalled" \
-      "or backlogged, pause it before you stop another pod:"
+    say "These drains in the namespace are unfinished, and go on:"
     say "$unfinished"
   fi
   ticdc_pods=$(selected_pods)

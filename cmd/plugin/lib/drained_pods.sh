@@ -9,6 +9,9 @@
 WARNING_QUERY='go-template=
 {{range .items}}<name>{{.involvedObject.uid}}<name>{{.lastTimestamp}}<end>{{end}}'
 
+# The stop of an empty pod can pause a changefeed that lags, too, which begins its scan again.
+CATCH_UP_FIRST='If you can, let a resumed or replayed changefeed catch up before that restart.'
+
 # report_drained_pods ROWS [PREFIX NOTE_PREFIX]: prints a line for each pod that stays drained.
 report_drained_pods() (
   staying_pods=$(pods_where "$1" pod_stays)
@@ -45,7 +48,8 @@ print_if_drained() {
   stuck_changefeed=$(requests_about_process | awk -F '|' '$6 != "" { print $6; exit }')
 
   if [ -n "$request" ]; then
-    say "$pod_name was drained by the request $request, and $effect To restart it: $deletion"
+    say "$pod_name was drained by the request $request, and $effect" \
+      "To restart it: $deletion$BREAK$CATCH_UP_FIRST"
   elif [ -n "$stuck_changefeed" ]; then
     say "$pod_name has a stuck maintainer, so changefeed $stuck_changefeed may stall until the" \
       "pod restarts. $SAFE_ORDER To restart it: $deletion"
@@ -57,7 +61,7 @@ print_if_drained() {
   else
     # The pod may still hold work, and no hook would wait for it.
     say "$pod_name still runs after a drain, and $effect" \
-      "Once a new DrainRequest shows it as Drained: $deletion"
+      "Once a new DrainRequest shows it as Drained: $deletion$BREAK$CATCH_UP_FIRST"
   fi
 }
 

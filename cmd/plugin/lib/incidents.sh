@@ -118,5 +118,7 @@ advise_repair() {
   say "First hold TiDB's garbage collection, which by default leaves you ten minutes: see $REPAIR."
   say "$SAFE_ORDER"
   say "Then compare the data, because a risk proves no loss. A replay repeats DDLs, and needs a" \
-    "paused changefeed: $plugin pause NAME"
+    "paused changefeed, which then stays paused until you replay or resume it: $plugin pause NAME"
+  say "If you have already run the replay below, do not pause again for it. Repeat that command" \
+    "while it says to wait, or that its start has failed."
 }

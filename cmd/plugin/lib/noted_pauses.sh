@@ -38,7 +38,8 @@ report_noted_pauses() (
   [ -n "$noted" ] || return 0
   say "$noted${BREAK}$UNENDING_PAUSE It is still listed here if the" \
     "changefeed was removed, or resumed with another tool.${BREAK}To see what is paused now:" \
-    "$plugin changefeeds${BREAK}To end a pause when the sink works: $plugin resume NAME"
+    "$plugin changefeeds${BREAK}To end a pause when the sink works, and no TiCDC pod is" \
+    "terminating: $plugin resume NAME"
 )
 
 # A report does not learn of the resume after a takeover, so it counts only without a Lease.

@@ -1,10 +1,14 @@
 # Prints messages, and works on words, lines and rows.
 #
-# Sets these shared variables: BREAK, SAFE_ORDER.
+# Sets these shared variables: AWAIT_SCAN, BREAK, PAUSE_FIRST, SAFE_ORDER.
 
-# SAFE_ORDER precedes all advice that could restart a maintainer whose table cannot close.
-SAFE_ORDER="If a changefeed is stalled or backlogged, pause it first, or TiCDC's new \
-architecture can lose rows (docs/operations.md#the-safe-order)."
+# SAFE_ORDER precedes all advice that could restart a maintainer whose table cannot close. It says
+# "running", because the command pause would take an automatic pause over, which then never ends.
+PAUSE_FIRST="If a running changefeed is stalled or backlogged, pause it before you stop a pod or \
+repair its sink, or TiCDC's new architecture can lose rows (docs/operations.md#the-safe-order)."
+AWAIT_SCAN="After a resume or a replay, wait for the changefeed's scan and its sink's next flush \
+instead, unless a pod must stop, because a pause begins that scan again."
+SAFE_ORDER="$PAUSE_FIRST $AWAIT_SCAN"
 
 # Continues a message on an indented line, so that each of several commands ends its own line.
 BREAK='
