@@ -46,6 +46,12 @@ class Incidents(AtOneMoment):
         self.assertRegex(said, "a pause begins that scan again. To pause all that lag: ")
         self.assertRegex(said, "(?s)do not pause again.* Repeat that command .* --from ")
 
+    def test_the_deadline_counts_from_the_checkpoint(self):
+        self.stop(60, entry(3600, True))
+        said = self.both_ways("explain")
+        self.assertRegex(said, "ten minutes, counts from the checkpoint.* too late about a minute after")
+        self.assertNotIn("leaves you", said)
+
     def test_a_harmless_stop_of_the_same_incident_hides_no_checkpoint(self):
         self.stop(600, entry(620, False))
         self.stop(60, entry(100, True))

@@ -115,7 +115,10 @@ show_incidents() {
 }
 
 advise_repair() {
-  say "First hold TiDB's garbage collection, which by default leaves you ten minutes: see $REPAIR."
+  say "First hold TiDB's garbage collection: see $REPAIR. Its life time, by default ten minutes," \
+    "counts from the checkpoint below, and not from the alert. A lagging or paused changefeed" \
+    "holds it back, but after a long hang it is too late about a minute after that changefeed" \
+    "advances again, as it can after an automatic resume."
   say "$SAFE_ORDER"
   say "Then compare the data, because a risk proves no loss. A replay repeats DDLs, and needs a" \
     "paused changefeed, which then stays paused until you replay or resume it: $plugin pause NAME"
