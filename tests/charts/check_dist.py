@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import tarfile
 import tempfile
@@ -100,6 +101,25 @@ class Dist(unittest.TestCase):
         kinds = [item["kind"] for item in parse(text_of(os.path.join(self.out, "install.yaml")))]
         self.assertEqual(sorted(set(kinds)), ["ClusterRole", "CustomResourceDefinition", "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding",
                                               "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"])
+
+    def test_the_manual_installs_from_these_files_alone(self):
+        """skopeo only checks its archive, and helm renders the chart instead of installing it."""
+        tools = """
+            skopeo() { test -f "${3#oci-archive:}" && echo "pushed $4"; }
+            helm() { shift 2; command helm template $(echo "$@" | sed 's/--reset-then-reuse-values//') --kube-version=1.34.0; }
+        """
+        steps = read("docs", "install.md").partition("### From the files of `make dist`")[2].partition("\n#")[0]
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(self.out, home / "files")
+        env = {"PATH": f"{os.path.abspath(rendering.BIN)}:/usr/bin:/bin", "HOME": str(home), "NS": "replication",
+               "REGISTRY": "registry.example/team", "VERSION": self.version}
+        commands = "".join(re.findall(r"(?s)```sh\n(.*?)```", steps)).replace("-f ", "-a drain.ticdc.dev/v1alpha1/SidecarTemplate -f ")
+        done = subprocess.run(["sh", "-ec", f"{tools}\n{commands}kubectl-ticdc_drain --version"], cwd=home / "files", env=env,
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        image = f"registry.example/team/ticdc-drain:{self.version}"
+        self.assertIn(f"pushed docker://{image}\n", done.stdout)
+        self.assertEqual(set(re.findall(r'(?m)^ +image: "?(\w[^"\s]+)', done.stdout)), {image})
 
     def test_krew_gets_what_it_asks_for(self):
         platform, = parse(text_of(os.path.join(self.out, "krew.yaml")))[0]["spec"]["platforms"]
