@@ -30,7 +30,7 @@ class AwkPrograms(unittest.TestCase):
         for awk in AWKS:
             done = subprocess.run([*awk, *options, program], input="".join(f"{line}\n" for line in lines),
                                   env={"PATH": os.environ["PATH"], "LC_ALL": "C", **environment},
-                                  capture_output=True, text=True, check=False)
+                                  capture_output=True, encoding="utf-8", errors="surrogateescape", check=False)
             self.assertEqual((done.returncode, done.stderr), (code, ""), awk)
             outputs.append(order(done.stdout.splitlines()))
             self.assertEqual(outputs[-1], outputs[0], awk)
@@ -47,6 +47,31 @@ class AwkPrograms(unittest.TestCase):
         self.assertEqual(self.awk(program, times), expected)
         self.assertEqual(self.awk(program, ["", "INVALID", "2027-01-02"]), ["", "", ""])
 
+    def to_tso(self, value, code=0):
+        return self.awk(source("unix_time") + source("time_to_tso"), [], code=code, value=value)[0]
+
+    def test_time_to_tso(self):
+        self.assertEqual(self.to_tso(str(TSO + 1)), str(TSO + 1))
+        epoch = datetime.datetime.fromtimestamp(0, datetime.timezone.utc)
+        for value in ("2027-01-02T03:04:05Z", "2027-01-02t03:04:05.6z", "2027-01-02 03:04:05.0019999+08:00",
+                      "2027-12-31T23:59:59.999-0330", "2028-02-29T08:09:09-00:30", "2000-02-29T00:00:00+2359"):
+            since_1970 = datetime.datetime.fromisoformat(value.upper()) - epoch
+            self.assertEqual(self.to_tso(value), str(since_1970 // datetime.timedelta(milliseconds=1) << 18), value)
+
+    def test_time_to_tso_names_the_problem(self):
+        problems = {
+            "no time zone": ["2027-01-02T03:04:05", "2027-01-02 03:04:05.678"],
+            "impossible": ["2027-02-29T00:00:00Z", "2100-02-29T00:00:00Z", "2027-04-31T00:00:00Z",
+                           "2027-13-01T00:00:00Z", "2027-00-01T00:00:00Z", "2027-01-00T00:00:00Z",
+                           "2027-01-02T24:00:00Z", "2027-01-02T03:60:00Z", "2027-01-02T03:04:60Z",
+                           "2027-01-02T03:04:05+24:00", "2027-01-02T03:04:05+0860"],
+            "years": ["1969-12-31T23:59:59Z", "9999-01-01T00:00:00Z"],
+            "neither": ["", "10m", "1798859045", "2027-01-02", "2027-01-02T03:04Z", "2027-01-02T03:04:05.Z",
+                        "2027-01-02T03:04:05+08", "2027-01-02T03:04:05Z ", f"{TSO}\nx", "x\n2027-01-02T03:04:05Z"]}
+        for problem, values in problems.items():
+            for value in values:
+                self.assertIn(problem, self.to_tso(value, code=1), value)
+
     def test_decoder(self):
         rows = {
             "<name>ticdc-0@@<number>30@@<name><no value>": "ticdc-0|30|",
@@ -60,14 +85,26 @@ class AwkPrograms(unittest.TestCase):
         lines = [f"@@{row}@@<end>" for row in rows] + ["@@<name>cut@@<name>off"]
         self.assertEqual(self.awk(source("decoder"), lines, boundary="@@"), list(rows.values()))
 
+    def test_visible_utf8(self):
+        visible = ["a ~", "é ß я ก 订单 한 – \U00020000"]
+        self.assertEqual(self.awk(source("visible_utf8"), visible), visible)
+        invisible = "\x1b\x7f\x85\x9b\xa0\xad\u061c\u200b\u200f\u2028\u202e\u2066\ufeff"
+        self.assertEqual(self.awk(source("visible_utf8"), [f"a{invisible}b"]), [f"a{'?' * len(invisible)}b"])
+        invalid = b"\x9b", b"\xc0\x9b", b"\xe0\x82\x9b", b"\xed\xa0\x80", b"\xe8\xae", b"\xf3\xa0\x80\x81", b"\xff"
+        lines = [sequence.decode(errors="surrogateescape") for sequence in invalid]
+        self.assertEqual(self.awk(source("visible_utf8"), lines), ["?" * len(sequence) for sequence in invalid])
+
     def test_advise_pause_once(self):
         own, other = (f"{verb} (docs/operations.md#the-safe-order)." for verb in ("Pause", "Wait"))
         for lines, expected in (
             (["It is Ready."], ["It is Ready."]),
-            ([own, f"{own} Stop it.", other, other], [f"{own} To pause all that lag: PAUSE", "Stop it.", other]),
-            ([f"{other} Stop it.", own], ["The command for the pause in the next line: PAUSE", f"{other} Stop it."]),
+            ([f"{own} Or not.", f"{own} Or not. Stop it.", other, other],
+             [f"{own} Or not. To pause all that lag: PAUSE", "Stop it.", other]),
+            ([f"{other} Stop it.", f"{own} Or not."],
+             ["The command for the pause in the next line: PAUSE", f"{other} Or not. Stop it."]),
         ):
-            advised = self.awk(source("advise_pause_once"), lines, own=own, subject="all that lag", pause="PAUSE")
+            advised = self.awk(source("advise_pause_once"), lines, own=own, exception="Or not.",
+                               subject="all that lag", pause="PAUSE")
             self.assertEqual(advised, expected)
 
     def test_pause_notes(self):
