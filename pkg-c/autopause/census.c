@@ -206,7 +206,7 @@ static bool is_leftover(const struct td_census_capture *capture, const char *cha
 	int64_t lag_ms = time_in(capture->lags, changefeed);
 	int64_t updated_wall_ms = time_in(capture->checkpoints, changefeed) + lag_ms;
 
-	return lag_ms && listed_wall_ms - updated_wall_ms > TD_REPLICATING_MS;
+	return lag_ms && listed_wall_ms - updated_wall_ms > TD_LAG_MS;
 }
 
 struct td_pause_hazards td_census_find_hazards(const struct td_census *census,
@@ -216,7 +216,7 @@ struct td_pause_hazards td_census_find_hazards(const struct td_census *census,
 	/* A checkpoint in the future shows that this node's clock is behind. */
 	int64_t wall_ms = td_max_ms(census->began_wall_ms, listed_wall_ms);
 	/* A false jump would withhold the pause, so only a table that clearly lags counts. */
-	int64_t jump_wall_ms = td_min_ms(listed_wall_ms, wall_ms - TD_REPLICATING_MS);
+	int64_t jump_wall_ms = td_min_ms(listed_wall_ms, wall_ms - TD_LAG_MS);
 	bool has_compared_all = listed_wall_ms && census->has_all_checkpoints;
 	struct td_pause_hazards hazards = {.may_hide_jump =
 						   !census->is_classic && !has_compared_all};

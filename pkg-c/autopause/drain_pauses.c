@@ -12,8 +12,8 @@
 #define LIST_WAIT_MS 10000
 /* How long it waits for a list that shows its pauses. */
 #define RELIST_WAIT_MS 3000
-/* A drain's own moves hold checkpoints back, so a shorter standstill pauses nothing. */
-#define STANDSTILL_MIN_MS 30000
+/* A drain's own moves hold checkpoints back, so a checkpoint must stand still for this long. */
+#define STILL_MIN_MS 30000
 /* An election this long after the end of all pauses no longer loses their checkpoints. */
 #define SETTLE_MS 3000
 #define CENSUS_POLL_MS 1000
@@ -52,7 +52,7 @@ static bool needs_pause(const struct td_drain_pauses *pauses,
 	const struct td_strv *chosen = &pauses->termination.chosen;
 	int64_t limit_ms = td_config_lag_limit_ms(pauses->context->config);
 	int64_t lag_ms = pauses->listed->listed_wall_ms - checkpoint->value_wall_ms;
-	int64_t still_ms = td_checkpoint_unchanged_ms(pauses->listed, checkpoint);
+	int64_t still_ms = td_checkpoint_still_ms(pauses->listed, checkpoint);
 
 	if (checkpoint->lacks_sink || !td_is_changefeed_name(checkpoint->name))
 		return false;
@@ -60,7 +60,7 @@ static bool needs_pause(const struct td_drain_pauses *pauses,
 		return false;
 	if (!pauses->termination.has_judged_lags && lag_ms > limit_ms)
 		return true;
-	return still_ms >= td_max_ms(limit_ms, STANDSTILL_MIN_MS);
+	return still_ms >= td_max_ms(limit_ms, STILL_MIN_MS);
 }
 
 static void begin_batch(struct td_drain_pauses *pauses, const struct td_desired *desired,

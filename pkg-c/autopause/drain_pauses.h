@@ -33,7 +33,8 @@ struct td_drain_pauses {
 		/* The first list after this time decides which changefeeds lag. It is the
 		 * termination, or the end of a resume that was then under way. */
 		int64_t lags_due_ms;
-		/* True if the lags have been judged, so that only a standstill counts from now on.
+		/* True if the lags have been judged, so that only a still checkpoint counts from
+		 * now on.
 		 */
 		bool has_judged_lags;
 		/* The sorted names of the changefeeds that have had their batch. */

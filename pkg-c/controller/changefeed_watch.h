@@ -1,6 +1,6 @@
-/* Looks for stalls and backlogs while no pod is being replaced, so that the status can warn of them
- * before a user asks for a drain. The dry runs of previewer.h find more causes, but cover only pods
- * without a sidecar: an idle sidecar sends TiCDC nothing. */
+/* Looks for stalls and high lags while no pod is being replaced, so that the status can warn of
+ * them before a user asks for a drain. The dry runs of previewer.h find more causes, but cover only
+ * pods without a sidecar: an idle sidecar sends TiCDC nothing. */
 #ifndef TD_CONTROLLER_CHANGEFEED_WATCH_H
 #define TD_CONTROLLER_CHANGEFEED_WATCH_H
 
@@ -25,9 +25,9 @@ void td_changefeed_watch_run(struct td_changefeed_watch *watch, const struct td_
 /* Adds the running changefeeds that have stalled to *ret. */
 void td_changefeed_watch_report(const struct td_changefeed_watch *watch, struct td_name_list *ret);
 
-/* Finds the changefeed with the largest backlog. Zeroes *ret if there is none, or if it has
- * stalled: a stall has its own warning, and its lag changes with each list. */
-void td_changefeed_watch_find_backlog(const struct td_changefeed_watch *watch,
-				      struct td_worst_lag *ret);
+/* Finds the changefeed that lags most, if that deserves a warning. Zeroes *ret if there is none, or
+ * if it has stalled: a stall has its own warning, and its lag changes with each list. */
+void td_changefeed_watch_find_high_lag(const struct td_changefeed_watch *watch,
+				       struct td_worst_lag *ret);
 
 #endif

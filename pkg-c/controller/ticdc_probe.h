@@ -2,7 +2,7 @@
  *
  * There are two kinds. A "survey" gets the status of every pod's TiCDC process, and the lists of
  * captures and changefeeds. A "load read" gets the metrics of a drained process, to verify that it
- * is empty, or of a process whose drain stands still. */
+ * is empty, or of a process whose drain makes no progress. */
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
@@ -57,7 +57,7 @@ struct td_probe_scope {
 	uint64_t proof_key;
 	/* Set while no work has left `subject` for a minute of its drain, or else NULL. The probe
 	 * then finds out which changefeeds remain there, and whether they replicate. */
-	const struct td_work_history *standstill;
+	const struct td_work_history *without_progress;
 	bool lists_changefeeds;
 	/* True if the rollout waits only for the changefeeds' next advance. */
 	bool expects_progress;

@@ -85,7 +85,7 @@ enum td_ending {
 	TD_ENDING_HAND_OFF_ALONE,
 	TD_ENDING_HAND_OFF_OVER,
 	TD_ENDING_TABLES_STALLED,
-	TD_ENDING_FALLS_BEHIND,
+	TD_ENDING_LAG_GROWS,
 	TD_ENDING_COUNT
 };
 
@@ -131,7 +131,7 @@ struct td_conditions {
 	int64_t zero_ms;
 	/* TiCDC seems to be busy with another capture's drain. */
 	int64_t blocked_ms;
-	/* TiCDC's count stands still, and leaves out tables of the capture. */
+	/* TiCDC's count does not fall, and leaves out tables of the capture. */
 	int64_t uncounted_ms;
 	/* The remaining tables are unmovable, because their changefeeds have no maintainer. */
 	int64_t unmovable_ms;
@@ -187,7 +187,7 @@ struct td_stall_clocks {
 	int64_t alone_ms;
 	/* When such a list last showed a capture that does not respond, or that stops first. */
 	int64_t peer_leaving_ms;
-	/* Since when standstills or DDLs have withheld the drain of a terminating pod. */
+	/* Since when still checkpoints or DDLs have withheld the drain of a terminating pod. */
 	int64_t withheld_ms;
 };
 
@@ -288,8 +288,8 @@ struct td_withheld_moves {
 /* How fast tables leave the capture. pace.c updates it. */
 struct td_drain_pace {
 	/* When the capture's own metrics last showed that work had left, or 0 before the first
-	 * read. While the drain waits for its turn, each read restarts it: a wait is no standstill,
-	 * and no part of the pace. */
+	 * read. While the drain waits for its turn, each read restarts it: a wait is no lack of
+	 * progress, and no part of the pace. */
 	int64_t work_left_ms;
 	/* The read of the metrics from which the pace is measured until work_left_ms, and the read
 	 * that will replace it. Each has shown less work than the read before it. */

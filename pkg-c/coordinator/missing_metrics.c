@@ -125,15 +125,15 @@ bool td_missing_metrics_cast_doubt(const struct td_core *core)
 	return awaits_list || should_show_tables(core);
 }
 
-bool td_missing_metrics_count_rests(const struct td_core *core, bool is_counted)
+bool td_missing_metrics_lack_progress(const struct td_core *core, bool is_counted)
 {
-	/* The waits for another pod's drain, and for a destination, are no rest. */
+	/* The waits for another pod's drain, and for a destination, are no lack of progress. */
 	int64_t waited_ms = td_max_ms(core->pace.work_left_ms, core->stalls.alone_ms);
 	int64_t since_ms = td_max_ms(core->last.progress_ms, waited_ms);
 	enum td_request_kind kind = is_counted ? TD_REQUEST_DRAIN : TD_REQUEST_COUNTS;
 
 	return core->counts.may_hide_work &&
-	       td_observed_for(core, kind, since_ms, TD_STANDSTILL_MS);
+	       td_observed_for(core, kind, since_ms, TD_NO_PROGRESS_MS);
 }
 
 bool td_core_lacks_table_count(const struct td_core *core)

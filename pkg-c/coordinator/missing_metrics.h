@@ -29,7 +29,7 @@ bool td_missing_metrics_cast_doubt(const struct td_core *core);
 
 /* True if the drain goes by TiCDC's count, and that has not fallen for a minute. is_counted is
  * false if the drain request, which returns that count, is withheld. */
-bool td_missing_metrics_count_rests(const struct td_core *core, bool is_counted);
+bool td_missing_metrics_lack_progress(const struct td_core *core, bool is_counted);
 
 /* True if the metric of tables is missing, and TiCDC has given no count in its place. */
 bool td_core_lacks_table_count(const struct td_core *core);

@@ -54,7 +54,7 @@ void td_observe_desired(struct td_core *core, const struct td_desired *desired)
 	}
 	if (desired->pod_terminating && !old->pod_terminating) {
 		/* The clock of stalls.h begins with the deletion. */
-		core->health.behind_ms = 0;
+		core->health.added_lag_ms = 0;
 		core->polls[TD_REQUEST_CHECKPOINTS].failing_ms = 0;
 	}
 	core->desired = *desired;

@@ -179,8 +179,8 @@ struct td_response {
 	 * (health/stuck_probe.h). For TD_REQUEST_SINKS: a changefeed with a blocked Kafka sink.
 	 * NULL or "" if there is none. */
 	const char *changefeed;
-	/* For TD_REQUEST_COUNTS: if only stalled work is left (health/standstill.h), a text that
-	 * names its changefeeds. Otherwise NULL. */
+	/* For TD_REQUEST_COUNTS: if only stalled work is left (health/remaining_work.h), a text
+	 * that names its changefeeds. Otherwise NULL. */
 	const char *stalled_changefeeds;
 	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS returns it, too. */
 	struct td_capture_health health;

@@ -3,21 +3,20 @@
 #ifndef TD_COORDINATOR_SHARED_TIMING_H
 #define TD_COORDINATOR_SHARED_TIMING_H
 
+#include "coordinator/lag.h"
+
 /* Any state of a drain: how long to wait for TiCDC to elect a coordinator, which takes up to 15 s.
  */
 #define TD_ELECTION_MS 20000
 /* Any state of a drain: another capture is unresponsive if it does not respond within this time. */
 #define TD_PROBE_MS 1800
-/* Moving, TimedOut: a drain stands still if no work has left for this long. */
-#define TD_STANDSTILL_MS 60000
+/* Moving, TimedOut: a drain makes no progress if no work has left for this long. */
+#define TD_NO_PROGRESS_MS 60000
 /* Moving: work of a stalled changefeed gets this long to leave. */
 #define TD_LEAVE_MS 20000
 /* MovingOwnership, Moving: a checkpoint that advances differs between two lists that are this far
  * apart, because TiKV advances it every second. */
 #define TD_SECOND_LIST_MS 1500
-/* Any state of a drain: a changefeed that has lost this much time has stalled. It is over a minute,
- * because storage sinks often write once a minute. */
-#define TD_STALL_MS 70000
 /* Any state of a drain: a sick, terminating pod is released, and its TiCDC ends, within this time.
  */
 #define TD_SICK_POD_STOPS_MS 120000

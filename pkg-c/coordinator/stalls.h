@@ -17,7 +17,7 @@ void td_stalls_watch(struct td_core *core);
  * (health/checkpoints.h). That holds for a terminating classic pod: its stop loses no rows, and
  * each second of waiting puts off the restart of a sick pod, to which drains move healthy tables.
  */
-bool td_core_leaves_standstills(const struct td_core *core);
+bool td_core_leaves_still_work(const struct td_core *core);
 
 /* True while such a pod puts off its resignation, which stops all checkpoints for a while. Healthy
  * changefeeds must advance first, or they would seem to have stood still since before the drain. */
@@ -31,7 +31,7 @@ bool td_stalls_hold_all_work(const struct td_core *core);
  * the new architecture has this ending. */
 bool td_stalls_hold_tables(const struct td_core *core);
 
-/* The clock: true if a changefeed has fallen TD_STALL_MS further behind while the pod waited.
+/* The clock: true if a changefeed's lag has grown by TD_STALL_MS while the pod waited.
  * While work keeps leaving, only changefeeds with tables on the capture count. */
 bool td_stalls_cost_too_much(const struct td_core *core);
 

@@ -19,7 +19,7 @@ bool td_lag_exceeds(const struct td_worst_lag *lag, int64_t limit_ms)
 	return limit_ms && lag->lag_ms > limit_ms;
 }
 
-bool td_lag_is_backlog(const struct td_worst_lag *lag, int64_t limit_ms)
+bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms)
 {
 	return td_lag_exceeds(lag, limit_ms) || lag->lag_ms > TD_STALL_MS;
 }

@@ -12,7 +12,7 @@
 #include "health/lag_record.h"
 #include "health/peer_watch.h"
 #include "health/sink_probe.h"
-#include "health/standstill.h"
+#include "health/remaining_work.h"
 #include "health/stuck_probe.h"
 #include "moves/executor.h"
 #include "moves/wave_plan.h"
@@ -67,7 +67,7 @@ struct td_driver {
 	/* The record's verdict. The driver's owner keeps it, because it outlasts the driver. */
 	struct td_lagging_list *lagging;
 	struct td_peer_watch peer_health;
-	struct td_standstill standstill;
+	struct td_remaining_work remaining;
 	/* This probe outlasts a drain, so the hook does not repeat the wait of a request. */
 	struct td_stuck_probe stuck;
 	/* NULL before the first TD_REQUEST_SINKS. */

@@ -79,22 +79,22 @@ static void remember_changefeeds(struct td_driver *driver, const struct td_captu
 	td_wave_plan_observe(&driver->wave_plan, driver->context->config, load);
 }
 
-static void assess_standstill(struct td_driver *driver, const struct td_capture_load *load)
+static void assess_remaining_work(struct td_driver *driver, const struct td_capture_load *load)
 {
 	const struct td_core *core = &driver->core;
-	struct td_standstill *standstill = &driver->standstill;
+	struct td_remaining_work *remaining = &driver->remaining;
 	struct td_loop *loop = driver->context->loop;
 	int64_t to_wall_ms = td_loop_wall_ms(loop) - td_loop_now_ms(loop);
 	const struct td_assessed_drain drain = {
 		.began_wall_ms = td_core_status(core).desired->since_ms + to_wall_ms,
-		.leaves_standstills = td_core_leaves_standstills(core)};
+		.leaves_still_work = td_core_leaves_still_work(core)};
 
-	if (td_core_standstill_ms(core) < TD_REPLICATING_MS)
-		standstill->since_wall_ms = 0;
-	else if (!standstill->since_wall_ms)
+	if (td_core_no_progress_ms(core) < TD_STILL_MS)
+		remaining->since_wall_ms = 0;
+	else if (!remaining->since_wall_ms)
 		/* Convert the time only once. Rounding would otherwise change the message. */
-		standstill->since_wall_ms = td_core_work_left_ms(core) + to_wall_ms;
-	td_standstill_assess(standstill, load, &driver->health.listed, drain);
+		remaining->since_wall_ms = td_core_work_left_ms(core) + to_wall_ms;
+	td_remaining_work_assess(remaining, load, &driver->health.listed, drain);
 }
 
 /* Adds what health/ makes of a read of the metrics to the response. */
@@ -115,9 +115,9 @@ static void judge_load(struct td_driver *driver, const struct td_capture_load *l
 	if (!load->is_classic)
 		td_lag_record_add_load(&driver->lag_record, load, wall_ms);
 
-	assess_standstill(driver, load);
-	if (driver->standstill.is_all_stalled)
-		response->stalled_changefeeds = driver->standstill.left.text;
+	assess_remaining_work(driver, load);
+	if (driver->remaining.is_all_stalled)
+		response->stalled_changefeeds = driver->remaining.left.text;
 }
 
 /* Updates the list for the report of a terminating pod. Without any metrics, only the family shows

@@ -8,7 +8,7 @@
 #include "coordinator/core_state.h"
 #include "drain/marked_pod.h"
 #include "drain/termination.h"
-#include "messages/standstill.h"
+#include "messages/remaining_work.h"
 
 struct td_outcome_input {
 	const struct td_core *core;
@@ -23,8 +23,8 @@ struct td_outcome_input {
 	int64_t helper_proof_ms;
 	/* The changefeeds that have tables in the pod, NULL-terminated. */
 	const char *const *changefeeds;
-	/* What keeps work in the pod. It counts only while the core, too, sees a standstill. */
-	struct td_standstill standstill;
+	/* What keeps work in the pod. It counts only while the core, too, sees no progress. */
+	struct td_remaining_work remaining;
 	/* True if all containers of the pod have ended. */
 	bool is_gone;
 	/* True if the capture has been read with work since the pod was allowed to stop as empty.

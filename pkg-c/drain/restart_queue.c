@@ -5,7 +5,7 @@
 #include "api/drainrequest.h"
 #include "api/pod.h"
 #include "base/hash.h"
-#include "coordinator/holdup.h"
+#include "coordinator/wait_reason.h"
 #include "coordinator/status.h"
 #include "coordinator/turn.h"
 #include "drain/full_stop.h"
@@ -263,7 +263,7 @@ void td_restart_queue_warn(struct td_restart_queue *queue, const struct td_conte
 	const char *awaited = td_core_awaited_pod(core);
 	int64_t now_ms = td_loop_now_ms(context->loop);
 
-	if (!awaited || td_core_holdup(core) != TD_HOLDUP_SLOT)
+	if (!awaited || td_core_wait_reason(core) != TD_WAIT_REASON_SLOT)
 		return;
 	if (strcmp(queue->awaited, awaited) != 0) {
 		(void)td_strlcpy_utf8(queue->awaited, sizeof(queue->awaited), awaited);

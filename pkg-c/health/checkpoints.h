@@ -1,14 +1,12 @@
-/* Follows the changefeeds' checkpoints over successive lists, and defines what "still",
- * "stalled" and "stands still" mean for the sidecar and the controller. Only lists count as
- * evidence, never the time that passes without them. This module does no I/O. */
+/* Follows the changefeeds' checkpoints over successive lists, and finds those that lag, stand still
+ * or have stalled (coordinator/lag.h). Only lists count as evidence, never the time that passes
+ * without them. This module does no I/O. */
 #ifndef TD_HEALTH_CHECKPOINTS_H
 #define TD_HEALTH_CHECKPOINTS_H
 
+#include "coordinator/lag.h"
 #include "ticdc/client.h"
 
-/* A changefeed counts as replicating if its checkpoint lags by at most this time, or has advanced
- * within this time. */
-#define TD_REPLICATING_MS 10000
 /* A longer time between two observations is a gap, in which TiCDC may have been suspended. */
 #define TD_GAP_MS 15000
 
@@ -29,7 +27,7 @@ struct td_checkpoint {
 	 * list had it. */
 	int64_t absent_wall_ms;
 	/* By how much the lag exceeds its lowest value in these lists. */
-	int64_t behind_ms;
+	int64_t added_lag_ms;
 	/* True if the changefeed does not run, as after a failure. */
 	bool lacks_sink;
 };
@@ -81,36 +79,37 @@ bool td_checkpoints_have_gone_back(const struct td_checkpoints *checkpoints,
  * too, so that a retry does not help. */
 bool td_checkpoints_are_refused(const struct td_error *err);
 
-/* Returns for how long the lists have shown the checkpoint unchanged. */
-int64_t td_checkpoint_unchanged_ms(const struct td_checkpoints *checkpoints,
-				   const struct td_checkpoint *checkpoint);
+/* Returns for how long the lists have shown the checkpoint standing still. */
+int64_t td_checkpoint_still_ms(const struct td_checkpoints *checkpoints,
+			       const struct td_checkpoint *checkpoint);
 
-/* True if the lists have shown the checkpoint unchanged for TD_REPLICATING_MS. */
-bool td_checkpoint_is_unchanged(const struct td_checkpoints *checkpoints,
+/* True if they have shown that for span_ms. */
+bool td_checkpoint_is_still_for(const struct td_checkpoints *checkpoints,
+				const struct td_checkpoint *checkpoint, int64_t span_ms);
+
+/* True unless the lists rule out that the checkpoint has stood still for TD_STILL_MS. So this needs
+ * no wait, and holds for any checkpoint that lags in the first list. An advance by a long step
+ * rules it out for TD_STALL_MS, because two sinks that write once a minute, at different times,
+ * would otherwise never pass together. */
+bool td_checkpoint_may_be_still(const struct td_checkpoints *checkpoints,
 				const struct td_checkpoint *checkpoint);
 
-/* True if the checkpoint is "still": it is TD_REPLICATING_MS old, and has not been seen to advance
- * within that time. A longer step counts for TD_STALL_MS, because two sinks that write once a
- * minute, at different times, would otherwise never pass together. */
-bool td_checkpoint_is_still(const struct td_checkpoints *checkpoints,
-			    const struct td_checkpoint *checkpoint);
-
-/* True if the checkpoint is "stalled": it is TD_STALL_MS old, has not been seen to advance within
- * that time, and has been watched for TD_REPLICATING_MS. */
-bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
-			      const struct td_checkpoint *checkpoint);
-
-/* True if the checkpoint "stands still": it is TD_REPLICATING_MS old, and the same in two lists
- * that are TD_SECOND_LIST_MS apart. Its age alone could be a steady lag, or a wrong clock.
+/* True if the checkpoint lags, and is the same in two lists that are TD_SECOND_LIST_MS apart. Its
+ * lag alone could be steady, or come from a wrong clock.
  *
- * This is the quickest verdict, so it also holds for a sink that flushes rarely. Only the classic
+ * This is the quickest evidence, so it also holds for a sink that flushes rarely. Only the classic
  * architecture acts on it, because a stop loses no rows there, and may be the cure. */
-bool td_checkpoint_stands_still(const struct td_checkpoints *checkpoints,
-				const struct td_checkpoint *checkpoint);
+bool td_checkpoint_lags_and_is_still(const struct td_checkpoints *checkpoints,
+				     const struct td_checkpoint *checkpoint);
 
 /* True if the checkpoint is older than wall_ms, and no later list has seen it advance. A drain that
- * began at that time has then not caused its rest. */
-bool td_checkpoint_has_rested_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);
+ * began at that time has then not stopped it. */
+bool td_checkpoint_is_still_since(const struct td_checkpoint *checkpoint, int64_t wall_ms);
+
+/* True if the checkpoint has stalled. The lists need to show only TD_STILL_MS of that time, if its
+ * lag shows the remainder. */
+bool td_checkpoint_is_stalled(const struct td_checkpoints *checkpoints,
+			      const struct td_checkpoint *checkpoint);
 
 /* True if a checkpoint of the last list is stalled. */
 bool td_checkpoints_any_stalled(const struct td_checkpoints *checkpoints);
@@ -130,7 +129,7 @@ static inline uint64_t td_tso_before(int64_t own_wall_ms)
 	return ((uint64_t)own_wall_ms << TD_TSO_LOGICAL_BITS) - 1;
 }
 
-/* True if all of the capture's own tables lag by less than TD_REPLICATING_MS. */
+/* True if all of the capture's own tables lag by less than TD_LAG_MS. */
 bool td_load_is_caught_up(const struct td_capture_load *load, int64_t wall_ms);
 
 #endif

@@ -25,9 +25,9 @@ struct prior_lag {
 struct td_recorded_changefeed {
 	char *name;
 	/* True if a read has shown the changefeed's maintainer or tables on the capture. */
-	bool was_aboard;
+	bool had_work_here;
 	/* True if the last read has shown them. */
-	bool is_aboard;
+	bool has_work_here;
 	/* True if the last read has shown its tables on a capture that TiCDC drains. */
 	bool is_leaving;
 	bool has_lagged;
@@ -114,7 +114,7 @@ static void sort(struct td_lag_record *record, size_t sorted_count)
 
 static bool lags(int64_t checkpoint_wall_ms, int64_t wall_ms)
 {
-	return wall_ms - checkpoint_wall_ms > TD_REPLICATING_MS;
+	return wall_ms - checkpoint_wall_ms > TD_LAG_MS;
 }
 
 /* True if the checkpoint shows a lag that the drain cannot have caused. A process that joins a
@@ -123,7 +123,7 @@ static bool lags(int64_t checkpoint_wall_ms, int64_t wall_ms)
 static bool shows_prior_lag(const struct td_lag_record *record, int64_t checkpoint_wall_ms,
 			    int64_t wall_ms)
 {
-	bool is_in_future = checkpoint_wall_ms - wall_ms > TD_REPLICATING_MS;
+	bool is_in_future = checkpoint_wall_ms - wall_ms > TD_LAG_MS;
 	int64_t undrained_wall_ms = record->has_begun ? record->since_wall_ms : wall_ms;
 
 	return is_in_future || lags(checkpoint_wall_ms, undrained_wall_ms);
@@ -166,7 +166,7 @@ static void add_maintainers(struct td_lag_record *record, const struct td_captur
 	size_t sorted_count = record->count;
 
 	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++)
-		find_or_append(record, sorted_count, names[i])->is_aboard = true;
+		find_or_append(record, sorted_count, names[i])->has_work_here = true;
 	sort(record, sorted_count);
 }
 
@@ -181,7 +181,7 @@ static void add_tables(struct td_lag_record *record, const struct td_capture_loa
 			find_or_append(record, sorted_count, names[i]);
 		int64_t own_wall_ms = load->dispatchers[i].checkpoint_wall_ms;
 
-		changefeed->is_aboard = true;
+		changefeed->has_work_here = true;
 		changefeed->is_leaving = load->status.liveness == TD_DRAINING;
 		if (!own_wall_ms)
 			continue;
@@ -199,13 +199,13 @@ void td_lag_record_add_load(struct td_lag_record *record, const struct td_captur
 	record->has_load = true;
 	record->missing_metrics = load->gaps.missing;
 	for (size_t i = 0; i < record->count; i++) {
-		record->at[i].is_aboard = false;
+		record->at[i].has_work_here = false;
 		record->at[i].is_leaving = false;
 	}
 	add_maintainers(record, load);
 	add_tables(record, load, wall_ms);
 	for (size_t i = 0; i < record->count; i++)
-		record->at[i].was_aboard |= record->at[i].is_aboard;
+		record->at[i].had_work_here |= record->at[i].has_work_here;
 }
 
 void td_lag_record_add_list(struct td_lag_record *record, const struct td_changefeed *changefeeds,
@@ -235,16 +235,16 @@ void td_lag_record_add_list(struct td_lag_record *record, const struct td_change
 
 /* ---- the verdict ---- */
 
-/* At its first read, any checkpoint that lags is still. That must do for work which the pod still
- * has, but a pod that was emptied in time deserves no Warning for a steady lag. */
+/* At its first read, any checkpoint that lags may be still. That must do for work which the pod
+ * still has, but a pod that was emptied in time deserves no Warning for a steady lag. */
 static bool stands_still(const struct td_recorded_changefeed *changefeed,
 			 const struct td_checkpoints *checkpoints)
 {
 	const struct td_checkpoint *checkpoint = td_checkpoints_find(checkpoints, changefeed->name);
 
-	if (!checkpoint || !td_checkpoint_is_still(checkpoints, checkpoint))
+	if (!checkpoint || !td_checkpoint_may_be_still(checkpoints, checkpoint))
 		return false;
-	return changefeed->is_aboard || td_checkpoint_unchanged_ms(checkpoints, checkpoint) > 0;
+	return changefeed->has_work_here || td_checkpoint_still_ms(checkpoints, checkpoint) > 0;
 }
 
 static bool is_stalled(const struct td_checkpoints *checkpoints, const char *name)
@@ -263,7 +263,7 @@ static bool has_lasting_hang(const struct td_recorded_changefeed *changefeed,
 
 	if (!checkpoint || !changefeed->prior.exists || changefeed->prior.has_advanced)
 		return false;
-	return td_checkpoint_unchanged_ms(listed, checkpoint) >= TD_REPLICATING_MS;
+	return td_checkpoint_is_still_for(listed, checkpoint, TD_STILL_MS);
 }
 
 static bool has_unfinished_moves(const struct td_recorded_changefeed *changefeed,
@@ -298,7 +298,7 @@ static bool has_missed_pause(const struct td_lag_record *record,
 }
 
 /* True if the changefeed lagged before the drain began, and seems to hang. A pause during the drain
- * hides the standstill, but comes too late to rule out a loss. */
+ * hides that it stood still, but comes too late to rule out a loss. */
 static bool hangs_since_before_drain(const struct td_recorded_changefeed *changefeed,
 				     const struct td_drain_watch *watch)
 {
@@ -317,7 +317,7 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 {
 	const char *name = changefeed->name;
 	bool has_stopped = td_checkpoints_show_stopped(&watch->listed, name);
-	bool may_be_aboard = changefeed->is_aboard || !record->has_load;
+	bool may_have_work_here = changefeed->has_work_here || !record->has_load;
 	bool is_blind = record->missing_metrics & VERDICT_METRICS;
 	struct td_lagging_changefeed *entry;
 	bool stops_amid_work;
@@ -331,13 +331,14 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 	changefeed->has_stalled |= has_lasting_hang(changefeed, &watch->listed);
 	is_still = changefeed->has_stalled || stands_still(changefeed, &watch->listed) ||
 		   stands_still(changefeed, &watch->own);
-	/* If this node's clock is behind PD's, only the standstill shows the lag. */
+	/* If this node's clock is behind PD's, only the still checkpoint shows the lag. */
 	if (!changefeed->has_lagged && !is_still)
 		return;
 	entry = td_lagging_list_add(list, name, oldest_tso(changefeed), false);
 	if (changefeed->was_paused_first)
 		return;
-	stops_amid_work = (may_be_aboard && is_still) || has_unfinished_moves(changefeed, watch);
+	stops_amid_work =
+		(may_have_work_here && is_still) || has_unfinished_moves(changefeed, watch);
 	if (hangs_since_before_drain(changefeed, watch) || has_missed_pause(record, changefeed)) {
 		entry->is_at_risk = true;
 		/* An entry that can leave this list could not take its verdict back. */
@@ -356,7 +357,7 @@ void td_lag_record_judge(struct td_lag_record *record, const struct td_drain_wat
 
 	td_lagging_list_done(ret);
 	for (size_t i = 0; i < record->count; i++)
-		if (record->at[i].was_aboard || may_be_any)
+		if (record->at[i].had_work_here || may_be_any)
 			judge(record, &record->at[i], watch, ret);
 	td_lagging_list_sort(ret);
 }

@@ -1,12 +1,12 @@
-/* Remembers, for one drain, the first checkpoint of each changefeed, and which changefeeds have
- * been aboard and have lagged. A later checkpoint would not serve for a repair, because TiCDC's
- * checkpoint can jump past rows that it has not written. For the same reason, a changefeed that
- * seems to catch up stays in the record. This module does no I/O.
+/* Remembers, for one drain, the first checkpoint of each changefeed, and which changefeeds have had
+ * work on the capture and have lagged. A later checkpoint would not serve for a repair, because
+ * TiCDC's checkpoint can jump past rows that it has not written. For the same reason, a changefeed
+ * that seems to catch up stays in the record. This module does no I/O.
  *
  * A drain's own moves hold checkpoints back, so a lag alone is no risk. A changefeed is at risk if
  * it has stood still since before the drain began, or if it lags and the pod stops amid its work.
- * If a missing metric could hide either, every changefeed aboard that has lagged is at risk. So is
- * a changefeed that the sidecar would have paused, if its list had not come too late.
+ * If a missing metric could hide either, every changefeed on the capture that has lagged is at
+ * risk. So is a changefeed that the sidecar would have paused, if its list had not come too late.
  */
 #ifndef TD_HEALTH_LAG_RECORD_H
 #define TD_HEALTH_LAG_RECORD_H
@@ -26,7 +26,7 @@ struct td_lag_record {
 	bool has_early_list;
 	/* The lag above which a changefeed should have been paused by then, or 0. */
 	int64_t pause_limit_ms;
-	/* True if the metrics have shown which changefeeds are aboard. */
+	/* True if the metrics have shown which changefeeds have work on the capture. */
 	bool has_load;
 	/* The set of enum td_metric that the last read was missing. */
 	unsigned missing_metrics;
@@ -38,8 +38,8 @@ struct td_lag_record {
 void td_lag_record_done(struct td_lag_record *record);
 
 /* Forgets the observations of an earlier drain. But if TiCDC already drains the capture, as for a
- * rollout, the changefeeds that have left still count as aboard, and those that have lagged keep
- * their checkpoints. Call it whenever since_ms may have changed. */
+ * rollout, the changefeeds that have left count as being on the capture, and those that have lagged
+ * keep their checkpoints. Call it whenever since_ms may have changed. */
 void td_lag_record_expire(struct td_lag_record *record, int64_t since_ms, int64_t since_wall_ms,
 			  bool is_draining);
 
@@ -53,9 +53,9 @@ void td_lag_record_add_load(struct td_lag_record *record, const struct td_captur
 void td_lag_record_add_list(struct td_lag_record *record, const struct td_changefeed *changefeeds,
 			    size_t count, int64_t wall_ms);
 
-/* Replaces *ret with the sorted list of the changefeeds aboard that have lagged. `watch` has had
- * the same observations. If all reads of the metrics have failed, any changefeed may be aboard.
- * Each verdict is the one that holds if the pod stops now. */
+/* Replaces *ret with the sorted list of the capture's changefeeds that have lagged. `watch` has had
+ * the same observations. If all reads of the metrics have failed, any changefeed may have work
+ * there. Each verdict is the one that holds if the pod stops now. */
 void td_lag_record_judge(struct td_lag_record *record, const struct td_drain_watch *watch,
 			 bool metrics_fail, struct td_lagging_list *ret);
 

@@ -46,15 +46,15 @@ static void assess_changefeed(const struct td_checkpoints *checkpoints,
 			      const struct td_progress_input *input, struct td_progress *ret)
 {
 	int64_t step_ms = td_min_ms(checkpoint->step_ms, STEP_MAX_MS);
-	int64_t still_ms = td_min_ms(td_checkpoint_unchanged_ms(checkpoints, checkpoint),
+	int64_t still_ms = td_min_ms(td_checkpoint_still_ms(checkpoints, checkpoint),
 				     checkpoints->listed_ms - input->ready_ms);
 	bool is_recent = input->now_ms - checkpoint->advanced_after_ms <= RECENT_MS + step_ms;
 
 	if (is_recent && checkpoint->advanced_after_ms >= input->unblocked_ms)
 		return;
 	ret->is_awaited = true;
-	if (still_ms >= TD_REPLICATING_MS + step_ms)
-		td_name_list_add(&ret->stuck, checkpoint->name);
+	if (still_ms >= TD_STILL_MS + step_ms)
+		td_name_list_add(&ret->still, checkpoint->name);
 	if (still_ms >= OVERDUE_MS + step_ms)
 		ret->is_overdue = true;
 }

@@ -1,6 +1,6 @@
 /* Decides whether the changefeeds still replicate during a rollout. The rollout waits for a recent
  * advance of each changefeed that replicated when it began. It does not wait for a changefeed that
- * was stuck before, and a changefeed may lag as long as it advances. This module does no I/O. */
+ * stood still before, and a changefeed may lag as long as it advances. This module does no I/O. */
 #ifndef TD_HEALTH_PROGRESS_H
 #define TD_HEALTH_PROGRESS_H
 
@@ -9,7 +9,7 @@
 
 struct td_progress_input {
 	/* When the rollout began. After a restart, the controller knows only this time. It then
-	 * misses a changefeed that always lagged by more than TD_REPLICATING_MS, and has stopped
+	 * misses a changefeed that always lagged by more than TD_LAG_MS, and has stopped
 	 * with a checkpoint that is that much older than the rollout. */
 	int64_t start_wall_ms;
 	/* When the drain of the last replaced pod began. A changefeed that was created or resumed
@@ -34,7 +34,7 @@ struct td_progress {
 	/* True if some changefeed has stood still for so long that the rollout is stalled. */
 	bool is_overdue;
 	/* The changefeeds that stand still. */
-	struct td_name_list stuck;
+	struct td_name_list still;
 };
 
 void td_progress_assess(const struct td_checkpoints *checkpoints,

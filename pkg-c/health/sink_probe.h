@@ -1,5 +1,5 @@
 /* Looks for a running changefeed whose Kafka sink seems blocked: it lags by more than
- * TD_REPLICATING_MS, and its checkpoint has not been seen to advance within that time. A classic
+ * TD_LAG_MS, and its checkpoint has not been seen to advance within that time. A classic
  * owner that resigns waits for such a sink, and stops all changefeeds meanwhile.
  *
  * A round waits for the drain's next list of the changefeeds, and reads the sinks of those that

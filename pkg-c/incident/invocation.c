@@ -196,7 +196,7 @@ bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms)
 
 	(void)td_changefeed_parse_state(changefeed->state, &state);
 	return state == TD_CHANGEFEED_RUNNING &&
-	       wall_ms - changefeed->checkpoint_wall_ms > TD_REPLICATING_MS;
+	       wall_ms - changefeed->checkpoint_wall_ms > TD_LAG_MS;
 }
 
 static void on_census(void *userdata)

@@ -2,11 +2,11 @@
 #ifndef TD_MESSAGES_DRAIN_PROGRESS_H
 #define TD_MESSAGES_DRAIN_PROGRESS_H
 
-#include "coordinator/holdup.h"
+#include "coordinator/wait_reason.h"
 #include "messages/drain_types.h"
 
-void td_drain_describe_holdup(const struct td_core *core, enum td_holdup holdup, const char *pod,
-			      struct td_drain_status *ret);
+void td_drain_describe_wait_reason(const struct td_core *core, enum td_wait_reason wait_reason,
+				   const char *pod, struct td_drain_status *ret);
 
 void td_drain_describe_moving_ownership(const struct td_core *core, const char *pod,
 					struct td_drain_status *ret);

@@ -2,7 +2,7 @@
 #include "messages/missing_hook.h"
 
 #include "coordinator/facts.h"
-#include "coordinator/holdup.h"
+#include "coordinator/wait_reason.h"
 #include "coordinator/status.h"
 #include "messages/drain_phrases.h"
 

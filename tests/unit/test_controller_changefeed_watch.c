@@ -149,17 +149,17 @@ static void a_warning_does_not_outlast_its_evidence(void **state)
 static void a_backlog_is_named_until_its_lag_is_70_s(void **state)
 {
 	struct test *test = *state;
-	struct td_worst_lag backlog;
+	struct td_worst_lag high_lag;
 
 	changefeed.checkpoint_wall_ms -= 71000;
 	(void)warned_seconds(test, ADVANCES, 100);
-	td_changefeed_watch_find_backlog(&test->watch, &backlog);
-	assert_string_equal(backlog.changefeed, "default/orders");
-	assert_int_equal(backlog.lag_ms, 71000);
+	td_changefeed_watch_find_high_lag(&test->watch, &high_lag);
+	assert_string_equal(high_lag.changefeed, "default/orders");
+	assert_int_equal(high_lag.lag_ms, 71000);
 	changefeed.checkpoint_wall_ms += 1000;
 	(void)warned_seconds(test, ADVANCES, 60);
-	td_changefeed_watch_find_backlog(&test->watch, &backlog);
-	assert_int_equal(backlog.lag_ms, 0);
+	td_changefeed_watch_find_high_lag(&test->watch, &high_lag);
+	assert_int_equal(high_lag.lag_ms, 0);
 }
 
 int main(void)

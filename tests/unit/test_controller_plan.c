@@ -218,7 +218,7 @@ static void make_surroundings(const char *words, struct world *world)
 		.progress = {.is_awaited = has(words, "stuck"),
 			     .is_overdue = has(words, "for-long"),
 			     .stuck.text = "default/orders"},
-		.standstill = {.blocked_ms = has(words, "blocked") ? TD_STANDSTILL_MS : TD_STANDSTILL_MS - 1,
+		.remaining = {.blocked_ms = has(words, "blocked") ? TD_NO_PROGRESS_MS : TD_NO_PROGRESS_MS - 1,
 			       .since_wall_ms = has(words, "no-work-leaves"),
 			       .left = {.count = 1, .text = "default/orders"}},
 		.error = "",

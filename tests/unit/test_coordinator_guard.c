@@ -1,6 +1,6 @@
 /* No drain begins where it could make TiCDC lose rows, and the sick pod stops first. */
 #include "coordinator/guard.h"
-#include "coordinator/holdup.h"
+#include "coordinator/wait_reason.h"
 #include "coordinator/stalls.h"
 #include "coordinator_script.h"
 
@@ -51,7 +51,7 @@ static void no_drain_or_hand_off_begins_until_the_risk_has_passed(void **state)
 		script_delete(&s);
 		script_pass(&s, 12000);
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN] + s.asked[TD_REQUEST_MOVE], 0);
-		assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
+		assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_GUARD);
 		s.health = healthy;
 		script_pass(&s, 1100);
 		assert_true(s.asked[is_hand_off ? TD_REQUEST_MOVE : TD_REQUEST_DRAIN]);
@@ -137,7 +137,7 @@ static void a_stall_releases_only_a_terminating_pod_without_hold(void **state)
 	(void)state;
 	for (int i = 0; i < 2 * CASES; i++) {
 		begin(&s, i < CASES ? &sick : &beside_sick_pod);
-		s.health.behind_ms = 100000;
+		s.health.added_lag_ms = 100000;
 		s.goal = (struct td_desired){.since_ms = s.now_ms,
 					     .requested = i % CASES == REQUEST,
 					     .pod_terminating = i % CASES != REQUEST,
@@ -174,7 +174,7 @@ static void a_pod_with_moves_outlasts_each_pod_of_higher_precedence(void **state
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		begin(&s, cases[i].health);
-		s.health.behind_ms = 100000;
+		s.health.added_lag_ms = 100000;
 		s.status.liveness = (int)cases[i].liveness;
 		s.goal.deadline_ms = s.now_ms + 200000;
 		add_terminating_pod(&s, cases[i].other);
@@ -248,7 +248,7 @@ static void a_guarded_coordinator_causes_no_election(void **state)
 	script_delete(&s);
 	script_pass(&s, 30000);
 	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
-	assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
+	assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_GUARD);
 }
 
 static void a_pod_stops_just_after_the_sick_pod_unless_it_has_seen_that_pod_drain(void **state)
@@ -258,7 +258,7 @@ static void a_pod_stops_just_after_the_sick_pod_unless_it_has_seen_that_pod_drai
 	(void)state;
 	for (int has_drained = 0; has_drained <= 1; has_drained++) {
 		begin(&s, &beside_sick_pod);
-		s.health.behind_ms = 100000;
+		s.health.added_lag_ms = 100000;
 		add_terminating_pod(&s, TD_PRECEDENCE_STILL);
 		s.others.has_draining = has_drained;
 		script_delete(&s);
@@ -317,7 +317,7 @@ static void a_standstill_withholds_a_request_but_not_the_only_terminating_pod(vo
 		request(&s);
 		script_pass(&s, 200000);
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-		assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
+		assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_GUARD);
 		script_delete(&s);
 		/* A checkpoint that may merely lag first gets its time to advance. */
 		if (standstills[i] == &still_elsewhere)
@@ -448,7 +448,7 @@ static void only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit(vo
 			script_pass(&s, 200000);
 			assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 			assert_in_range(s.asked[TD_REQUEST_CHECKPOINTS], 50, 70);
-			assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_GUARD);
+			assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_GUARD);
 			s.health = healthy;
 		}
 		script_pass(&s, 4000);

@@ -1,5 +1,5 @@
 /* What a drain holds back for the automatic pause. */
-#include "coordinator/holdup.h"
+#include "coordinator/wait_reason.h"
 #include "coordinator_script.h"
 
 static void begin(struct script *s, enum td_family family, enum td_pause_hold hold)
@@ -23,7 +23,7 @@ static void no_drain_begins_before_the_pauses(void **state)
 	script_delete(&s);
 	script_pass(&s, 29000);
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-	assert_int_equal(td_core_holdup(&s.core), TD_HOLDUP_PAUSE);
+	assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_PAUSE);
 	lift_hold(&s);
 	script_until(&s, TD_STATE_MOVING, 1000);
 }

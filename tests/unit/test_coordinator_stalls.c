@@ -60,7 +60,7 @@ static void a_count_of_one_is_no_queue_without_another_drain(void **state)
 static void delete_classic_pod_beside_standstill(struct script *s)
 {
 	script_begin(s, TD_FAMILY_CLASSIC);
-	s->health = (struct td_capture_health){.is_classic = true, .has_resting_tables = true, .is_any_still = true};
+	s->health = (struct td_capture_health){.is_classic = true, .has_still_tables = true, .may_any_be_still = true};
 	s->stalled_changefeeds = "default/orders";
 }
 
@@ -94,7 +94,7 @@ static void with_hold_or_for_a_request_a_classic_pod_waits_for_a_standstill(void
 		script_want(&s);
 		script_pass(&s, 60000);
 		assert_int_equal(s.core.state, TD_STATE_MOVING);
-		assert_false(td_core_leaves_standstills(&s.core));
+		assert_false(td_core_leaves_still_work(&s.core));
 	}
 }
 
@@ -145,7 +145,7 @@ static void a_classic_owner_resigns_when_its_checkpoints_have_advanced_or_had_ti
 		script_delete(&s);
 		script_pass(&s, 600);
 		assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
-		s.health.has_resting_tables = !advances;
+		s.health.has_still_tables = !advances;
 		script_pass(&s, 400);
 		assert_int_equal(s.asked[TD_REQUEST_RESIGN], advances);
 		script_pass(&s, 800);
@@ -243,9 +243,9 @@ static void an_owner_that_is_emptied_and_refilled_notices_the_recovery_too(void 
 	assert_in_range(s.now_ms - began_ms, 115000, 125000);
 }
 
-static void fall_behind(struct script *s, int64_t behind_ms)
+static void fall_behind(struct script *s, int64_t added_lag_ms)
 {
-	s->health = (struct td_capture_health){.slowest = "default/orders", .behind_ms = behind_ms};
+	s->health = (struct td_capture_health){.slowest = "default/orders", .added_lag_ms = added_lag_ms};
 }
 
 static void the_clock_bounds_each_wait(void **state)
@@ -266,7 +266,7 @@ static void the_clock_bounds_each_wait(void **state)
 		assert_int_equal(s.core.ending, TD_ENDING_NONE);
 		fall_behind(&s, 70000);
 		script_pass(&s, 3100);
-		assert_int_equal(s.core.ending, TD_ENDING_FALLS_BEHIND);
+		assert_int_equal(s.core.ending, TD_ENDING_LAG_GROWS);
 		fall_behind(&s, 0);
 		script_pass(&s, 10000);
 		assert_string_equal(td_core_stall(&s.core), "default/orders");
@@ -321,17 +321,17 @@ static void while_work_keeps_leaving_only_changefeeds_aboard_count(void **state)
 	struct script s;
 
 	(void)state;
-	for (int is_aboard = 0; is_aboard <= 1; is_aboard++) {
+	for (int has_work_here = 0; has_work_here <= 1; has_work_here++) {
 		script_begin(&s, TD_FAMILY_NATIVE);
 		s.counts.dispatchers = 100;
 		script_drain(&s);
 		fall_behind(&s, 70000);
-		s.health.is_behind_aboard = is_aboard;
+		s.health.has_added_lag_here = has_work_here;
 		for (; s.counts.dispatchers > 90; s.counts.dispatchers--)
 			script_pass(&s, 15000);
-		assert_int_equal(s.core.ending, is_aboard ? TD_ENDING_FALLS_BEHIND : TD_ENDING_NONE);
+		assert_int_equal(s.core.ending, has_work_here ? TD_ENDING_LAG_GROWS : TD_ENDING_NONE);
 		script_pass(&s, 22000);
-		assert_int_equal(s.core.ending, TD_ENDING_FALLS_BEHIND);
+		assert_int_equal(s.core.ending, TD_ENDING_LAG_GROWS);
 	}
 }
 
@@ -380,7 +380,7 @@ static void a_short_drain_lists_again_only_beside_a_checkpoint_that_may_be_still
 	(void)state;
 	for (int is_still = 0; is_still <= 1; is_still++) {
 		script_begin(&s, TD_FAMILY_NATIVE);
-		s.health.is_any_still = is_still;
+		s.health.may_any_be_still = is_still;
 		script_drain(&s);
 		assert_int_equal(s.asked[TD_REQUEST_CHECKPOINTS], is_still ? 2 : 1);
 	}

@@ -1,7 +1,7 @@
 /* A request with restartAfterSeconds waits for its turn, and leaves TiCDC alone meanwhile. */
 #include "coordinator_script.h"
 
-#include "coordinator/holdup.h"
+#include "coordinator/wait_reason.h"
 #include "coordinator/turn.h"
 
 #define HOUR_MS INT64_C(3600000)
@@ -18,7 +18,7 @@ static void request_restart(struct script *s, struct td_restart_turn turn)
 
 static void assert_waits(const struct script *s)
 {
-	assert_int_equal(td_core_holdup(&s->core), TD_HOLDUP_SLOT);
+	assert_int_equal(td_core_wait_reason(&s->core), TD_WAIT_REASON_SLOT);
 	assert_string_equal(td_core_awaited_pod(&s->core), "ticdc-1");
 	assert_int_equal(s->asked[TD_REQUEST_DRAIN] + s->asked[TD_REQUEST_RESIGN] + s->asked[TD_REQUEST_MOVE], 0);
 }

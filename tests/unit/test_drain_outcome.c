@@ -244,7 +244,7 @@ static void stand_still(struct test *test, int64_t span_ms)
 	read_tables(test, 30, 40);
 	test->core.pace.work_left_ms = 10000;
 	test->core.polls[TD_REQUEST_COUNTS].received_ms = 10000 + span_ms;
-	test->input.standstill = (struct td_standstill){.since_wall_ms = 5000, .left = {.count = 2, .text = "a, b"}};
+	test->input.remaining = (struct td_remaining_work){.since_wall_ms = 5000, .left = {.count = 2, .text = "a, b"}};
 }
 
 static void a_standstill_is_reported_after_a_minute(void **state)
@@ -256,7 +256,7 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	stand_still(&test, 59999);
 	assert_ends_with(&test, "40 tables)");
 	stand_still(&test, 60000);
-	test.input.standstill.stuck = (struct td_name_list){.count = 1, .text = "b"};
+	test.input.remaining.still = (struct td_name_list){.count = 1, .text = "b"};
 	assert_ends_with(&test,
 			 "the drain of ticdc-1 makes no progress. No work has left the pod since 1970-01-01T00:00:05Z. It "
 			 "holds work of 2 changefeeds: a, b. The checkpoint is stalled for b: check its sink. If you "
@@ -278,7 +278,7 @@ static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 	stand_still(&test, 30000);
 	assert_ends_with(&test,
 			 "To give later drains more time, raise the Helm value terminationGracePeriodSeconds above 600");
-	test.input.standstill.has_old_checkpoint = true;
+	test.input.remaining.has_old_checkpoint = true;
 	assert_ends_with(&test, "2 changefeeds: a, b. See TiCDC's log for why the work stays");
 }
 

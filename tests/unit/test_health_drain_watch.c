@@ -143,7 +143,7 @@ static void a_gap_in_the_observation_is_no_stall(void **state)
 	test.now_ms += 25000;
 	observe(10, 0);
 	expect(ORDERS, false);
-	assert_int_equal(test.health.behind_ms, 9000);
+	assert_int_equal(test.health.added_lag_ms, 9000);
 }
 
 static void the_clock_counts_from_the_lowest_lag_of_this_drain(void **state)
@@ -152,13 +152,13 @@ static void the_clock_counts_from_the_lowest_lag_of_this_drain(void **state)
 	begin(600000);
 	observe(20, 5000);
 	observe(100, 300);
-	assert_int_equal(test.health.behind_ms, 70000);
+	assert_int_equal(test.health.added_lag_ms, 70000);
 	assert_string_equal(test.health.slowest, ORDERS);
 	observe(10, 2000);
-	assert_int_equal(test.health.behind_ms, 60000);
+	assert_int_equal(test.health.added_lag_ms, 60000);
 	test.since_ms++;
 	observe(2, 0);
-	assert_int_equal(test.health.behind_ms, 1000);
+	assert_int_equal(test.health.added_lag_ms, 1000);
 }
 
 static void a_paused_or_failed_changefeed_holds_nothing_up(void **state)
@@ -175,7 +175,7 @@ static void a_paused_or_failed_changefeed_holds_nothing_up(void **state)
 		test.now_ms += 1000;
 		read_metrics(ORDERS);
 		assert_string_equal(test.health.in_ddl, "");
-		assert_int_equal(test.health.behind_ms, 0);
+		assert_int_equal(test.health.added_lag_ms, 0);
 	}
 }
 
@@ -260,12 +260,12 @@ static void only_a_changefeed_with_tables_on_the_capture_is_behind_aboard(void *
 	(void)state;
 	begin(0);
 	observe(70, 0);
-	assert_false(test.health.is_behind_aboard);
+	assert_false(test.health.has_added_lag_here);
 	observe(1, 0);
-	assert_true(test.health.is_behind_aboard);
+	assert_true(test.health.has_added_lag_here);
 	read_metrics("default/search");
-	assert_int_equal(test.health.behind_ms, 70000);
-	assert_false(test.health.is_behind_aboard);
+	assert_int_equal(test.health.added_lag_ms, 70000);
+	assert_false(test.health.has_added_lag_here);
 }
 
 static void tables_at_a_barrier_are_not_sick_beside_a_backlog_unless_the_list_is_older(void **state)
@@ -308,7 +308,7 @@ static void the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock(vo
 	test.now_ms += 9000;
 	test.since_ms++;
 	observe(3, 0);
-	assert_int_equal(test.health.behind_ms, 2000);
+	assert_int_equal(test.health.added_lag_ms, 2000);
 }
 
 static void the_clock_begins_again_when_a_changefeed_resumes(void **state)
@@ -320,7 +320,7 @@ static void the_clock_begins_again_when_a_changefeed_resumes(void **state)
 	observe(60, 0);
 	test.orders.lacks_sink = false;
 	observe(2, 0);
-	assert_int_equal(test.health.behind_ms, 2000);
+	assert_int_equal(test.health.added_lag_ms, 2000);
 }
 
 static void a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier(void **state)

@@ -80,8 +80,8 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 		}
 		verdict = assess(&checkpoints, it->now_s, &progress);
 		td_checkpoints_done(&checkpoints);
-		if (verdict != it->verdict || (verdict == STALLS && strcmp(progress.stuck.text, "it") != 0))
-			fail_msg("%s: verdict %d, \"%s\"", it->claim, verdict, progress.stuck.text);
+		if (verdict != it->verdict || (verdict == STALLS && strcmp(progress.still.text, "it") != 0))
+			fail_msg("%s: verdict %d, \"%s\"", it->claim, verdict, progress.still.text);
 	}
 }
 
@@ -148,7 +148,7 @@ static void three_changefeeds_are_named_and_the_others_counted(void **state)
 	for (int at_s = START_S; at_s <= 210; at_s += 5)
 		list(&checkpoints, feeds, 5, at_s);
 	assert_int_equal(assess(&checkpoints, 210, &progress), STALLS);
-	assert_string_equal(progress.stuck.text, "a, b, c and 2 more");
+	assert_string_equal(progress.still.text, "a, b, c and 2 more");
 	td_checkpoints_done(&checkpoints);
 }
 

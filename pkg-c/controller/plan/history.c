@@ -272,7 +272,7 @@ bool td_history_follow_work(struct td_work_history *work, const struct td_pod_sn
 		work->since_ms = clock->now_ms;
 		work->since_wall_ms = clock->wall_ms;
 	}
-	return work->key && td_clock_reached_or_wake(clock, work->since_ms + TD_STANDSTILL_MS);
+	return work->key && td_clock_reached_or_wake(clock, work->since_ms + TD_NO_PROGRESS_MS);
 }
 
 void td_history_follow_preview(struct td_pod_history *history, enum td_rollout_mode mode,

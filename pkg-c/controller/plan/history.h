@@ -120,7 +120,7 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 /* Sets pod->drain_asked, unless TiCDC shows that the controller's drain is over. */
 void td_history_follow_own_drain(struct td_pod_history *history, struct td_pod_snapshot *pod);
 /* Records the work that the pod's DrainRequest shows as left. Returns true if that has been the
- * same for TD_STANDSTILL_MS. */
+ * same for TD_NO_PROGRESS_MS. */
 bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,
 			    struct td_clock *clock);
 /* Records the result of the pod's dry-run DrainRequest, and sets ret->preview and

@@ -174,7 +174,7 @@ static void follow_target(struct td_ledger *ledger, const struct td_snapshot *sn
 	target->has_left = !pod || pod->terminating;
 	td_streak_update(&target->gone, !pod, clock->now_ms);
 	/* A pod whose TiCDC was down is evicted without a drain, and so has no drain time. The
-	 * check for stuck changefeeds needs one, so use the current time. */
+	 * check for still checkpoints needs one, so use the current time. */
 	if (target->has_left && target->evicted && !target->drain_wall_ms)
 		target->drain_wall_ms = clock->wall_ms;
 	if (pod && pod->drift == TD_DRIFT_NONE && !is_outside_rollout(pod))
@@ -235,7 +235,7 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	if (ledger->target.uid[0] && !ledger->start_wall_ms)
 		ledger->start_wall_ms = ledger->target.drain_wall_ms ? ledger->target.drain_wall_ms
 								     : clock->wall_ms;
-	/* Forget the rollout's times once it has finished. Otherwise a changefeed that gets stuck
+	/* Forget the rollout's times once it has finished. Otherwise a changefeed that stalls
 	 * much later would be blamed on the rollout. */
 	if (snapshot->was_ready) {
 		ledger->start_wall_ms = 0;

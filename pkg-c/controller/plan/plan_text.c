@@ -301,7 +301,7 @@ static void describe_no_progress(const struct facts *facts, char *message)
 	append(message,
 	       "these changefeeds have stopped replicating since the rollout began: %s. To let it "
 	       "continue, repair them, or pause those that may stay stopped",
-	       facts->snapshot->ticdc.progress.stuck.text);
+	       facts->snapshot->ticdc.progress.still.text);
 }
 
 /* ---- messages about updating, draining or evicting a pod ---- */
@@ -322,10 +322,10 @@ static void describe_drain(const struct facts *facts, char *message)
 
 static void describe_blocked_drain(const struct facts *facts, char *message)
 {
-	char standstill[TD_MESSAGE_MAX];
+	char remaining[TD_MESSAGE_MAX];
 
-	td_standstill_describe(&facts->snapshot->ticdc.standstill, standstill);
-	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, standstill);
+	td_remaining_work_describe(&facts->snapshot->ticdc.remaining, remaining);
+	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, remaining);
 	if (facts->pod->drain.awaits_changefeed) {
 		append(message,
 		       "Repair or pause each stalled changefeed, so that it can begin. See the "
@@ -457,32 +457,32 @@ static void append_awaited(const struct td_snapshot *snapshot, const char *lead_
 }
 
 /* The plugin recognizes a warning by the words of the last sentence. */
-static void append_backlog(const struct td_worst_lag *backlog, const char *lead_in, char *text,
-			   size_t size)
+static void append_high_lag(const struct td_worst_lag *high_lag, const char *lead_in, char *text,
+			    size_t size)
 {
 	size_t len = strlen(text);
 
-	if (!backlog->lag_ms)
+	if (!high_lag->lag_ms)
 		return;
 	td_snprintf_utf8(text + len, size - len,
 			 ". %s: changefeed %s lags by %lld s. To lose no rows, let it catch up or "
 			 "pause it before any pod restarts (docs/operations.md#the-safe-order). "
 			 "With a pauseLaggingSeconds below that lag, "
 			 "a DrainRequest or a rollout would wait for it",
-			 lead_in, backlog->changefeed, (long long)backlog->lag_ms / 1000);
+			 lead_in, high_lag->changefeed, (long long)high_lag->lag_ms / 1000);
 }
 
 void td_plan_append_holding(const struct td_snapshot *snapshot, const char *lead_in, char *text,
 			    size_t size)
 {
 	append_awaited(snapshot, lead_in, text, size);
-	append_backlog(&snapshot->backlog, snapshot->holding_changefeeds.count ? "Also" : lead_in,
-		       text, size);
+	append_high_lag(&snapshot->high_lag, snapshot->holding_changefeeds.count ? "Also" : lead_in,
+			text, size);
 }
 
 static void append_rollout_advice(const struct td_snapshot *snapshot, char *message)
 {
-	bool has_warning = snapshot->holding_changefeeds.count || snapshot->backlog.lag_ms;
+	bool has_warning = snapshot->holding_changefeeds.count || snapshot->high_lag.lag_ms;
 
 	append(message, "nothing is changed");
 	td_plan_append_holding(snapshot, "Do not roll out yet", message, TD_PLAN_MESSAGE_MAX);

@@ -141,9 +141,9 @@ static bool is_taken_out(const struct td_drained_process *drained,
 }
 
 /* The drain may be the controller's own, which finishes the restart of a request that has ended. */
-static void follow_standstill(struct td_drained_process *drained,
-			      const struct td_restart_input *input,
-			      const struct td_pod_snapshot *pod, struct td_clock *clock)
+static void follow_progress(struct td_drained_process *drained,
+			    const struct td_restart_input *input, const struct td_pod_snapshot *pod,
+			    struct td_clock *clock)
 {
 	bool is_silent = has_met_silence(input, pod) && drained->restarts == input->restarts;
 	bool has_turn = pod->drain.work_key && !pod->drain.awaits_turn;
@@ -153,12 +153,12 @@ static void follow_standstill(struct td_drained_process *drained,
 	bool is_overdue;
 
 	if (!is_silent && drained->work_key != pod->drain.work_key)
-		drained->standstill = (struct td_streak){0};
+		drained->no_progress = (struct td_streak){0};
 	drained->work_key = pod->drain.work_key;
-	td_streak_update(&drained->standstill, has_turn || is_silent || may_meet_silence,
+	td_streak_update(&drained->no_progress, has_turn || is_silent || may_meet_silence,
 			 clock->now_ms);
-	is_overdue = td_streak_lasts_or_wake(&drained->standstill,
-					     td_max_ms(drained->keep_ms, TD_STANDSTILL_MS), clock);
+	is_overdue = td_streak_lasts_or_wake(&drained->no_progress,
+					     td_max_ms(drained->keep_ms, TD_NO_PROGRESS_MS), clock);
 	drained->is_blocked = is_overdue && (is_silent || (has_turn && pod->drain.may_go_to_hook));
 }
 
@@ -171,7 +171,7 @@ void td_restart_follow(struct td_drained_process *drained, const struct td_resta
 		follow_closed_request(drained, input, pod, clock);
 	drained->is_taken_out = is_taken_out(drained, input, pod);
 	if (drained->is_followed)
-		follow_standstill(drained, input, pod, clock);
+		follow_progress(drained, input, pod, clock);
 }
 
 /* ---- the facts for the snapshot ---- */

@@ -29,7 +29,7 @@ struct td_drained_process {
 	bool is_taken_out;
 	bool is_time_up;
 	/* Runs while the drain has its turn, and its progress stays at work_key. */
-	struct td_streak standstill;
+	struct td_streak no_progress;
 	uint64_t work_key;
 	/* True if that has lasted so long that the pod's hook should take over. */
 	bool is_blocked;

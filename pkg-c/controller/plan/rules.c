@@ -235,17 +235,17 @@ bool td_hook_holds_any_pod(const struct td_snapshot *snapshot)
 
 bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	const struct td_standstill *standstill = &snapshot->ticdc.standstill;
+	const struct td_remaining_work *remaining = &snapshot->ticdc.remaining;
 
 	if (pod->drain.awaits_changefeed)
-		return standstill->since_wall_ms;
+		return remaining->since_wall_ms;
 	/* A gap between DDLs, or the end of a move, can come at any moment. */
 	if (pod->drain.awaited_changefeed)
 		return false;
 	/* A resignation rightly waits for the drain of a terminating pod. */
 	if (pod->drain.awaits_resignation)
-		return standstill->since_wall_ms && !td_hook_holds_any_pod(snapshot);
-	return standstill->is_all_stalled || standstill->blocked_ms >= TD_STANDSTILL_MS;
+		return remaining->since_wall_ms && !td_hook_holds_any_pod(snapshot);
+	return remaining->is_all_stalled || remaining->blocked_ms >= TD_NO_PROGRESS_MS;
 }
 
 /* ---- one disruption at a time ---- */
@@ -354,8 +354,8 @@ bool td_replacing_is_futile(const struct td_snapshot *snapshot)
 
 bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	/* Stuck changefeeds normally pause the rollout, but not when it removes the sidecar or
-	 * replaces a broken pod. The sidecar or the broken pod may be why they are stuck. */
+	/* Stalled changefeeds normally pause the rollout, but not when it removes the sidecar or
+	 * replaces a broken pod. The sidecar or the broken pod may be why they have stalled. */
 	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || (pod && td_pod_is_broken(pod));
 
 	return snapshot->ticdc.progress.is_awaited && !is_way_out;

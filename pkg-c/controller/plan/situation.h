@@ -42,7 +42,7 @@ enum td_situation {
 	TD_SITUATION_FUTILE,
 	/* After a replacement, some changefeeds have not been seen to advance yet. */
 	TD_SITUATION_AWAITING_PROGRESS,
-	/* Some changefeeds that replicated when the rollout began have been stuck for too long. */
+	/* Some changefeeds that replicated when the rollout began have stood still for too long. */
 	TD_SITUATION_NO_PROGRESS,
 
 	/* The rollout is updating, draining or evicting a pod. */

@@ -200,7 +200,7 @@ static const struct td_stop_cause causes[] = {
 		.sentence = "its restart was requested, and its TiCDC does not respond, so its "
 			    "preStop hook takes over",
 	},
-	/* The drain of a restart request stands still. */
+	/* The drain of a restart request makes no progress. */
 	{
 		.test = has_blocked_restart,
 		.urgency = TD_URGENCY_BLOCKED,

@@ -9,7 +9,7 @@
 /* Decides which pod goes first. Any stop but an ordinary stop also gets an Event. */
 enum td_stop_urgency {
 	TD_URGENCY_ORDINARY,
-	/* The pod's drain stands still, and its restart may cure the stall. */
+	/* The pod's drain makes no progress, and its restart may cure the stall. */
 	TD_URGENCY_BLOCKED,
 	/* Replication goes on only when the pod has restarted. The pod is replaced even if the new
 	 * pod gets no working sidecar. */
@@ -78,7 +78,7 @@ const struct td_stop_cause *td_stop_terms(const struct td_pod_snapshot *pod);
 /* True if the test of an emergency is true for the pod. */
 bool td_stop_is_emergency(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
-/* True if the pod is stopped because the drain for its restart stands still. */
+/* True if the pod is stopped because the drain for its restart makes no progress. */
 bool td_stop_is_for_blocked_drain(const struct td_pod_snapshot *pod);
 
 /* True if the pod has a cause that does not rest on the controller's own drain alone. */

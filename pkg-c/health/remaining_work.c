@@ -1,5 +1,5 @@
 /* Compares the changefeeds that remain on a capture with their checkpoints. */
-#include "health/standstill.h"
+#include "health/remaining_work.h"
 
 #include "coordinator/shared_timing.h"
 
@@ -14,7 +14,7 @@ static bool is_beyond_lag(const struct td_checkpoints *checkpoints,
 			  const struct td_checkpoint *checkpoint, int64_t drain_wall_ms)
 {
 	int64_t seen_wall_ms =
-		checkpoints->listed_wall_ms - td_checkpoint_unchanged_ms(checkpoints, checkpoint);
+		checkpoints->listed_wall_ms - td_checkpoint_still_ms(checkpoints, checkpoint);
 
 	return seen_wall_ms <= drain_wall_ms + ROUNDING_MS ||
 	       checkpoint->value_wall_ms < drain_wall_ms - UNWATCHED_LAG_MS;
@@ -28,7 +28,7 @@ static bool may_be_loading(const struct td_checkpoints *checkpoints, struct td_a
 
 	if (!checkpoints->empty_lists)
 		return false;
-	return drain.leaves_standstills ? empty_ms < TD_LEAVE_MS : checkpoints->empty_lists == 1;
+	return drain.leaves_still_work ? empty_ms < TD_LEAVE_MS : checkpoints->empty_lists == 1;
 }
 
 /* The work of a paused or failed changefeed stays until its sink has closed, which a hung sink does
@@ -42,35 +42,35 @@ static bool is_stalled_or_stopped(const struct td_checkpoints *checkpoints, cons
 		return !may_be_loading(checkpoints, drain);
 	if (!checkpoint)
 		return false;
-	if (drain.leaves_standstills &&
-	    td_checkpoint_has_rested_since(checkpoint, drain.began_wall_ms))
-		return td_checkpoint_stands_still(checkpoints, checkpoint);
+	if (drain.leaves_still_work &&
+	    td_checkpoint_is_still_since(checkpoint, drain.began_wall_ms))
+		return td_checkpoint_lags_and_is_still(checkpoints, checkpoint);
 	return td_checkpoint_is_stalled(checkpoints, checkpoint);
 }
 
-static void add_changefeed(struct td_standstill *standstill, const char *name,
+static void add_changefeed(struct td_remaining_work *remaining, const char *name,
 			   const struct td_capture_load *load,
 			   const struct td_checkpoints *checkpoints, struct td_assessed_drain drain)
 {
 	const struct td_checkpoint *checkpoint =
 		checkpoints ? td_checkpoints_find(checkpoints, name) : NULL;
-	bool is_unchanged = checkpoint && td_checkpoint_is_unchanged(checkpoints, checkpoint);
+	bool is_still =
+		checkpoint && td_checkpoint_is_still_for(checkpoints, checkpoint, TD_STILL_MS);
 
-	td_name_list_add(&standstill->left, name);
+	td_name_list_add(&remaining->left, name);
 	if (!checkpoints || !is_stalled_or_stopped(checkpoints, name, drain))
-		standstill->is_all_stalled = false;
-	if (!is_unchanged)
+		remaining->is_all_stalled = false;
+	if (!is_still)
 		return;
-	td_name_list_add(&standstill->stuck, name);
+	td_name_list_add(&remaining->still, name);
 	if (!load->is_classic && td_strv_contains(load->ddl_changefeeds, load->ddl_count, name))
-		td_name_list_add(&standstill->in_ddl, name);
+		td_name_list_add(&remaining->in_ddl, name);
 	if (td_checkpoint_replicated_since(checkpoint, drain.began_wall_ms))
 		return;
-	standstill->has_old_checkpoint = true;
+	remaining->has_old_checkpoint = true;
 	if (is_beyond_lag(checkpoints, checkpoint, drain.began_wall_ms))
-		standstill->blocked_ms =
-			td_max_ms(standstill->blocked_ms,
-				  td_checkpoint_unchanged_ms(checkpoints, checkpoint));
+		remaining->blocked_ms = td_max_ms(remaining->blocked_ms,
+						  td_checkpoint_still_ms(checkpoints, checkpoint));
 }
 
 /* True if the capture holds work, and its metrics name the changefeeds of all of it. */
@@ -88,20 +88,22 @@ static bool names_all_work(const struct td_capture_load *load)
 	return maintainers == load->counts.maintainers && dispatchers == load->counts.dispatchers;
 }
 
-void td_standstill_assess(struct td_standstill *standstill, const struct td_capture_load *load,
-			  const struct td_checkpoints *checkpoints, struct td_assessed_drain drain)
+void td_remaining_work_assess(struct td_remaining_work *remaining,
+			      const struct td_capture_load *load,
+			      const struct td_checkpoints *checkpoints,
+			      struct td_assessed_drain drain)
 {
 	const char *const *with_tables = load->changefeeds[TD_WORK_DISPATCHERS];
 	size_t count = load->changefeed_counts[TD_WORK_DISPATCHERS];
 
-	*standstill = (struct td_standstill){.since_wall_ms = standstill->since_wall_ms,
-					     .is_all_stalled = names_all_work(load)};
+	*remaining = (struct td_remaining_work){.since_wall_ms = remaining->since_wall_ms,
+						.is_all_stalled = names_all_work(load)};
 	for (size_t i = 0; i < count; i++)
-		add_changefeed(standstill, with_tables[i], load, checkpoints, drain);
+		add_changefeed(remaining, with_tables[i], load, checkpoints, drain);
 	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
 		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
 
 		if (!td_load_holds(load, TD_WORK_DISPATCHERS, name))
-			add_changefeed(standstill, name, load, checkpoints, drain);
+			add_changefeed(remaining, name, load, checkpoints, drain);
 	}
 }

@@ -1,5 +1,5 @@
-/* When a drain stands still, and which changefeeds are blamed for it. */
-#include "health/standstill.h"
+/* When a drain makes no progress, and which changefeeds are blamed for it. */
+#include "health/remaining_work.h"
 
 #include "controller/plan/history.h"
 #include "coordinator/pace.h"
@@ -19,29 +19,29 @@ static void the_core_counts_from_when_work_last_left(void **state)
 	script_pass(&s, 40000);
 	s.counts.dispatchers--;
 	script_pass(&s, 2000);
-	assert_in_range(td_core_standstill_ms(&s.core), 0, 2000);
+	assert_in_range(td_core_no_progress_ms(&s.core), 0, 2000);
 
 	/* TiCDC's own count goes up and down while the tables stay. */
 	for (int i = 0; i < 10; i++) {
 		s.left += i % 2 ? 1 : -1;
 		script_pass(&s, 7000);
 	}
-	assert_in_range(td_core_standstill_ms(&s.core), 69000, 72000);
+	assert_in_range(td_core_no_progress_ms(&s.core), 69000, 72000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 
 	/* Metrics that cannot be read show no standstill. */
 	s.fails[TD_REQUEST_COUNTS] = "HTTP 500";
 	script_pass(&s, 30000);
-	assert_in_range(td_core_standstill_ms(&s.core), 69000, 72000);
+	assert_in_range(td_core_no_progress_ms(&s.core), 69000, 72000);
 }
 
 /* Assesses a first read of the metrics, with tables of up to four changefeeds. */
-static void assess(struct td_standstill *standstill, struct td_capture_load load, const struct td_checkpoints *checkpoints)
+static void assess(struct td_remaining_work *remaining, struct td_capture_load load, const struct td_checkpoints *checkpoints)
 {
 	static const struct td_dispatcher_counts dispatchers[4];
 
 	load.dispatchers = dispatchers;
-	td_standstill_assess(standstill, &load, checkpoints, request);
+	td_remaining_work_assess(remaining, &load, checkpoints, request);
 }
 
 static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **state)
@@ -52,7 +52,7 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 		.changefeeds = {[TD_WORK_MAINTAINERS] = with_maintainer, [TD_WORK_DISPATCHERS] = with_tables},
 		.changefeed_counts = {[TD_WORK_DISPATCHERS] = 4}};
 	struct td_checkpoints checkpoints = {0};
-	struct td_standstill standstill = {0};
+	struct td_remaining_work remaining = {0};
 
 	(void)state;
 	for (int64_t at_ms = DRAIN_MS - 5000; at_ms <= DRAIN_MS + 65000; at_ms += 5000) {
@@ -65,19 +65,19 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 
 		td_checkpoints_add_list(&checkpoints, list, 5, at_ms, at_ms);
 	}
-	assess(&standstill, load, &checkpoints);
-	assert_string_equal(standstill.stuck.text, "lagging, moving");
-	assert_int_equal(standstill.blocked_ms, 0);
+	assess(&remaining, load, &checkpoints);
+	assert_string_equal(remaining.still.text, "lagging, moving");
+	assert_int_equal(remaining.blocked_ms, 0);
 
 	load.changefeed_counts[TD_WORK_MAINTAINERS] = 2;
-	assess(&standstill, load, &checkpoints);
-	assert_string_equal(standstill.left.text, "healthy, lagging, moving and 2 more");
-	assert_int_equal(standstill.blocked_ms, 70000);
+	assess(&remaining, load, &checkpoints);
+	assert_string_equal(remaining.left.text, "healthy, lagging, moving and 2 more");
+	assert_int_equal(remaining.blocked_ms, 70000);
 
-	assess(&standstill, load, NULL);
-	assert_int_equal(standstill.left.count, 5);
-	assert_int_equal(standstill.stuck.count, 0);
-	assert_int_equal(standstill.blocked_ms, 0);
+	assess(&remaining, load, NULL);
+	assert_int_equal(remaining.left.count, 5);
+	assert_int_equal(remaining.still.count, 0);
+	assert_int_equal(remaining.blocked_ms, 0);
 	td_checkpoints_done(&checkpoints);
 }
 
@@ -89,13 +89,13 @@ static int64_t blocked_ms_of_unwatched(int64_t age_ms)
 					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1};
 	const struct td_changefeed orders = {.name = "orders", .checkpoint_wall_ms = DRAIN_MS - age_ms};
 	struct td_checkpoints checkpoints = {0};
-	struct td_standstill standstill = {0};
+	struct td_remaining_work remaining = {0};
 
 	for (int64_t at_ms = DRAIN_MS + 60000; at_ms <= DRAIN_MS + 150000; at_ms += 5000)
 		td_checkpoints_add_list(&checkpoints, &orders, 1, at_ms, at_ms);
-	assess(&standstill, load, &checkpoints);
+	assess(&remaining, load, &checkpoints);
 	td_checkpoints_done(&checkpoints);
-	return standstill.blocked_ms;
+	return remaining.blocked_ms;
 }
 
 static void lag_that_was_not_watched_before_the_drain_is_no_block(void **state)
@@ -121,14 +121,14 @@ static void all_work_is_stalled_only_if_each_part_is_known_to_be(void **state)
 		struct td_changefeed list[] = {{.name = "orders", .checkpoint_wall_ms = 1000},
 					       {.name = "search", .checkpoint_wall_ms = 1000}};
 		struct td_checkpoints checkpoints = {0};
-		struct td_standstill standstill = {0};
+		struct td_remaining_work remaining = {0};
 
 		for (int64_t at_ms = DRAIN_MS; at_ms <= DRAIN_MS + 10000; at_ms += 5000) {
 			list[1].checkpoint_wall_ms += i == ADVANCES;
 			td_checkpoints_add_list(&checkpoints, list, i == UNLISTED ? 1 : 2, at_ms, at_ms);
 		}
-		td_standstill_assess(&standstill, &load, &checkpoints, request);
-		assert_int_equal(standstill.is_all_stalled, i == STALLED);
+		td_remaining_work_assess(&remaining, &load, &checkpoints, request);
+		assert_int_equal(remaining.is_all_stalled, i == STALLED);
 		td_checkpoints_done(&checkpoints);
 	}
 }
@@ -169,13 +169,13 @@ static void paused_and_failed_work_counts_as_stalled_but_not_after_a_single_empt
 		bool is_all_stalled;
 	} lists[] = {{&running, false}, {NULL, false}, {NULL, true}, {&running, false}, {&failed, true}, {&other, true}};
 	struct td_checkpoints checkpoints = {0};
-	struct td_standstill standstill = {0};
+	struct td_remaining_work remaining = {0};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
 		td_checkpoints_add_list(&checkpoints, lists[i].listed, lists[i].listed != NULL, DRAIN_MS, DRAIN_MS);
-		td_standstill_assess(&standstill, &load, &checkpoints, request);
-		assert_int_equal(standstill.is_all_stalled, lists[i].is_all_stalled);
+		td_remaining_work_assess(&remaining, &load, &checkpoints, request);
+		assert_int_equal(remaining.is_all_stalled, lists[i].is_all_stalled);
 	}
 	td_checkpoints_done(&checkpoints);
 }
@@ -189,9 +189,9 @@ static int64_t stalled_after_ms(int64_t first_lag_ms, int64_t advances_until_ms,
 					     .changefeeds[TD_WORK_DISPATCHERS] = &name,
 					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
 					     .dispatchers = &dispatchers};
-	const struct td_assessed_drain deletion = {.began_wall_ms = 10 * DRAIN_MS, .leaves_standstills = true};
+	const struct td_assessed_drain deletion = {.began_wall_ms = 10 * DRAIN_MS, .leaves_still_work = true};
 	struct td_checkpoints checkpoints = {0};
-	struct td_standstill standstill = {0};
+	struct td_remaining_work remaining = {0};
 	int64_t after_ms = 0;
 
 	for (; after_ms <= 60000; after_ms += 500) {
@@ -200,12 +200,12 @@ static int64_t stalled_after_ms(int64_t first_lag_ms, int64_t advances_until_ms,
 		const struct td_changefeed listed = {.name = name, .checkpoint_wall_ms = value_ms};
 
 		td_checkpoints_add_list(&checkpoints, &listed, is_listed, now_ms, now_ms);
-		td_standstill_assess(&standstill, &load, &checkpoints, deletion);
-		if (standstill.is_all_stalled)
+		td_remaining_work_assess(&remaining, &load, &checkpoints, deletion);
+		if (remaining.is_all_stalled)
 			break;
 	}
 	td_checkpoints_done(&checkpoints);
-	return standstill.is_all_stalled ? after_ms : -1;
+	return remaining.is_all_stalled ? after_ms : -1;
 }
 
 static void a_classic_deletion_leaves_only_what_has_stood_still_since_before_it(void **state)

@@ -1,5 +1,5 @@
 /* These predicates only read the core. They schedule no request, and end no drain. */
-#include "coordinator/holdup.h"
+#include "coordinator/wait_reason.h"
 
 #include "coordinator/facts.h"
 #include "coordinator/guard.h"
@@ -113,39 +113,39 @@ static bool is_held_up_by_pause(const struct td_core *core)
 	return hold == TD_PAUSE_HOLD_FOR_PAUSES;
 }
 
-static enum td_holdup holdup_of_beginning(const struct td_core *core)
+static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
 {
 	if (td_core_is_refused(core) ||
 	    td_core_failing_for(core, TD_REQUEST_DRAIN, TD_TRANSIENT_MS))
-		return TD_HOLDUP_FAILING_CALLS;
+		return TD_WAIT_REASON_FAILING_CALLS;
 	if (is_held_up_by_pause(core))
-		return TD_HOLDUP_PAUSE;
+		return TD_WAIT_REASON_PAUSE;
 	if (td_core_guarding_stall(core) && !td_core_awaited_pod(core))
-		return TD_HOLDUP_GUARD;
+		return TD_WAIT_REASON_GUARD;
 	if (td_core_waits_for_lag(core) && !td_core_awaited_pod(core))
-		return TD_HOLDUP_GUARD;
+		return TD_WAIT_REASON_GUARD;
 	if (td_core_awaited_pod(core) || core->peers.slot_pod[0] || td_core_waits_for_slot(core))
-		return TD_HOLDUP_SLOT;
+		return TD_WAIT_REASON_SLOT;
 	/* Unfinished moves come last, because they are normal while another pod drains. */
-	return td_core_is_guarded(core) ? TD_HOLDUP_GUARD : TD_HOLDUP_NONE;
+	return td_core_is_guarded(core) ? TD_WAIT_REASON_GUARD : TD_WAIT_REASON_NONE;
 }
 
-enum td_holdup td_core_holdup(const struct td_core *core)
+enum td_wait_reason td_core_wait_reason(const struct td_core *core)
 {
 	if (is_held_up_by_versions(core))
-		return TD_HOLDUP_VERSIONS;
+		return TD_WAIT_REASON_VERSIONS;
 	if (is_pending(core) && td_core_stays_in_office(core, TD_TRANSIENT_MS))
-		return TD_HOLDUP_RESIGNATION;
+		return TD_WAIT_REASON_RESIGNATION;
 	if (is_pending(core) && td_core_cannot_list_captures(core))
-		return TD_HOLDUP_CAPTURE_LIST;
+		return TD_WAIT_REASON_CAPTURE_LIST;
 	/* An empty pod needs no destination: it stops after its proof. */
 	if (is_under_way(core) && td_core_awaits_new_pod(core) && !td_core_looks_empty(core))
-		return TD_HOLDUP_NEW_POD;
+		return TD_WAIT_REASON_NEW_POD;
 	if (waits_to_begin(core))
-		return holdup_of_beginning(core);
+		return wait_reason_of_beginning(core);
 	if (core->state == TD_STATE_HANDING_OFF && td_core_is_guarded(core))
-		return TD_HOLDUP_GUARD;
+		return TD_WAIT_REASON_GUARD;
 	if (is_moving(core) && td_core_is_blocked_by_mark(core))
-		return TD_HOLDUP_SLOT;
-	return TD_HOLDUP_NONE;
+		return TD_WAIT_REASON_SLOT;
+	return TD_WAIT_REASON_NONE;
 }

@@ -1,7 +1,7 @@
 /* Says what holds up a drain that has no result yet. The status follows from that, and other
  * daemons act on the status: a helper takes over, or the controller restarts a drained pod. */
-#ifndef TD_COORDINATOR_HOLDUP_H
-#define TD_COORDINATOR_HOLDUP_H
+#ifndef TD_COORDINATOR_WAIT_REASON_H
+#define TD_COORDINATOR_WAIT_REASON_H
 
 #include "coordinator/core_state.h"
 
@@ -10,27 +10,27 @@
 #define TD_TRANSIENT_MS 5000
 
 /* If several apply, the first counts. */
-enum td_holdup {
-	TD_HOLDUP_NONE,
+enum td_wait_reason {
+	TD_WAIT_REASON_NONE,
 	/* A classic owner has stopped for the versions of its captures. */
-	TD_HOLDUP_VERSIONS,
+	TD_WAIT_REASON_VERSIONS,
 	/* The capture neither gives up its office as coordinator nor works in it. */
-	TD_HOLDUP_RESIGNATION,
+	TD_WAIT_REASON_RESIGNATION,
 	/* The capture is the coordinator, and cannot list the captures. */
-	TD_HOLDUP_CAPTURE_LIST,
+	TD_WAIT_REASON_CAPTURE_LIST,
 	/* Only a pod that has yet to start can take the work. */
-	TD_HOLDUP_NEW_POD,
+	TD_WAIT_REASON_NEW_POD,
 	/* The requests that would begin the drain fail. */
-	TD_HOLDUP_FAILING_CALLS,
+	TD_WAIT_REASON_FAILING_CALLS,
 	/* The automatic pause of lagging changefeeds comes first. */
-	TD_HOLDUP_PAUSE,
+	TD_WAIT_REASON_PAUSE,
 	/* A drain could make TiCDC lose rows (guard.h). */
-	TD_HOLDUP_GUARD,
+	TD_WAIT_REASON_GUARD,
 	/* Another pod's drain or restart comes first. The status has the reason WaitingForSlot. */
-	TD_HOLDUP_SLOT,
+	TD_WAIT_REASON_SLOT,
 };
 
-enum td_holdup td_core_holdup(const struct td_core *core);
+enum td_wait_reason td_core_wait_reason(const struct td_core *core);
 
 /* True if the capture's metrics showed work when they were last read. */
 bool td_core_holds_work(const struct td_core *core);

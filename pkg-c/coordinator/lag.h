@@ -1,0 +1,23 @@
+/* The three words for a changefeed that does not keep up, in the code, the messages and the manual.
+ * health/checkpoints.h applies them to TiCDC's lists.
+ *
+ *	lag	The age of a checkpoint. A changefeed "lags" above a limit, and has "caught up"
+ *below it. It may well advance meanwhile.
+ *	still	A checkpoint "stands still" while it does not advance, whatever its lag.
+ *	stalled	A checkpoint has stood still for TD_STALL_MS.
+ *
+ * Other subjects have other words. A drain from which no work leaves "makes no progress". A
+ * maintainer, a move, a resume or a pod that does not finish is "stuck". The SidecarTemplate's
+ * condition Stalled is Kubernetes' name for a rollout that needs attention. */
+#ifndef TD_COORDINATOR_LAG_H
+#define TD_COORDINATOR_LAG_H
+
+/* The limit for a lag, unless a setting names another. A healthy changefeed stays far below it. */
+#define TD_LAG_MS 10000
+/* A checkpoint counts as still after this time, unless the caller names another. */
+#define TD_STILL_MS 10000
+/* This is over a minute, because storage sinks often write once a minute. A terminating pod also
+ * stops waiting when a lag has grown by this much, which costs as much as a stall. */
+#define TD_STALL_MS 70000
+
+#endif
