@@ -11,7 +11,7 @@
 #include "coordinator/core.h"
 #include "daemon/endpoints.h"
 #include "remote/remote_drain.h"
-#include "drain/termination.h"
+#include "api/termination.h"
 #include "kube/config.h"
 #include "settings/config.h"
 #include "settings/reload.h"

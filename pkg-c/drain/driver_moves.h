@@ -2,7 +2,7 @@
 #ifndef TD_DRAIN_DRIVER_MOVES_H
 #define TD_DRAIN_DRIVER_MOVES_H
 
-#include "drain/driver_internal.h"
+#include "drain/driver_state.h"
 
 /* Begins a pass of single moves. A pass with nothing to move is no failure. */
 void td_driver_begin_pass(struct td_driver *driver, const struct td_request *request,

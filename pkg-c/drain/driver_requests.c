@@ -60,21 +60,6 @@ static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
 	return td_remote_endpoint(driver->context->config, pod, &driver->peer_endpoint);
 }
 
-void td_driver_cancel(struct td_driver *driver, enum td_request_kind kind)
-{
-	driver->calls[kind] = td_ticdc_cancel(driver->calls[kind]);
-	if (kind == TD_REQUEST_CAPTURES)
-		driver->listing = td_captures_probe_cancel(driver->listing);
-	if (kind == TD_REQUEST_PEERS)
-		driver->prober = td_prober_cancel(driver->prober);
-	if (kind == TD_REQUEST_WINNER)
-		driver->election = td_election_probe_cancel(driver->election);
-	if (kind == TD_REQUEST_NETWORK)
-		driver->network_check = td_kube_cancel(driver->network_check);
-	if (kind == TD_REQUEST_PODS)
-		driver->pod_list = td_kube_cancel(driver->pod_list);
-}
-
 static void list_captures(struct td_driver *driver, const struct td_ticdc_endpoint *through,
 			  bool via_peer, int64_t timeout_ms)
 {

@@ -3,9 +3,7 @@
 #ifndef TD_DRAIN_DRIVER_REQUESTS_H
 #define TD_DRAIN_DRIVER_REQUESTS_H
 
-#include "drain/driver_internal.h"
-
-void td_driver_cancel(struct td_driver *driver, enum td_request_kind kind);
+#include "drain/driver_state.h"
 
 /* Fetches the list of captures, unless a fetch is already in flight. The code that emulates TiCDC's
  * drain API calls this to find destinations for the work. */

@@ -3,7 +3,7 @@
 #ifndef TD_DRAIN_DRIVER_RESPONSES_H
 #define TD_DRAIN_DRIVER_RESPONSES_H
 
-#include "drain/driver_internal.h"
+#include "drain/driver_state.h"
 
 /* Ends a request, passes its response to the core, and has the core run. */
 void td_driver_deliver(struct td_driver *driver, const struct td_response *response);

@@ -6,8 +6,8 @@
 #define TD_DRAIN_TARGET_H
 
 #include "api/context.h"
-#include "drain/status_writer.h"
-#include "drain/termination.h"
+#include "reports/status_writer.h"
+#include "api/termination.h"
 #include "messages/drain_status.h"
 
 struct td_core_snapshot;

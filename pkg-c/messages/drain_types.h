@@ -44,8 +44,8 @@ enum td_phase {
 	TD_PHASE_COUNT
 };
 
-/* What kept a drain from finishing, if the user can do something about it. drain/outcome.c appends
- * the matching advice to the status message. */
+/* What kept a drain from finishing, if the user can do something about it. reports/outcome.c
+ * appends the matching advice to the status message. */
 enum td_obstacle {
 	TD_OBSTACLE_NONE,
 	/* The drain ran out of time. */

@@ -12,7 +12,7 @@
  *
  * The caches may be stale, so the helper first confirms the failure with a GET of pod A and its
  * DrainRequest. From then on the drain works without the API server. The helper stops when another
- * sidecar or the controller takes over the DrainRequest's status (drain/write_policy.h). */
+ * sidecar or the controller takes over the DrainRequest's status (reports/write_policy.h). */
 #ifndef TD_REMOTE_REMOTE_DRAIN_H
 #define TD_REMOTE_REMOTE_DRAIN_H
 

@@ -16,7 +16,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/watchdog.h"
-#include "drain/marked_pod.h"
+#include "reports/marked_pod.h"
 #include "kube/version.h"
 #include "messages/message.h"
 #include "messages/proof_age.h"

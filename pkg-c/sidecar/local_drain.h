@@ -1,5 +1,5 @@
 /* Drains the sidecar's own pod. It connects three parts: the detection that the pod is terminating
- * (drain/termination.h), the drain (drain/target.h), and the server at which the preStop hooks wait
+ * (api/termination.h), the drain (drain/target.h), and the server at which the preStop hooks wait
  * (gate.h). */
 #ifndef TD_SIDECAR_LOCAL_DRAIN_H
 #define TD_SIDECAR_LOCAL_DRAIN_H

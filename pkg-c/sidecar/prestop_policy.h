@@ -9,7 +9,7 @@
 #ifndef TD_SIDECAR_PRESTOP_POLICY_H
 #define TD_SIDECAR_PRESTOP_POLICY_H
 
-#include "drain/termination.h"
+#include "api/termination.h"
 #include "sidecar/gate.h"
 
 struct td_core;

@@ -135,8 +135,8 @@ def tests_of(mutation):
         return unit_tests(mutation.units)
     if mutation.judges == "world":
         return world_tests()
-    if mutation.file.startswith("pkg-c/drain/") and not mutation.scenario:
-        return unit_tests("drain_")
+    if mutation.file.startswith(("pkg-c/drain/", "pkg-c/reports/", "pkg-c/api/termination")) and not mutation.scenario:
+        return unit_tests("drain_") + unit_tests("reports_") + unit_tests("api_termination")
     if mutation.scenario:
         return [scenario_of(mutation)]
     if mutation.file.startswith("pkg-c/health/"):

@@ -4,8 +4,8 @@
  * are waiting. The second rule is needed because a node shutdown or an eviction by the kubelet sets
  * no deletionTimestamp. If only one hook waits, only its container is restarting, and the pod is
  * not drained. */
-#ifndef TD_DRAIN_TERMINATION_H
-#define TD_DRAIN_TERMINATION_H
+#ifndef TD_API_TERMINATION_H
+#define TD_API_TERMINATION_H
 
 #include "kube/informer.h"
 #include "api/pod.h"

@@ -1,5 +1,5 @@
 /* The Event has a fixed name, so a restarted sidecar or a helper does not repeat it. */
-#include "drain/risk_warning.h"
+#include "reports/risk_warning.h"
 
 #include "base/log.h"
 

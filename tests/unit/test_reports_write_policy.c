@@ -1,7 +1,7 @@
 /* Who writes a DrainRequest's status, and what: the table of cases. */
 #include "base/hash.h"
 #include "coordinator/core_state.h"
-#include "drain/write_policy.h"
+#include "reports/write_policy.h"
 
 #include "base_test.h"
 

@@ -5,7 +5,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "coordinator/core_state.h"
-#include "drain/marked_pod.h"
+#include "reports/marked_pod.h"
 
 struct test {
 	struct peer peer;

@@ -1,7 +1,7 @@
 /* Repeats the checkpoints of the changefeeds at risk as text, in the log and in the Warning
  * RowsAtRisk. A pod's report may never be written, and an older CRD drops its list. */
-#ifndef TD_DRAIN_RISK_WARNING_H
-#define TD_DRAIN_RISK_WARNING_H
+#ifndef TD_REPORTS_RISK_WARNING_H
+#define TD_REPORTS_RISK_WARNING_H
 
 #include "api/context.h"
 #include "messages/lagging.h"

@@ -1,7 +1,7 @@
 /* Computes a DrainRequest's status in three steps. It starts with what the drain's state machine
  * knows. It corrects that with the pod's status and the DrainRequest's earlier status. Finally it
  * appends advice for the user, but only advice that is known to apply. */
-#include "drain/outcome.h"
+#include "reports/outcome.h"
 
 #include "base/text.h"
 #include "coordinator/display.h"

@@ -1,5 +1,5 @@
 /* A message recommends a deletion without a condition only if that stops no work. */
-#include "drain/marked_pod.h"
+#include "reports/marked_pod.h"
 
 #include "api/drainrequest.h"
 #include "api/pod.h"

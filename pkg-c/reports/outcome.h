@@ -1,13 +1,13 @@
 /* Computes the status that a DrainRequest shows for a drain. It combines the drain's state machine
  * (the "core") with the pod's status and with what the DrainRequest already says. It does no
  * I/O. */
-#ifndef TD_DRAIN_OUTCOME_H
-#define TD_DRAIN_OUTCOME_H
+#ifndef TD_REPORTS_OUTCOME_H
+#define TD_REPORTS_OUTCOME_H
 
 #include "api/drainrequest.h"
 #include "coordinator/core_state.h"
-#include "drain/marked_pod.h"
-#include "drain/termination.h"
+#include "reports/marked_pod.h"
+#include "api/termination.h"
 #include "messages/remaining_work.h"
 
 struct td_outcome_input {

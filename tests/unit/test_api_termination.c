@@ -1,6 +1,6 @@
 /* When my pod ends, until when it may be drained, and who else leaves. */
 #include "coordinator/desired.h"
-#include "drain/termination.h"
+#include "api/termination.h"
 
 #include "base_test.h"
 

@@ -1,12 +1,12 @@
 /* Chooses the DrainRequests that a target follows. A pod can have several. Users create them to ask
  * for a drain. When the pod terminates, ticdc-drain creates one more, the "report", to show how the
  * drain goes. */
-#ifndef TD_DRAIN_TARGET_REQUESTS_H
-#define TD_DRAIN_TARGET_REQUESTS_H
+#ifndef TD_REPORTS_TARGET_REQUESTS_H
+#define TD_REPORTS_TARGET_REQUESTS_H
 
 #include "api/drainrequest.h"
-#include "drain/status_writer.h"
-#include "drain/target_facts.h"
+#include "reports/status_writer.h"
+#include "reports/target_facts.h"
 
 /* The DrainRequest that is currently being carried out for the pod. */
 struct td_active_request {

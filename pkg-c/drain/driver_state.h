@@ -1,6 +1,14 @@
-/* The state that the driver's files share. */
-#ifndef TD_DRAIN_DRIVER_INTERNAL_H
-#define TD_DRAIN_DRIVER_INTERNAL_H
+/* The state of a driver. Only its files include this header, and calls go down this list:
+ *
+ *	driver.c		runs the core's loop
+ *	driver_requests.c	sends each request that the core asks for
+ *	driver_moves.c		carries out the requests to move tables
+ *	driver_responses.c	judges each response, and passes it to the core
+ *	driver_state.c		keeps the requests in flight
+ *
+ * A response does not call the loop, but arms its timer. */
+#ifndef TD_DRAIN_DRIVER_STATE_H
+#define TD_DRAIN_DRIVER_STATE_H
 
 #include "api/pod_endpoint.h"
 #include "coordinator/status.h"
@@ -74,17 +82,15 @@ struct td_driver {
 	struct td_sink_probe *sinks;
 };
 
-static inline const char *td_driver_capture_id(const struct td_driver *driver)
-{
-	return td_core_status(&driver->core).capture->id;
-}
+const char *td_driver_capture_id(const struct td_driver *driver);
 
 /* Returns the account that requests about tables are paid from, or NULL if they cost nothing. */
-static inline struct td_connections *td_driver_limited_connections(struct td_driver *driver)
-{
-	return td_connections_are_limited(driver->context, td_core_status(&driver->core).family)
-		       ? &driver->connections
-		       : NULL;
-}
+struct td_connections *td_driver_limited_connections(struct td_driver *driver);
+
+/* Cancels the request of this kind, if any is in flight. */
+void td_driver_cancel(struct td_driver *driver, enum td_request_kind kind);
+
+/* Cancels all requests, and frees what they and their responses have left in the state. */
+void td_driver_state_done(struct td_driver *driver);
 
 #endif

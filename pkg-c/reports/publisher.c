@@ -1,5 +1,5 @@
 /* Implements publisher.h. */
-#include "drain/publisher.h"
+#include "reports/publisher.h"
 
 #include "base/text.h"
 #include "coordinator/facts.h"

@@ -3,11 +3,11 @@
  * Every write is conditional on the copy's resourceVersion. After a conflict the writer reads the
  * object, and the caller decides again what to write. The writer never retries a write by itself,
  * so it never sends an outdated status. A failed status write does not affect the drain. */
-#ifndef TD_DRAIN_STATUS_WRITER_H
-#define TD_DRAIN_STATUS_WRITER_H
+#ifndef TD_REPORTS_STATUS_WRITER_H
+#define TD_REPORTS_STATUS_WRITER_H
 
 #include "api/context.h"
-#include "drain/write_policy.h"
+#include "reports/write_policy.h"
 
 struct td_status_writer;
 

@@ -1,7 +1,7 @@
 /* Writes a DrainRequest's status, one API request at a time. If necessary, the writer first reads
  * or creates the DrainRequest. After the final status it also marks the DrainRequest as finished
  * with an annotation, because a backup and restore may drop the status. */
-#include "drain/status_writer.h"
+#include "reports/status_writer.h"
 
 #include "api/lagging_field.h"
 #include "base/json.h"

@@ -1,5 +1,5 @@
 /* Implements target_requests.h. */
-#include "drain/target_requests.h"
+#include "reports/target_requests.h"
 
 #include "base/text.h"
 #include "coordinator/polling.h"

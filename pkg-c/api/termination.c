@@ -1,6 +1,6 @@
 /* Decides whether a pod is terminating, and by when its drain must end. All times are on the local
  * monotonic clock, because the clocks of other machines may be wrong. */
-#include "drain/termination.h"
+#include "api/termination.h"
 
 #include "api/exit_timer.h"
 #include "base/clock.h"

@@ -1,5 +1,5 @@
 /* What a report says where others have seen more of a drain than this daemon's core. */
-#include "drain/outcome.h"
+#include "reports/outcome.h"
 
 #include "base_test.h"
 #include "core_state.h"

@@ -12,8 +12,8 @@
  * Every status write also updates this condition, so taking over needs no separate write. Each
  * write has a resourceVersion precondition. If two pods try to take over at once, the API server
  * accepts only the first. */
-#ifndef TD_DRAIN_WRITE_POLICY_H
-#define TD_DRAIN_WRITE_POLICY_H
+#ifndef TD_REPORTS_WRITE_POLICY_H
+#define TD_REPORTS_WRITE_POLICY_H
 
 #include "api/drainrequest.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/hash.h"
 #include "coordinator/core_state.h"
-#include "drain/status_writer.h"
+#include "reports/status_writer.h"
 
 #define NAME "ticdc-0-u-0"
 #define OBJECT(uid, status)                                                                                                 \

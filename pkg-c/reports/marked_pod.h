@@ -2,8 +2,8 @@
  * or drained. Such a pod is Ready, but takes no work until it restarts. If the other pods then
  * stop, nothing replicates. The user deletes it, unless a DrainRequest has asked the
  * controller for that. */
-#ifndef TD_DRAIN_MARKED_POD_H
-#define TD_DRAIN_MARKED_POD_H
+#ifndef TD_REPORTS_MARKED_POD_H
+#define TD_REPORTS_MARKED_POD_H
 
 #include "api/context.h"
 #include "messages/drain_status.h"

@@ -1,7 +1,7 @@
 /* Decides who runs a drain and writes its DrainRequest's status. The pod's own sidecar has
  * priority. If it is gone, or TiCDC refuses its requests, a "helper" takes over: the sidecar of
  * another pod, or the controller. */
-#include "drain/write_policy.h"
+#include "reports/write_policy.h"
 
 #include "coordinator/facts.h"
 #include "coordinator/polling.h"

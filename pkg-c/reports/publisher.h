@@ -4,12 +4,12 @@
  * Normally the pod's own sidecar writes the status. Another sidecar or the controller can take
  * over. The first to write its own name into the report's status wins. For a pod that is not
  * terminating, the user's DrainRequest is used in place of the report. */
-#ifndef TD_DRAIN_PUBLISHER_H
-#define TD_DRAIN_PUBLISHER_H
+#ifndef TD_REPORTS_PUBLISHER_H
+#define TD_REPORTS_PUBLISHER_H
 
-#include "drain/outcome.h"
-#include "drain/risk_warning.h"
-#include "drain/target_requests.h"
+#include "reports/outcome.h"
+#include "reports/risk_warning.h"
+#include "reports/target_requests.h"
 #include "kube/reflector.h"
 
 struct td_publisher {

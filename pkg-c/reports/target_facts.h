@@ -1,11 +1,11 @@
 /* What a target knows of its pod. Only target.c writes these facts. target_requests.c and
  * publisher.c read them, and know nothing else of the target. */
-#ifndef TD_DRAIN_TARGET_FACTS_H
-#define TD_DRAIN_TARGET_FACTS_H
+#ifndef TD_REPORTS_TARGET_FACTS_H
+#define TD_REPORTS_TARGET_FACTS_H
 
 #include "api/context.h"
 #include "api/pod.h"
-#include "drain/termination.h"
+#include "api/termination.h"
 
 struct td_core;
 
