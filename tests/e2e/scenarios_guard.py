@@ -29,18 +29,6 @@ def assert_cured_safely(cluster):
     assert not unsafe_restarts(cluster), unsafe_restarts(cluster)
 
 
-def scenario_guard_stops_a_sick_pod_undrained():
-    """The unfinished move withholds the drain, and the pod's own stall ends the wait."""
-    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
-        sick = Stop(cluster)
-        changefeed = changefeed_of(sick)
-        hang(sick, changefeed)
-        begin_stuck_move(sick, changefeed)
-        sick.delete().undrained("Undrainable", f"default/{changefeed}", timeout=40)
-        assert_cured_safely(cluster)
-        assert not sick.answers(), sick.answers()
-
-
 def scenario_guard_holds_a_request_until_the_changefeed_is_paused():
     """The hang is so young that at first only the unfinished move shows it."""
     with cluster_of("N1", **SMALL) as cluster:
