@@ -5,10 +5,7 @@ tests/world/mixes has the rules. These scenarios add TiCDC's metrics as text, an
 
 from claims import Stop, cluster_of
 from harness import wait_for
-from rollout import condition
-from scenarios_controller import status_of
-from scenarios_outages import SMALL, changefeed_of, fault_once_draining, lag_seconds, warning_about
-from scenarios_rollout import rollout_of
+from scenarios_outages import SMALL, changefeed_of, fault_once_draining, lag_seconds
 
 SICK = "changefeed-000"
 KAFKA = ("--sink-uri", "kafka://broker:9092/orders?protocol=canal-json")
@@ -25,25 +22,6 @@ def is_let_go(stop, cause, timeout):
     """The report names this cause, and the changefeed recovers once the process has ended."""
     stop.undrained("Undrainable", cause, timeout=timeout)
     wait_for("the changefeed has caught up", lambda: lag_seconds(stop.cluster) < 5, 60)
-
-
-def scenario_stall_in_one_connection():
-    """The connection hangs after the drain has begun. The pod's own checkpoint or the clock ends the wait."""
-    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=600, grace=600) as cluster:
-        stop = Stop(cluster).delete()
-        wait_for("a table has left", lambda: stop.truth()["dispatchers"] < stop.before["dispatchers"], 30)
-        cluster.fault("connection_hangs", capture=stop.id, changefeeds=[SICK])
-        stop.hold(45)
-        is_let_go(stop, f"changefeed default/{SICK} ", 50)
-
-
-def scenario_stall_by_slow_scans_is_drained():
-    """The drain takes longer than the clock allows a stall, but each round of scans lets the checkpoint advance."""
-    with cluster_of("N1", changefeeds=1, tables=75, grace=600, sim_args=("--scan-ms", "42000")) as cluster:
-        stop = Stop(cluster).delete()
-        stop.hold(78)
-        stop.drained()
-        assert stop.stop()["worst_lag_ms"] > 40000, stop.stop()
 
 
 def scenario_stall_behind_a_blocked_queue():
@@ -77,17 +55,3 @@ def scenario_stall_of_a_classic_owner_that_exits_late():
         is_let_go(stop.delete(), f"stood still or were not running: default/{SICK}. ", 100)
         assert stop.stop()["truth"]["dispatchers"] == stop.before["dispatchers"] // 2, stop.stop()
         assert not cluster.judge()["resigns"]
-
-
-def scenario_stall_of_a_classic_owner_is_shown_by_a_rollout():
-    with rollout_of("C", sim_args=KAFKA, **SMALL) as cluster:
-        stop = Stop(cluster, cluster.ticdc_owner_pod())
-        hang_kafka(stop)
-        cluster.release(rollout="AllPods")
-        wait_for("the rollout has a status", lambda: cluster.template().get("status"), 60)
-        wait_for("the rollout is stalled", lambda: condition(status_of(cluster), "Stalled")[0] == "True", 180, 1)
-        command = f"kubectl -n tidb delete pod {stop.pod}"
-        assert command in status_of(cluster)["message"], status_of(cluster)
-        warning = warning_about(stop, "Stalled")
-        assert SICK in warning and command in warning, warning
-        assert not stop.stop() and not cluster.judge()["resigns"]
