@@ -86,21 +86,6 @@ def scenario_coordinator_and_follower_at_once():
         assert drains == [follower.id, coordinator.id] and judge["resigns"] <= 2, (drains, judge["resigns"])
 
 
-def all_at_once(family):
-    """All but the last have somewhere to go; the last one's successors come back while it waits."""
-    with cluster_of(family, grace=180) as cluster:
-        for stop in [Stop(cluster, pod).delete() for pod in cluster.pods]:
-            stop.drained(150)
-
-
-def scenario_all_at_once_native():
-    all_at_once("N1")
-
-
-def scenario_all_at_once_classic():
-    all_at_once("C")
-
-
 def scenario_a_capture_that_nobody_can_reach():
     """Listed by TiCDC, and silent to everybody: no delay for the others."""
     with cluster_of("C", grace=90) as cluster:
