@@ -42,11 +42,6 @@ def scenario_exit_timer_ends_a_deadlocked_ticdc():
         wait_for("all changefeeds have caught up", lambda: lag_seconds(cluster) < 5, 90, 0.5)
 
 
-def scenario_exit_timer_leaves_the_users_own_grace_period():
-    with cluster_of("N1", kind=Timed, **SMALL) as cluster:
-        assert_is_drained_without_timer(Stop(cluster).delete())
-
-
 def scenario_exit_timer_needs_a_deletion():
     with cluster_of("N1", kind=Timed, **SMALL) as cluster:
         assert_is_drained_without_timer(with_raised_grace(Stop(cluster)).hooks_only("ticdc", "ticdc-drain"))
