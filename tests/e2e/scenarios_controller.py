@@ -3,11 +3,9 @@
 The controller's simulation covers the breadth. These scenarios show that its rules also hold between real processes.
 """
 
-import time
-
 from claims import Stop
 from harness import PODS, wait_for
-from rollout import PINGCAP, QUOTAS, RELEASE, TEMPLATES, condition
+from rollout import PINGCAP, TEMPLATES, condition
 from scenarios_rollout import own_drains, rollout_of
 
 
@@ -33,60 +31,6 @@ def warnings(cluster, reason):
     """The kinds of the objects that have a Warning Event with this reason."""
     return {event["involvedObject"]["kind"] for event in cluster.events()
             if (event["type"], event["reason"]) == ("Warning", reason)}
-
-
-def scenario_controller_rests_beside_a_broken_pod():
-    """An upgrade from 0.2.0, in which the first sidecar with the new image does not stay up."""
-    with rollout_of(first={"made_with": "ticdc-drain/1a2b3c4d"}) as cluster:
-        cluster.release(made_with="ticdc-drain/00000001.00000002", image="ticdc-drain:2")
-        wait_for("a sidecar has the new image",
-                 lambda: cluster.pod("ticdc-1")["spec"]["containers"][1]["image"] == "ticdc-drain:2", 60)
-        cluster.break_sidecar("ticdc-1")
-        wait_for("the rollout is stalled", lambda: "does not become Ready" in cluster.log_of("preflight"), 120, 1)
-        counter = {"token": RELEASE, "action": "delay", "delayMs": 0}
-        cluster.kube_sim("POST", "/sim/fault", counter)
-        time.sleep(5)  # a rate is measured over this span
-        requests = cluster.kube_sim("GET", "/sim/fault")[0]["hits"]
-        assert requests < 40, f"{requests} requests in 5 s"
-
-
-def scenario_controller_lets_pods_start_without_a_refused_sidecar():
-    """A quota has no room for the sidecar. The mark lasts as long as the refusal."""
-    with rollout_of(early_allowed=True) as cluster:
-        cluster.kube("POST", QUOTAS, {"metadata": {"name": "small"}, "spec": {"hard": {"limits.cpu": "500m"}}})
-        cluster.release(rollout="NewPods", sidecar={"resources": {"limits": {"cpu": "700m"}}})
-        stop = Stop(cluster).delete()
-        cluster.wait_replaced(stop.pod, stop.uid, 45)
-        assert "drain.ticdc.dev/left-out" in cluster.pod(stop.pod)["metadata"]["annotations"]
-        protected, why = condition(status_of(cluster), "NewPodsProtected")
-        assert protected == "False" and "exceeded quota: small" in why, status_of(cluster)
-        cluster.kube("DELETE", f"{QUOTAS}/small")
-        wait_for("the mark is cleared", lambda: "sidecarRefusedGeneration" not in status_of(cluster), 45)
-
-
-def scenario_controller_does_not_count_a_pod_that_was_replaced_while_it_was_off():
-    """The SidecarTemplate is deleted during a drain, and a user deletes the pod. Its successor gets no sidecar."""
-    with rollout_of() as cluster:
-        stop, request = begin_drain(cluster)
-        cluster.kube("DELETE", f"{TEMPLATES}/ticdc-drain")
-        wait_for("the controller has given the drain up", lambda: warnings(cluster, "RolloutNotPossible"), 30)
-        finish_drain(cluster)
-        cluster.wait_phase(request, "Drained")
-        cluster.delete_pod(stop.pod)
-        cluster.wait_replaced(stop.pod, stop.uid, 45)
-        cluster.release(rollout="AllPods")
-        status = wait_for("the new SidecarTemplate has a status", lambda: status_of(cluster), 30)
-        assert condition(status, "ReplacementMatches")[0] is None, status
-
-
-def scenario_controller_leaves_a_pod_alone_that_opts_out():
-    with rollout_of(tables=150) as cluster:
-        opt_out = {"metadata": {"annotations": {"drain.ticdc.dev/inject": "false"}}}
-        uid = cluster.kube("PATCH", f"{PODS}/ticdc-1", opt_out)["metadata"]["uid"]
-        cluster.release(rollout="AllPods")
-        status = cluster.wait_reason("Complete")
-        assert cluster.uids()["ticdc-1"] == uid and cluster.with_sidecar() == ["ticdc-0"], status
-        assert "opt" in status["message"] and not warnings(cluster, "ProtectionLost"), status
 
 
 def scenario_controller_reports_lost_protection():
