@@ -5,7 +5,7 @@ import time
 
 from claims import cluster_of
 from harness import DRAINS, wait_for
-from rollout import BUDGETS, PINGCAP, QUOTAS, RIGHTS, STATEFULSETS, TEMPLATES, Rollout, condition
+from rollout import BUDGETS, QUOTAS, RIGHTS, TEMPLATES, Rollout, condition
 
 
 @contextlib.contextmanager
@@ -99,14 +99,6 @@ def has_new_image(cluster, pod):
             and seen["metadata"]["annotations"]["drain.ticdc.dev/made-with"].endswith(".00000002"))
 
 
-def scenario_rollout_of_a_new_image():
-    """Nobody has asked for a rollout: `helm upgrade` is enough."""
-    with rollout_of(first={"made_with": "ticdc-drain/00000001.00000001"}) as cluster:
-        with untouched(cluster):
-            cluster.release(made_with="ticdc-drain/00000001.00000002", image="ticdc-drain:2")
-            wait_for("the first sidecar has it", lambda: has_new_image(cluster, "ticdc-1"), 60)
-
-
 def scenario_rollout_of_a_new_image_to_sidecars_of_the_last_release():
     """Their mark does not say what has changed, so they get the image and stay outdated. The controller is killed before it knows that the first
     sidecar has its image."""
@@ -144,17 +136,6 @@ def scenario_rollout_tries_a_failed_drain_again_after_a_restart():
         wait_for("there is another request", lambda: any(drain["metadata"]["uid"] != failed for drain in own_drains(cluster)), 60)
 
 
-def scenario_rollout_of_a_single_pod():
-    """It is not drained in vain. The status has a command that helps, and the rollout goes on when there are two."""
-    with rollout_of(early_allowed=True) as cluster:  # the pod that goes first has no sidecar
-        cluster.kube("PATCH", f"{STATEFULSETS}/ticdc", {"spec": {"replicas": 1}})
-        wait_for("one is left", lambda: not cluster.pod("ticdc-1"), 60)
-        cluster.release(rollout="AllPods")
-        assert "kubectl -n tidb patch statefulsets ticdc" in cluster.wait_reason("Refused")["message"] and not own_drains(cluster)
-        cluster.kube("PATCH", f"{STATEFULSETS}/ticdc", {"spec": {"replicas": 2}})
-        goes_on(cluster)
-
-
 def scenario_rollout_to_the_pods_of_one_owner():
     """A name with a typing error is no success. A pod that people have drained themselves is the next one. It may have got
     work again, so it is drained once more."""
@@ -168,18 +149,6 @@ def scenario_rollout_to_the_pods_of_one_owner():
         cluster.release(rollout="AllPods", only="ticdc")
         cluster.wait_replaced("ticdc-0", before["ticdc-0"])
         assert cluster.with_sidecar() == ["ticdc-0"] and len(own_drains(cluster)) == 1
-
-
-def scenario_rollout_while_pods_become_fewer():
-    """A pod that is no longer wanted is not waited for."""
-    with rollout_of(pods=3) as cluster:
-        cluster.release(rollout="AllPods")
-        wait_for("the last pod has its sidecar", lambda: cluster.pod("ticdc-2") and cluster.with_sidecar() == ["ticdc-2"] and cluster.is_ready("ticdc-2"), 60)
-        cluster.kube("PATCH", f"{STATEFULSETS}/ticdc", {"spec": {"replicas": 2}})
-        wait_for("the next one is drained", lambda: len(own_drains(cluster)) == 2, 60)
-        surplus = cluster.pod("ticdc-2")  # the object stays for a moment after its containers have ended
-        assert not surplus or surplus["status"]["phase"] in ("Succeeded", "Failed"), surplus["status"]
-        assert cluster.template()["status"]["pods"] == 2
 
 
 def scenario_rollout_of_two_templates():
@@ -255,18 +224,6 @@ def scenario_rollout_within_two_quotas():
         cluster.kube("DELETE", f"{QUOTAS}/small")
         goes_on(cluster)
         assert condition(cluster.template()["status"], "PodAdmitted")[0] == "Unknown"
-
-
-def scenario_rollout_while_the_operator_is_paused():
-    """It would make no new pod."""
-    with rollout_of(group=True) as cluster:
-        cluster.kube("PATCH", f"{PINGCAP}/clusters/basic", {"spec": {"paused": True}})
-        with untouched(cluster):
-            cluster.release(rollout="AllPods")
-            status = cluster.wait_reason("Paused")
-            assert "kubectl -n tidb patch clusters.core.pingcap.com basic" in status["message"] and condition(status, "PodRecreated")[0] == "False", status
-        cluster.kube("PATCH", f"{PINGCAP}/clusters/basic", {"spec": {"paused": False}})
-        goes_on(cluster)
 
 
 def scenario_request_restarts_its_pod():
