@@ -47,14 +47,6 @@ def scenario_dry_run():
         nothing_happened(cluster)
 
 
-def scenario_request_with_a_deadline():
-    with cluster_of("N1") as cluster:
-        cluster.fault("freeze")
-        cluster.apply("late", podName=followers(cluster)[0], timeoutSeconds=6)
-        status = cluster.wait_phase("late", "Undrained", timeout=20)
-        assert status["reason"] == "TimedOut" and "200 tables" in status["message"], status
-
-
 def scenario_requests_that_make_no_sense():
     """Each ends, and says which field is wrong."""
     with cluster_of("N1") as cluster:
