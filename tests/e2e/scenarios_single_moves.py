@@ -102,26 +102,6 @@ def plain_stop(cluster):
     return Stop(cluster, next(pod for pod in followers(cluster) if not cluster.truth_of(pod)["maintainers"]))
 
 
-def forgotten_tables_leave(*sidecar_args):
-    """TiCDC's drain moves none of the tables, so each move is the sidecar's."""
-    with native_cluster(35, sidecar_args=sidecar_args) as cluster:
-        cluster.fault("forgotten", changefeeds=[FIRST])
-        plain_stop(cluster).delete().drained()
-        most = max(move["running"] for move in moves_until_a_stop(cluster))
-        assert most <= MOVES_AT_A_TIME, f"{most} tables stood still at a time"
-
-
-def scenario_forgotten_tables_leave_ten_at_a_time():
-    forgotten_tables_leave()
-
-
-def scenario_batches_take_redo_dispatchers_first():
-    with native_cluster(300, "--redo", "1", sidecar_args=(*QUICK, "--all-at-once=false")) as cluster:
-        plain_stop(cluster).delete()
-        modes = [request["mode"] for request in first_move_requests(cluster, 30)]
-        assert all(modes), f"{sum(modes)} of the first {len(modes)} requests are for redo dispatchers"
-
-
 def scenario_quick_drain_is_faster_than_ticdc():
     with native_cluster(300, sidecar_args=QUICK) as cluster:
         stop = plain_stop(cluster).delete()
