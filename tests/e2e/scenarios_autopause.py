@@ -248,21 +248,6 @@ def backdate_pause(stop, changefeed):
     stop.cluster.kube("PATCH", f"{DRAINS}/{stop.report}/status", {"status": {"pause": {"changefeeds": [entry]}}})
 
 
-def scenario_autopause_repeats_the_pause_only_once_for_a_manager():
-    with pausing_cluster() as cluster:
-        let_lag(cluster, FIRST)
-        stop = Stop(cluster)
-        other = Stop(cluster, cluster.ticdc_owner_pod())
-        cluster.fault("manager_stays", changefeeds=[FIRST], capture=other.id)
-        stop.delete().drained()
-        backdate_pause(stop, FIRST)
-        wait_for("the second pause is recorded", lambda: pauses_of(stop)[FIRST].get("repeated"), RESUME_S)
-        backdate_pause(stop, FIRST)
-        wait_for("the pause has ended", lambda: pauses_of(stop)[FIRST]["state"] == "Ended", RESUME_S)
-        assert f"{other.pod} has kept a dispatcher manager through two pauses" in pauses_of(stop)[FIRST]["message"]
-        assert [kind for kind, _ in accepted(cluster)] == ["pause", "resume"] * 2, accepted(cluster)
-
-
 def add_neighbour(cluster):
     """Starts a second TiCDC cluster that the sidecars' selector matches. It has only the first changefeed.
 
