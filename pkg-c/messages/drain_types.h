@@ -21,7 +21,7 @@
 
 /* What must come before any advice that stops a pod past the guard (coordinator/guard.h). */
 #define TD_SAFE_ORDER                                                                              \
-	"To lose no rows, first pause any stalled or backlogged changefeed "                       \
+	"To lose no rows, first pause any lagging changefeed "                                     \
 	"(docs/operations.md#the-safe-order)"
 
 /* The way out for a terminating pod whose TiCDC may outlive SIGTERM. A kubelet that has begun to

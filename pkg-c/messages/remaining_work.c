@@ -21,5 +21,5 @@ void td_remaining_work_describe(const struct td_remaining_work *remaining,
 	if (remaining->in_ddl.count)
 		append(into, ". It is executing a DDL of %s", remaining->in_ddl.text);
 	else if (remaining->still.count)
-		append(into, ". The checkpoint is stalled for %s", remaining->still.text);
+		append(into, ". The checkpoint stands still for %s", remaining->still.text);
 }

@@ -86,7 +86,8 @@ const struct td_option td_options[] = {
 	       "serve PUT and GET /api/v2/captures/{capture_id}/drain at --listen; needs "
 	       "--tls-cert unless --listen is a loopback address"),
 	TEXT(DAEMON, "on-timeout", on_timeout, TD_OPTION_REQUIRED, "Release", NULL,
-	     "what to do if a drain times out or stalls: Release lets the pod stop, Hold keeps it "
+	     "what to do if a drain times out or meets a stall: Release lets the pod stop, Hold "
+	     "keeps it "
 	     "until its "
 	     "grace period ends"),
 	NUMBER(DAEMON, "shutdown-reserve-seconds", shutdown_reserve_seconds, 0, "30", 0, 3600,

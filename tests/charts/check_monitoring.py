@@ -218,7 +218,7 @@ PANELS = {
     "Pods that stop": [({'stopping_pod="ticdc-2"': 1, 'stopping_pod="ticdc-3"': 2, 'stopping_pod="ticdc-4"': 3},) * 2],
     "Tables of each pod": [({pod: 10 + 20 for pod in PODS}, {pod: 8 for pod in PODS})],
     "Changefeeds of each pod": [({pod: 1 + 1 for pod in PODS}, {pod: 9 for pod in PODS})],
-    "How far changefeeds are behind": [({'changefeed="a", exported_namespace="default"': 3, 'changefeed="a", exported_namespace="other"': 4}, {})],
+    "The lag of changefeeds": [({'changefeed="a", exported_namespace="default"': 3, 'changefeed="a", exported_namespace="other"': 4}, {})],
     "Open pauses": [({"": 6},) * 2],
 }
 

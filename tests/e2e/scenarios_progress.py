@@ -23,7 +23,7 @@ def scenario_progress_timeout_beside_a_blocked_sink_advises_no_more_time():
         stop = Stop(cluster)
         blocked = block_a_sink(cluster)
         cluster.fault("replica_linger", capture=stop.address, ms=3600000)
-        opened = stop.delete().undrained("TimedOut", "No work has left", f"is stalled for {blocked}", timeout=70)
+        opened = stop.delete().undrained("TimedOut", "No work has left", f"stands still for {blocked}", timeout=70)
         assert "longer" not in opened["message"], opened
 
 
@@ -34,7 +34,7 @@ def scenario_progress_rollout_is_stalled_until_work_moves_again():
         stop, request = begin_drain(cluster)
         wait_for("the rollout is stalled", lambda: condition(status_of(cluster), "Stalled")[0] == "True", 120, 1)
         status = status_of(cluster)
-        assert status["reason"] == "Draining" and f"is stalled for {blocked}. " in status["message"], status
+        assert status["reason"] == "Draining" and f"stands still for {blocked}. " in status["message"], status
         command = f"kubectl -n tidb delete pod {stop.pod} --grace-period=5"
         wait_for("the request says it, too", lambda: command in cluster.status(request)["message"])
         wait_for("there is an Event", lambda: warnings(cluster, "Draining"))

@@ -34,7 +34,7 @@ def scenario_ready_when_changefeeds_have_caught_up():
     with cluster_of("N1", early_allowed=True, grace=90) as cluster:
         first, second = (Stop(cluster, pod) for pod in followers(cluster))
         first.delete(grace=0)
-        wait_for("the next one waits", lambda: "changefeeds are behind" in readyz(cluster, first.pod), 30)
+        wait_for("the next one waits", lambda: "changefeeds have not caught up" in readyz(cluster, first.pod), 30)
         assert not cluster.is_ready(first.pod)
         wait_for("changefeeds are far behind", lambda: max(lags(cluster).values()) > LIMIT_S, 30)
         wait_for("it is ready", lambda: cluster.is_ready(first.pod), 60)

@@ -687,7 +687,7 @@ static void a_budget_keeps_no_pod_that_replication_needs_restarted(void **state)
 		{"a sick pod holds a terminating pod", ALL, "old marked draining sick awaited | terminating with-work | -", "budget", "Replacing", BYPASS, "waits for it"},
 		{"a sick pod alone keeps its rollout waiting", ALL, "old marked draining sick | -", "", "Draining", WAIT, ""},
 		{"a blocked restart goes before that rollout", ALL, "draining by-user left-to-hook | old marked draining", "", "Replacing", EVICT, "hook takes over"},
-		{"but only within the budget", NEW, "draining by-user left-to-hook | terminating with-work", "budget", "Refused!", WAIT, "stands still"},
+		{"but only within the budget", NEW, "draining by-user left-to-hook | terminating with-work", "budget", "Refused!", WAIT, "makes no progress"},
 		{"the system chart is old", NEW, KEPT "empty due action-fails old-role | terminating with-work", "budget", "Refused!", BYPASS,
 		 "Upgrade the system chart"},
 	};

@@ -51,7 +51,7 @@ static const struct row rows[] = {
 	 .status = "its restart was requested", .event = "its restart was requested"},
 	{"a restart stands still", {.process = TD_PROCESS_ALIVE, .restart.is_blocked = true, RUNNING},
 	 .needs = WATCH,
-	 .status = "(DrainRequest restart-0) stands still", .event = "(DrainRequest restart-0) stands still"},
+	 .status = "(DrainRequest restart-0) makes no progress", .event = "(DrainRequest restart-0) makes no progress"},
 	{"a closed request", {.process = TD_PROCESS_DRAINED, .restart = {.is_kept = true, .is_closed = true}, EMPTY},
 	 .status = "ticdc-0 is empty"},
 	{"a terminating pod waits", {.process = TD_PROCESS_DRAINED, .restart.is_kept = true, EMPTY}, .hinders_terminating_pod = true,

@@ -140,7 +140,7 @@ static void append_refusal(const struct td_pod_snapshot *pod, const char *cause,
 {
 	if (pod && td_stop_is_for_blocked_drain(pod))
 		append(message,
-		       "the drain of %s stands still, and it cannot be replaced: ", pod->name);
+		       "the drain of %s makes no progress, and it cannot be replaced: ", pod->name);
 	else if (pod && (is_drained(pod) || td_replacement_started(pod)))
 		append(message, "%s is %s and gets no work, but cannot be replaced: ", pod->name,
 		       drain_progress(pod));
@@ -299,7 +299,8 @@ static void describe_futile(const struct facts *facts, char *message)
 static void describe_no_progress(const struct facts *facts, char *message)
 {
 	append(message,
-	       "these changefeeds have stopped replicating since the rollout began: %s. To let it "
+	       "these changefeeds advanced when the rollout began, and now stand still: %s. To let "
+	       "it "
 	       "continue, repair them, or pause those that may stay stopped",
 	       facts->snapshot->ticdc.progress.still.text);
 }

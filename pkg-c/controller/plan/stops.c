@@ -208,8 +208,9 @@ static const struct td_stop_cause causes[] = {
 		.budget = TD_BUDGET_RESPECTED,
 		.grace = TD_GRACE_FULL,
 		.situation = TD_SITUATION_EVICTING_FOR_STALL,
-		.sentence = "the drain for its restart (DrainRequest $drain) stands still, so its "
-			    "preStop hook takes over",
+		.sentence =
+			"the drain for its restart (DrainRequest $drain) makes no progress, so its "
+			"preStop hook takes over",
 	},
 	/* A restart request was deleted, or has failed, after its drain began. */
 	{
