@@ -6,12 +6,15 @@
 #define START_MS INT64_C(1800000000000)
 #define TSO UINT64_C(471546789012345678)
 
-static const struct td_changefeed_info running = {TD_CHANGEFEED_RUNNING, TSO, "monday", true};
-static const struct td_changefeed_info missed = {TD_CHANGEFEED_STOPPED, TSO, "monday", true};
-static const struct td_changefeed_info stopped = {TD_CHANGEFEED_STOPPED, TSO, "monday", false};
-static const struct td_changefeed_info failed = {TD_CHANGEFEED_FAILED, TSO, "monday", false};
-static const struct td_changefeed_info recreated = {TD_CHANGEFEED_STOPPED, TSO, "tuesday", false};
-static const struct td_changefeed_info without_checkpoint = {TD_CHANGEFEED_STOPPED, 1, "monday", false};
+#define INFO(its_state, tso, created, assigned) \
+	{.state = (its_state), .checkpoint_tso = (tso), .create_time = {created}, .is_assigned = (assigned)}
+
+static const struct td_changefeed_info running = INFO(TD_CHANGEFEED_RUNNING, TSO, "monday", true);
+static const struct td_changefeed_info missed = INFO(TD_CHANGEFEED_STOPPED, TSO, "monday", true);
+static const struct td_changefeed_info stopped = INFO(TD_CHANGEFEED_STOPPED, TSO, "monday", false);
+static const struct td_changefeed_info failed = INFO(TD_CHANGEFEED_FAILED, TSO, "monday", false);
+static const struct td_changefeed_info recreated = INFO(TD_CHANGEFEED_STOPPED, TSO, "tuesday", false);
+static const struct td_changefeed_info without_checkpoint = INFO(TD_CHANGEFEED_STOPPED, 1, "monday", false);
 static const struct td_changefeed_info gone = {.state = TD_CHANGEFEED_GONE};
 
 static const struct td_error success;
