@@ -6,6 +6,7 @@
 #include "incident/container.h"
 #include "messages/advice.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 /* The first request goes alone for this long. With a wrong password, a hundred requests at once
@@ -160,6 +161,14 @@ void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
 		job->pause.paused_wall_ms = latest_ms;
 	job->pause.is_repeated =
 		(is_same_pause && note.is_repeated) || (recorded && recorded->is_repeated);
+}
+
+void td_job_warn_of_unproven_replay(const struct td_job *job, const struct td_note *replay)
+{
+	if (replay->wall_ms && !replay->has_begun && replay->from_tso < replay->reached_tso)
+		td_say("%s: its replay from %" PRIu64 " is not known to have started there, so "
+		       "compare the data",
+		       job->pause.changefeed, replay->from_tso);
 }
 
 void td_job_note_pause(const struct td_job *job, struct td_notes *notes)

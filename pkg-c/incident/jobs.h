@@ -87,6 +87,9 @@ const char *td_pause_view_closing_pod(const struct td_pause_view *view);
 void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
 			 const struct td_pause_record *automatic);
 
+/* Warns if the changefeed has gone on from a replay whose start is not known. */
+void td_job_warn_of_unproven_replay(const struct td_job *job, const struct td_note *replay);
+
 /* Notes the time of the pause. */
 void td_job_note_pause(const struct td_job *job, struct td_notes *notes);
 

@@ -49,7 +49,8 @@ static void warn_of_hazards(const char *name, const struct td_pause_hazards *haz
 {
 	if (hazards->jump_pod)
 		td_say("%s: its checkpoint has jumped past a table in %s, whose rows this pause "
-		       "discards. The true checkpoint is %" PRIu64 ". See " TD_JUMP_CURES,
+		       "discards. The true checkpoint is %" PRIu64
+		       ". Note it, because no later command shows it. See " TD_JUMP_CURES,
 		       name, hazards->jump_pod, hazards->true_tso);
 	else if (hazards->may_hide_jump)
 		td_say("%s: not all pods' checkpoints could be compared, so this pause may discard "
@@ -240,6 +241,8 @@ static void warn_of_replay(const struct td_job *job, const struct td_notes *note
 		td_say("%s: its replay has not finished, so downstream rows keep older values "
 		       "until you resume it",
 		       name);
+	else
+		td_job_warn_of_unproven_replay(job, &replay);
 }
 
 /* The notes end any resume that still waits. They also tell a later resume how long to wait. */
@@ -298,20 +301,30 @@ static void pause_changefeeds(struct td_invocation *run, struct td_strv names, b
 	td_jobs_done(&jobs);
 }
 
-/* Selects the changefeeds that lag, and those that ticdc-drain has paused because they did. */
+static bool has_jumped(const struct td_invocation *run, const struct td_changefeed *changefeed)
+{
+	return !changefeed->lacks_sink &&
+	       td_census_find_hazards(&run->census, changefeed->name).jump_pod;
+}
+
+/* Selects the changefeeds that lag, and those that ticdc-drain has paused because they did. A jump
+ * can hide a lag, so such a changefeed is selected too, and its job then tells the user. */
 static struct td_strv select_lagging(struct td_invocation *run)
 {
 	struct td_pause_record automatic = {0};
 	struct td_changefeed_list list;
 	struct td_strv names = {0};
+	int64_t listed_wall_ms;
 
 	if (!td_invocation_cache_error(run))
 		automatic = td_reports_read_open_pauses(run);
 	list = td_invocation_list_changefeeds(run);
+	listed_wall_ms = td_invocation_wall_ms(run);
+	td_invocation_look_for_hazards(run);
 	for (size_t i = 0; i < list.count; i++) {
 		const struct td_changefeed *changefeed = &list.at[i];
 
-		if (td_changefeed_lags(changefeed, td_invocation_wall_ms(run)) ||
+		if (td_changefeed_lags(changefeed, listed_wall_ms) || has_jumped(run, changefeed) ||
 		    td_reports_have_paused(&automatic, changefeed))
 			td_names_add(&names, changefeed->name);
 	}

@@ -54,6 +54,11 @@ static bool is_repetition(const struct td_job *job, int64_t wall_ms)
 
 /* ---- refusals ---- */
 
+static void format_tso_time(uint64_t tso, char into[TD_TIME_TEXT_MAX])
+{
+	td_time_format((int64_t)(tso >> TD_TSO_LOGICAL_BITS), into);
+}
+
 static void read_or_refuse(struct td_jobs *jobs, struct td_job *job)
 {
 	if (!td_job_read(jobs, job))
@@ -64,9 +69,13 @@ static void check_changefeed(const struct td_job *job)
 {
 	const char *name = job->pause.changefeed;
 	uint64_t reached_tso = job->last_replay.reached_tso;
+	char from_time[TD_TIME_TEXT_MAX], checkpoint_time[TD_TIME_TEXT_MAX];
 
 	if (job->info.state == TD_CHANGEFEED_RUNNING)
-		refuse("%s is not paused. First run: kubectl ticdc-drain pause %s", name, name);
+		refuse("%s is not paused. Unless the command changefeeds shows that its checkpoint "
+		       "has "
+		       "jumped, first run: kubectl ticdc-drain pause %s",
+		       name, name);
 	if (job->info.checkpoint_tso <= 1)
 		refuse("TiCDC shows no valid checkpoint of %s. See " TD_PAUSE_CURES, name);
 	if (!skips_ahead(job) || job->from_tso == reached_tso)
@@ -74,9 +83,11 @@ static void check_changefeed(const struct td_job *job)
 	if (reached_tso > job->info.checkpoint_tso)
 		td_say("%s: to skip the rest of its last replay, use --from %" PRIu64, name,
 		       reached_tso);
+	format_tso_time(job->from_tso, from_time);
+	format_tso_time(job->info.checkpoint_tso, checkpoint_time);
 	refuse("--from %" PRIu64 " is later than the checkpoint %" PRIu64
-	       " of %s, so it would skip rows that were never written",
-	       job->from_tso, job->info.checkpoint_tso, name);
+	       " of %s, so it would skip rows that were never written. Their times are %s and %s",
+	       job->from_tso, job->info.checkpoint_tso, name, from_time, checkpoint_time);
 }
 
 /* A part of a changefeed that still runs would keep its own checkpoint. */
@@ -216,14 +227,16 @@ static bool is_surely_unreplayed(const struct td_job *job)
 	return job->is_finished && (job->request == TD_SEND_NOTHING || is_refused);
 }
 
-/* A replay that has not happened must not replace the note of an earlier replay. */
+/* A replay that has not happened leaves no note, and keeps that of an earlier replay. */
 static void restore_notes(const struct td_jobs *jobs, struct td_notes *notes)
 {
 	for (size_t i = 0; i < jobs->count; i++) {
 		const struct td_job *job = &jobs->at[i];
+		const struct td_note *former =
+			job->former_replay.wall_ms ? &job->former_replay : NULL;
 
-		if (is_surely_unreplayed(job) && job->former_replay.wall_ms)
-			td_notes_set(notes, TD_NOTE_REPLAY, &job->pause, &job->former_replay);
+		if (is_surely_unreplayed(job))
+			td_notes_set(notes, TD_NOTE_REPLAY, &job->pause, former);
 	}
 	(void)td_notes_save(notes);
 }

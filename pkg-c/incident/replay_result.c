@@ -10,8 +10,9 @@ static void show_way_out(const struct td_job *job)
 	const struct td_note *note = &job->last_replay;
 
 	if (note->from_tso != note->reached_tso)
-		td_say("  If it gets stuck at a DDL, pause it, and skip the rest: kubectl "
-		       "ticdc-drain replay %s --from %" PRIu64,
+		td_say("  Only if it has an error because of a DDL, pause it, and give the repair "
+		       "up: "
+		       "kubectl ticdc-drain replay %s --from %" PRIu64,
 		       job->pause.changefeed, note->reached_tso);
 }
 
@@ -20,10 +21,10 @@ static void advise_second_replay(const struct td_job *job)
 {
 	const char *name = job->pause.changefeed;
 
+	show_way_out(job);
 	td_say("  Pause it now, and do not resume it: kubectl ticdc-drain pause %s", name);
 	td_say("  When its sink works, replay again: kubectl ticdc-drain replay %s --from %" PRIu64,
 	       name, job->from_tso);
-	show_way_out(job);
 }
 
 static void report_failed_start(const struct td_replay_start *start)
@@ -40,7 +41,7 @@ static void report_failed_start(const struct td_replay_start *start)
 static void report_unproven_start(const struct td_job *job)
 {
 	td_complain("%s: runs, but may NOT have started from %" PRIu64
-		    ", and TiCDC does not say where it did",
+		    ". Its start was not watched throughout, or met an election or another request",
 		    job->pause.changefeed, job->from_tso);
 	advise_second_replay(job);
 }
@@ -59,7 +60,9 @@ static bool report_started(const struct td_replay_start *start, bool is_late)
 		td_complain("%s: the replay has begun, but was paused since. A resume continues it",
 			    name);
 	else if (start->has_advanced && job->is_repetition)
-		td_say("%s: this replay has already begun. To replay again, pause first", name);
+		td_say("%s: this replay has already begun, and its checkpoint advances. To replay "
+		       "again, pause first",
+		       name);
 	else if (start->has_advanced)
 		td_say("%s: the replay has begun, and its checkpoint advances", name);
 	else if (is_late)

@@ -63,7 +63,13 @@ static void give_up(const struct td_jobs *jobs, struct td_job *job)
 	const struct td_advice *advice = td_advice_for(err->cause, true);
 
 	job->is_finished = true;
-	if (err->cause == TD_ERROR_CAUSE_GARBAGE_COLLECTED)
+	if (err->cause == TD_ERROR_CAUSE_GARBAGE_COLLECTED && job->from_tso)
+		td_complain(
+			"%s: NOT replayed, and stays paused, because TiDB's garbage collection has "
+			"passed --from. If that value is right, copy the tables from the upstream "
+			"instead. The error: %s",
+			name, err->text);
+	else if (err->cause == TD_ERROR_CAUSE_GARBAGE_COLLECTED)
 		td_complain("%s: NOT resumed, because %s. %s. The error: %s", name, advice->fact,
 			    advice->cure, err->text);
 	else if (job->pause.reason == TD_PAUSE_RESUME_FAILED && err->code != TD_OK)
@@ -90,11 +96,13 @@ static void give_up(const struct td_jobs *jobs, struct td_job *job)
 }
 
 /* True for the reasons whose message explains a wait. */
-static bool is_worth_telling(enum td_pause_reason reason)
+static bool is_worth_telling(const struct td_invocation *run, enum td_pause_reason reason)
 {
-	return reason == TD_PAUSE_CAPTURE_SILENT || reason == TD_PAUSE_STILL_CLOSING ||
-	       reason == TD_PAUSE_MAINTAINER_STAYS || reason == TD_PAUSE_MANAGER_STAYS ||
-	       reason == TD_PAUSE_PAUSED_AGAIN;
+	/* A pod that restarts is silent, and must not be deleted for that. */
+	if (reason == TD_PAUSE_CAPTURE_SILENT)
+		return !must_await_restart(run);
+	return reason == TD_PAUSE_STILL_CLOSING || reason == TD_PAUSE_MAINTAINER_STAYS ||
+	       reason == TD_PAUSE_MANAGER_STAYS || reason == TD_PAUSE_PAUSED_AGAIN;
 }
 
 static void take_step(struct td_jobs *jobs, struct td_job *job, struct td_notes *notes)
@@ -110,7 +118,7 @@ static void take_step(struct td_jobs *jobs, struct td_job *job, struct td_notes 
 	td_job_send(jobs, job, td_pause_step_to_resume(&job->pause, &view));
 	if (job->pause.reason == TD_PAUSE_CHECKPOINT_JUMPED)
 		td_complain("%s: resumed, but %s", job->pause.changefeed, job->pause.message);
-	else if (job->pause.reason != old_reason && is_worth_telling(job->pause.reason))
+	else if (job->pause.reason != old_reason && is_worth_telling(jobs->run, job->pause.reason))
 		td_say("%s: %s", job->pause.changefeed, job->pause.message);
 	if (job->info.state == TD_CHANGEFEED_RUNNING)
 		td_notes_set(notes, TD_NOTE_PAUSE, &job->pause, NULL);
@@ -256,8 +264,10 @@ static void protect_replay(struct td_job *job, const struct td_notes *notes)
 	const struct td_note replay = td_notes_get(notes, TD_NOTE_REPLAY, &job->pause);
 	const char *name = job->pause.changefeed;
 
-	if (!td_note_awaits_start(&replay, job->info.checkpoint_tso))
+	if (!td_note_awaits_start(&replay, job->info.checkpoint_tso)) {
+		td_job_warn_of_unproven_replay(job, &replay);
 		return;
+	}
 	td_complain(
 		"%s: NOT resumed, because its replay is not known to have started, and a resume "
 		"can silently leave out changes. Run: kubectl ticdc-drain replay %s --from "

@@ -106,7 +106,7 @@ class HeldPauses(AtOneMoment):
 
     def test_explain_advises_no_takeover(self):
         self.pod["metadata"].update(deletionTimestamp=ago(-590), deletionGracePeriodSeconds=600)
-        self.assertRegex(self.call("explain ticdc-0"), "To pause all that lag: .*pause --lagging\n")
+        self.assertRegex(self.call("explain ticdc-0"), "To pause all that lag, even during a scan: .*pause --lagging\n")
         add_report(self.api, entry())
         for forbidden in set(), {"drainrequests"}:
             self.api.forbidden = forbidden

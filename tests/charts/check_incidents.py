@@ -43,7 +43,7 @@ class Incidents(AtOneMoment):
     def test_the_advice_does_not_undo_a_replay_that_has_begun(self):
         self.stop(60, entry(100, True))
         said = self.both_ways("explain")
-        self.assertRegex(said, "a pause begins that scan again. To pause all that lag: ")
+        self.assertRegex(said, "a pause begins that scan again. To pause all that lag, even during a scan: ")
         self.assertRegex(said, "(?s)do not pause again.* Repeat that command .* --from ")
 
     def test_the_deadline_counts_from_the_checkpoint(self):

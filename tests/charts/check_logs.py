@@ -147,12 +147,20 @@ class CheckLogs(unittest.TestCase):
             said = self.check(HEALTHY + added(1, TSO + SECOND, "b") + started(1, TSO + SECOND, "b"), log)
             self.assertRegex(said, f"^NOT CHECKED: table {table} .* in default/orders, .*\n.*INCOMPLETE.\n$")
 
-    def test_a_changefeed_is_in_doubt_only_for_its_own_databases(self):
+    def test_a_changefeed_that_shares_no_table_of_the_database_is_only_named(self):
         for kind in "create table", "add column":
-            for database, code in (2, 1), (3, 0):
+            for database in 2, 3:
                 old_table = job(5, TSO - 60 * SECOND, kind, database=database) + started(5, changefeed="users")
-                said = self.check(HEALTHY, old_table + started(0) + started(0, changefeed="users"), code=code)
-                self.assertEqual("default/users" in said, bool(code), said)
+                said = self.check(HEALTHY, old_table + started(0) + started(0, changefeed="users"), code=0)
+                self.assertEqual("default/users" in said, database == 2, said)
+
+    def test_a_known_table_does_not_hide_a_table_of_an_unknown_database(self):
+        elsewhere = job(9, TSO - 60 * SECOND, "add column", database=3) + started(9, changefeed="users")
+        self.assertIn("default/users", self.check(HEALTHY, elsewhere + started(5, changefeed="users"), code=0))
+
+    def test_a_shared_old_table_shows_the_skip_of_the_only_new_table(self):
+        said = self.check(HEALTHY, started(5) + started(5, changefeed="users"))
+        self.assertRegex(said, "^NOT CHECKED: .* in default/users, ")
 
     def test_changefeeds_of_unknown_databases_are_noted(self):
         log = job(0, kind="create schema") + "".join(started(0, changefeed=f"c{number}") for number in range(7))

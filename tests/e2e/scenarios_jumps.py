@@ -4,6 +4,7 @@ simulate-pauses has the automatic pause beside a jump. These scenarios add TiCDC
 """
 
 import re
+import time
 
 from claims import Stop, cluster_of, followers
 from harness import wait_for
@@ -87,6 +88,14 @@ def scenario_jump_is_shown_and_spared_by_the_commands():
 
         output = commands.run("pause", FIRST)
         assert re.search(rf"true checkpoint is {true_tso}\b.*{FIRST}: paused", output, re.DOTALL), output
+
+
+def scenario_jump_that_hides_the_lag_is_named_by_pause():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        hung_ms = hang(cluster, Stop(cluster), FIRST) >> 18
+        cluster.fault("checkpoint_jumps", changefeed=FIRST, ms=int(time.time() * 1000) - hung_ms)
+        commands.refuses("pause", "--lagging", says=f"{FIRST}: NOT paused")
 
 
 def scenario_jump_keeps_a_resume_from_its_second_pause():

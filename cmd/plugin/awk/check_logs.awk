@@ -19,6 +19,7 @@ BEGIN {
   SPOOL = ENVIRON["spool"]
 
   TSOS_PER_SECOND = 1000 * 262144
+  UNKNOWN = "?" # in the place of a database
   MAX_NAMED_LINES = 5
   MAX_NAMED_CHANGEFEEDS = 5
   DOCKER_PIECE_BYTES = 16384
@@ -331,20 +332,22 @@ function is_new(table) {
   return table in created && is_in_period(created[table]) && !(created[table] in reuses_ids)
 }
 
-# Notes that the changefeed has started a table, and so replicates at least a part of its database.
+# Notes that the changefeed has started a table. Only a DDL tells the database of a table, and table
+# 0 belongs to none.
 function note_reader(changefeed, table,    database) {
-  if (!(changefeed in is_judged)) {
-    is_judged[changefeed] = 0
+  if (!(changefeed in is_listed)) {
+    is_listed[changefeed] = 1
     changefeeds[++changefeed_count] = changefeed
   }
-  if (is_new(table) || table in database_of)
-    is_judged[changefeed] = 1
-  if (!(table in database_of))
+  if (table == 0 || (changefeed, table) in has_table)
     return
-  database = database_of[table]
-  if (!((database, changefeed) in is_reader))
-    readers[database] = readers[database] " " changefeed
-  is_reader[database, changefeed] = 1
+  has_table[changefeed, table] = has_tables[changefeed] = 1
+  if (is_new(table) && !(table in database_of))
+    return
+  database = table in database_of ? database_of[table] : UNKNOWN
+  table_at[database, changefeed, ++table_count[database, changefeed]] = table
+  if (is_new(table))
+    readers[table] = readers[table] " " changefeed
 }
 
 function check_starts(    status, key, part) {
@@ -382,33 +385,62 @@ function check_missing_starts(    key, part, table) {
       not_checked(describe(table) ", but no log shows its start.")
 }
 
-# A changefeed that skips a DDL logs nothing, so another changefeed could hide that. The logs do not
-# show the filters, so each changefeed with another table of the database is in doubt.
-function check_other_readers(table,    names, i, key) {
-  for (i = split(readers[database_of[table]], names, " "); i > 0; i--) {
-    key = names[i] " " table
-    if (!(key in started || key in awaits_start || without_keyspace(key) in awaits_start))
-      not_checked(describe(table) ", but no log shows its start in " names[i] ", which has" \
-        " other tables of that database. Unless its filter leaves the table out, it may lack rows.")
+# True if both changefeeds replicate some table of the database.
+function overlap(database, changefeed, other,    key, i) {
+  if (!((database, changefeed) in table_count))
+    return 0
+  key = database SUBSEP changefeed SUBSEP other
+  if (!(key in overlaps)) {
+    overlaps[key] = 0
+    for (i = table_count[database, changefeed]; i > 0 && !overlaps[key]; i--)
+      overlaps[key] = (other, table_at[database, changefeed, i]) in has_table
   }
+  return overlaps[key]
 }
 
-function check_skips(    table) {
+function overlaps_a_reader(changefeed, table,    names, i) {
+  for (i = split(readers[table], names, " "); i > 0; i--)
+    if (overlap(database_of[table], changefeed, names[i]) || overlap(UNKNOWN, changefeed, names[i]))
+      return 1
+  return 0
+}
+
+function may_read(changefeed, database) {
+  if (!(changefeed in has_tables))
+    return 1
+  return (database, changefeed) in table_count || (UNKNOWN, changefeed) in table_count
+}
+
+# A changefeed that skips a DDL logs nothing, and the logs show no filters. So a skip is likely only
+# if the changefeed shares a table, which may be of that database, with a reader of the new table.
+function check_skip(changefeed, table,    key) {
+  key = changefeed " " table
+  if (key in started || key in awaits_start || without_keyspace(key) in awaits_start)
+    return
+  if (overlaps_a_reader(changefeed, table))
+    not_checked(describe(table) ", but no log shows its start in " changefeed ", which shares" \
+      " tables with a changefeed that took it. Unless it was paused, did not exist then, or" \
+      " filters the table out, it may lack rows.")
+  else if (may_read(changefeed, database_of[table]))
+    is_in_doubt[changefeed] = 1
+}
+
+function check_skips(    table, i) {
   for (table in database_of)
     if (is_new(table) && (table in has_started || table in is_added))
-      check_other_readers(table)
+      for (i = 1; i <= changefeed_count; i++)
+        check_skip(changefeeds[i], table)
 }
 
-# Only a DDL tells the database of a table, so these changefeeds cannot be judged.
-function note_unknown_readers(    i, count, names) {
+function note_doubts(    i, count, names) {
   for (i = 1; i <= changefeed_count; i++)
-    if (!is_judged[changefeeds[i]] && ++count <= MAX_NAMED_CHANGEFEEDS)
+    if (changefeeds[i] in is_in_doubt && ++count <= MAX_NAMED_CHANGEFEEDS)
       names = names " " changefeeds[i]
   if (count > MAX_NAMED_CHANGEFEEDS)
     names = names " and " (count - MAX_NAMED_CHANGEFEEDS) " more"
   if (count)
-    print "3These changefeeds took no new table, and the logs do not show their databases." \
-      " If one should have taken a new table, compare its rows:" names
+    print "3These changefeeds did not take every new table, and the logs do not show their" \
+      " filters. If they should have taken such a table, compare its rows:" names
 }
 
 # A job does not log the IDs that it creates, so only the additions at its TSO tell them.
@@ -433,7 +465,7 @@ END {
   check_skips()
   check_jobs()
   if (checked)
-    note_unknown_readers()
+    note_doubts()
   if (older_jobs && SINCE == "")
     print "3The logs begin at " logs_begin_text ". Earlier DDLs are left out: " older_jobs "."
   if (!checked)

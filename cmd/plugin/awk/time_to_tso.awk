@@ -31,7 +31,7 @@ function offset_seconds(zone,    hours, minutes) {
   return (zone ~ /^-/ ? -60 : 60) * (hours * 60 + minutes)
 }
 
-function unix_ms(text,    timestamp, zone, fraction) {
+function unix_ms(text,    timestamp, zone, fraction, milliseconds) {
   timestamp = substr(text, 1, 10) "T" substr(text, 12, 8) "Z"
   zone = substr(text, 20)
   if (match(zone, /^[.][0-9]+/)) {
@@ -42,7 +42,9 @@ function unix_ms(text,    timestamp, zone, fraction) {
     refuse("is an impossible date or time. Write it as in " EXAMPLE ".")
   if (zone == "")
     refuse("has no time zone. Add Z for UTC, or an offset such as +08:00.")
-  return (unix_time(timestamp) - offset_seconds(zone)) * 1000 + substr(fraction "000", 1, 3)
+  # BusyBox reads a number with a leading zero as octal, hence the leading 1.
+  milliseconds = ("1" substr(fraction "000", 1, 3)) - 1000
+  return (unix_time(timestamp) - offset_seconds(zone)) * 1000 + milliseconds
 }
 
 BEGIN {

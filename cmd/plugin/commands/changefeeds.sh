@@ -133,7 +133,7 @@ start_program() {
   input=/dev/null
   relay_pid=''
   recheck_pid=''
-  recheck_has_failed=''
+  recheck_left=$RECHECK_SECONDS # the next probe is due with so many seconds left
   if program_may_ask; then
     input=$scratch/answer
     mkfifo "$input" || exit 1
@@ -190,17 +190,18 @@ allow_time_to_answer() {
 }
 
 # The probe runs in the background, so it can be slow without holding up the program's output.
-# After a failed probe the deadline stays, because the program may still finish in time.
+# After a failed probe the deadline stays, and a further probe follows a little later.
 recheck_pod() {
   if [ -n "$recheck_pid" ]; then
     ! is_running "$recheck_pid" || return 0
     if wait "$recheck_pid"; then
       reset_deadline
+      recheck_left=$RECHECK_SECONDS
     else
-      recheck_has_failed=yes
+      recheck_left=$(($(seconds_left) - HEAD_START_SECONDS))
     fi
     recheck_pid=''
-  elif [ -z "$recheck_has_failed" ] && [ "$(seconds_left)" -le "$RECHECK_SECONDS" ]; then
+  elif [ "$(seconds_left)" -le "$recheck_left" ]; then
     start_probe "$program_pod" /dev/null
     recheck_pid=$!
   fi

@@ -56,7 +56,7 @@ ADVISE_PAUSE_ONCE=$(cat awk/advise_pause_once.awk)
 # Each step of an explanation, and each message that it quotes, can have the safe order. This filter
 # adds the command to its first mention. It then drops SAFE_ORDER, and any repeated sentence.
 advise_pause_once() (
-  subject='all that lag'
+  subject='all that lag, even during a scan'
   selection=--lagging
   # With --lagging, the command would take the automatic pauses over, which then never end.
   if [ -n "$(report_open_pauses)" ]; then

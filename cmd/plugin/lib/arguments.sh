@@ -97,7 +97,7 @@ set_option() {
       return
       ;;
     --since)
-      since_option=$(tso_of "$2") || die "--since: $(quoted "$2") $since_option"
+      since_option=$(tso_of "$2") || die "--since: $(checked text "$(quoted "$2")") $since_option"
       own_options="$own_options $1"
       return
       ;;

@@ -4,7 +4,8 @@
 # of the next pods, until the deadline. The first pod to respond gets the command, and a pod that
 # has never responded gets none.
 #
-# Sets these shared variables: background, probe_seconds, probes, problem, program_pod.
+# Sets these shared variables: HEAD_START_SECONDS, background, probe_seconds, probes, problem,
+# program_pod.
 
 # Each pod has this time to respond before the next pod is tried too.
 HEAD_START_SECONDS=10
