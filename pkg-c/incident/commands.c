@@ -5,10 +5,9 @@
 #include "incident/console.h"
 #include "incident/container.h"
 #include "incident/pause.h"
+#include "incident/process.h"
 #include "incident/replay.h"
 #include "incident/resume.h"
-
-#include <unistd.h>
 
 const char td_commands_help[] =
 	"Commands, for kubectl exec in the container of a running sidecar or controller:\n"
@@ -42,11 +41,10 @@ void td_commands_run(const char *const *words)
 
 	if (td_arguments_parse(words, &arguments, &err) != TD_OK) {
 		td_complain("%s", err.text);
-		_exit(2);
+		td_process_exit(2);
 	}
 	if (arguments.wants_help) {
-		(void)fputs(td_commands_help, stdout);
-		(void)fflush(stdout);
+		td_process_write(TD_STDOUT, td_commands_help);
 		td_finish();
 	}
 	if (!td_container_load_config(&config))

@@ -2,25 +2,26 @@
 #include "incident/console.h"
 
 #include "base/text.h"
+#include "incident/process.h"
 #include "messages/message.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
-static bool has_failed;
+#define ERROR_PREFIX "error: "
 
-__attribute__((format(printf, 2, 0))) static void print_line(FILE *out, const char *format,
-							     va_list arguments)
+__attribute__((format(printf, 2, 0))) static void print_line(enum td_stream stream,
+							     const char *format, va_list arguments)
 {
 	char line[4096];
+	char text[sizeof(ERROR_PREFIX) + sizeof(line)];
 
 	(void)vsnprintf(line, sizeof(line), format, arguments);
 	td_message_sanitize(line);
-	(void)fprintf(out, "%s%s\n", out == stderr ? "error: " : "", line);
-	(void)fflush(out);
+	(void)snprintf(text, sizeof(text), "%s%s\n", stream == TD_STDERR ? ERROR_PREFIX : "", line);
+	td_process_write(stream, text);
 }
 
 void td_say(const char *format, ...)
@@ -28,7 +29,7 @@ void td_say(const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	print_line(stdout, format, arguments);
+	print_line(TD_STDOUT, format, arguments);
 	va_end(arguments);
 }
 
@@ -37,9 +38,8 @@ void td_complain(const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	print_line(stderr, format, arguments);
+	print_line(TD_STDERR, format, arguments);
 	va_end(arguments);
-	has_failed = true;
 }
 
 void td_fail(const char *format, ...)
@@ -47,14 +47,14 @@ void td_fail(const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	print_line(stderr, format, arguments);
+	print_line(TD_STDERR, format, arguments);
 	va_end(arguments);
-	_exit(1);
+	td_process_exit(1);
 }
 
 void td_finish(void)
 {
-	_exit(has_failed ? 1 : 0);
+	td_process_exit(td_process_has_written_error() ? 1 : 0);
 }
 
 bool td_ask(const char *question)
@@ -62,7 +62,7 @@ bool td_ask(const char *question)
 	char answer[16];
 
 	td_say("%s [y/N]", question);
-	if (!fgets(answer, sizeof(answer), stdin))
+	if (!td_process_read_line(answer, sizeof(answer)))
 		return false;
 	answer[strcspn(answer, "\r\n")] = '\0';
 	return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
