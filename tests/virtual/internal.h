@@ -10,6 +10,17 @@
 /* The name of the process whose timer is running; "" if it is the world's. */
 const char *loop_running_process(void);
 
+/* ---- thread.c ---- */
+
+/* Returns a thread that calls main at its first turn. main must not return. The thread is never freed. */
+struct thread *thread_new(td_timer_fn main, void *userdata);
+
+/* Lets the thread run, and waits until it yields. Only the life's first thread calls this. */
+void thread_run(struct thread *thread);
+
+/* Waits until the next thread_run of this thread, which is the caller's. */
+void thread_yield(struct thread *thread);
+
 /* ---- apiserver.c ---- */
 
 /* After n changes the resourceVersion is API_FIRST_VERSION + n. */

@@ -17,6 +17,12 @@ struct td_loop {
 	char name[64];
 	int64_t origin_ms; /* a monotonic clock begins anywhere */
 	int64_t frozen_until_ms;
+
+	/* Only a process from sim_spawn has the members from here on. */
+	struct thread *thread;
+	td_timer_fn next_fn; /* the thread calls this in its next turn: first main, and then the callback of a timer */
+	void *next_userdata;
+	bool must_stop;
 };
 
 struct td_timer {
@@ -32,7 +38,7 @@ static struct td_timer **heap;
 static size_t heap_count, heap_capacity;
 static int64_t now_ms;
 static uint64_t sequence, steps_this_instant;
-static const struct td_loop *running;
+static struct td_loop *running;
 
 /* ---- the heap ---- */
 
@@ -108,12 +114,17 @@ struct td_timer *td_timer_free(struct td_timer *timer)
 
 /* ---- processes ---- */
 
-struct td_loop *td_loop_new(void)
+static struct td_loop *create_loop(void)
 {
 	struct td_loop *loop = td_alloc(sizeof(*loop));
 
 	loop->origin_ms = sim_range(1, 1000000) - now_ms;
 	return loop;
+}
+
+struct td_loop *td_loop_new(void)
+{
+	return running && running->thread ? running : create_loop();
 }
 
 struct td_loop *td_loop_free(struct td_loop *loop)
@@ -157,18 +168,7 @@ void sim_kill(struct td_loop *loop)
 	loop->frozen_until_ms = INT64_MAX;
 }
 
-/* Only sim_step runs timers, and there are no sockets and no signals. These are defined so that the
- * linker does not take the real loop for them. */
-
-void td_loop_run(struct td_loop *loop)
-{
-	sim_abort("%s runs its loop itself", loop->name);
-}
-
-void td_loop_stop(struct td_loop *loop)
-{
-	sim_abort("%s stops its loop", loop->name);
-}
+/* There are no sockets and no signals. These are defined so that the linker does not take the real loop for them. */
 
 struct event_base *td_loop_event_base(struct td_loop *loop)
 {
@@ -182,6 +182,75 @@ void td_loop_on_signal(struct td_loop *loop, int signo, td_signal_fn fn, void *u
 	(void)signo;
 	(void)fn;
 	(void)userdata;
+}
+
+/* ---- processes that block ---- */
+
+static void run_main(void *userdata)
+{
+	const struct td_loop *loop = userdata;
+
+	loop->next_fn(loop->next_userdata);
+	sim_exit();
+}
+
+static void wake(void *userdata)
+{
+	struct td_loop *loop = userdata;
+
+	if (loop->frozen_until_ms == INT64_MAX)
+		return;
+	loop->frozen_until_ms = 0;
+	running = loop;
+	thread_run(loop->thread);
+}
+
+struct td_loop *sim_spawn(td_timer_fn main, void *userdata)
+{
+	struct td_loop *loop = create_loop();
+
+	loop->next_fn = main;
+	loop->next_userdata = userdata;
+	loop->thread = thread_new(run_main, loop);
+	sim_after(0, wake, loop);
+	return loop;
+}
+
+void sim_sleep(int64_t span_ms)
+{
+	/* The freeze outlasts the sleep, so that no timer of its last millisecond precedes the waking. */
+	sim_freeze(running, now_ms + span_ms + 1);
+	sim_after(span_ms, wake, running);
+	thread_yield(running->thread);
+}
+
+/* The thread keeps its stack, so the leak check still reaches what the process has held at its exit. */
+void sim_exit(void)
+{
+	sim_kill(running);
+	thread_yield(running->thread);
+	abort();
+}
+
+/* The callbacks run on the process's own stack, because any of them may end the process. */
+void td_loop_run(struct td_loop *loop)
+{
+	if (!loop->thread) {
+		sim_abort("%s runs its loop itself", loop->name);
+		return;
+	}
+	while (!loop->must_stop) {
+		thread_yield(loop->thread);
+		loop->next_fn(loop->next_userdata);
+	}
+	loop->must_stop = false;
+}
+
+void td_loop_stop(struct td_loop *loop)
+{
+	if (!loop->thread)
+		sim_abort("%s stops its loop", loop->name);
+	loop->must_stop = true;
 }
 
 /* ---- the clock ---- */
@@ -215,7 +284,13 @@ static void run(struct td_timer *timer)
 	td_timer_disarm(timer);
 	if (!timer->loop)
 		free(timer);
-	fn(userdata);
+	if (running && running->thread) {
+		running->next_fn = fn;
+		running->next_userdata = userdata;
+		thread_run(running->thread);
+	} else {
+		fn(userdata);
+	}
 	running = NULL;
 }
 
