@@ -1,10 +1,12 @@
 /* ticdc/changefeed.h on the model of changefeeds.h. The checks are those of TiCDC's api/v2/changefeed.go, in its order. */
 #include "changefeeds.h"
 #include "judges/pauses.h"
+#include "replays.h"
 #include "ticdc_call.h"
 
 #include "base/memory.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -30,6 +32,13 @@ bool refuse_while_starting(struct td_ticdc_call *call)
 
 /* ---- reading ---- */
 
+/* The real function shares its file with the requests that this file replaces. This world has only three states. */
+bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret)
+{
+	*ret = is_equal(text, "stopped") ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
+	return true;
+}
+
 static bool is_denied_for_now(const struct td_ticdc_call *call)
 {
 	static int64_t began_ms;
@@ -43,20 +52,23 @@ static bool is_denied_for_now(const struct td_ticdc_call *call)
 
 static void serve_info(struct td_ticdc_call *call, int capture)
 {
-	const struct changefeed *changefeed = &changefeeds[call->feed];
+	const struct changefeed *changefeed = call->feed == NOBODY ? NULL : &changefeeds[call->feed];
 	struct td_changefeed_info *info = &call->items.info;
-	uint64_t tso = (uint64_t)to_wall_ms(world.checkpoint_ms[call->feed]) << TD_TSO_LOGICAL_BITS;
 
 	(void)capture;
 	if (refuse_while_starting(call))
 		return;
-	if (changefeed->is_removed || is_denied_for_now(call)) {
+	if (!changefeed || changefeed->is_removed || is_denied_for_now(call)) {
 		info->state = TD_CHANGEFEED_GONE;
 		return;
 	}
 	info->state = changefeed->is_shown_stopped ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
 	info->is_assigned = is_shown_assigned(call->feed);
-	info->checkpoint_tso = changefeed->has_lost_checkpoint ? 1 : tso;
+	info->checkpoint_tso = changefeed->has_lost_checkpoint ? 1 : to_tso(world.checkpoint_ms[call->feed]);
+	info->has_consumers = writes_to_kafka(call->feed);
+	info->has_error = starts[call->feed].has_warning && !changefeed->is_shown_stopped;
+	if (info->has_error)
+		(void)snprintf(info->error, sizeof(info->error), "the server is running with the --read-only option");
 	(void)snprintf(info->create_time, sizeof(info->create_time), "%d", changefeed->generation);
 }
 
@@ -94,6 +106,8 @@ static void serve_pause(struct td_ticdc_call *call, int capture)
 	sim_trace("TiCDC", "* %s pauses %s", call->daemon->pod->name, changefeed_names[call->feed]);
 	judge_pause_served(call->daemon, call->feed);
 	call->wait_ms = changefeed_pause(call->feed);
+	if (call->daemon->command && pause_faults.answers_missed_pauses && is_coordinator_resigning())
+		call->wait_ms = 0;
 }
 
 static void deliver_result(struct td_ticdc_call *call)
@@ -121,7 +135,19 @@ struct resume {
 	int feed, generation;
 	int64_t elected_ms;
 	bool is_cut_off;
+	uint64_t from_tso;
 };
+
+/* When the last resume that was accepted reaches etcd. */
+static int64_t storing_until_ms[FEEDS];
+
+static void store_resume(const struct resume *resume)
+{
+	judge_resume_stored(resume->caller, resume->feed, resume->from_tso);
+	changefeed_resume(resume->feed);
+	if (resume->from_tso)
+		replays_rewind(resume->feed, (int64_t)(resume->from_tso >> TD_TSO_LOGICAL_BITS) - to_wall_ms(0));
+}
 
 /* A resume that loses its coordinator or its changefeed is still answered with 200, which is harsher than TiCDC. */
 static void write_resume(void *userdata)
@@ -134,7 +160,7 @@ static void write_resume(void *userdata)
 	if (is_written && (resume->is_cut_off || resume->caller->is_dead))
 		changefeed_cut_resume_off(resume->feed);
 	else if (is_written)
-		changefeed_resume(resume->feed);
+		store_resume(resume);
 	free(resume);
 }
 
@@ -146,11 +172,20 @@ static void accept_resume(struct td_ticdc_call *call)
 				  .feed = call->feed,
 				  .generation = changefeeds[call->feed].generation,
 				  .elected_ms = world.elected_ms,
-				  .is_cut_off = pause_faults.cuts_next_resume};
+				  .is_cut_off = pause_faults.cuts_next_resume,
+				  .from_tso = call->from_tso};
 	pause_faults.cuts_next_resume = false;
 	if (resume->is_cut_off)
 		refuse(call, 500, "context canceled");
+	storing_until_ms[call->feed] = sim_now_ms() + call->wait_ms;
 	sim_after(call->wait_ms, write_resume, resume);
+}
+
+/* The coordinator checks the state again under its lock (ResumeChangefeed), so it refuses the second of two resumes. Only
+ * commands send such a pair. */
+static bool meets_other_resume(const struct td_ticdc_call *call)
+{
+	return world.traits.models_replays && sim_now_ms() <= storing_until_ms[call->feed];
 }
 
 /* A resume connects to the sink (IsSameUpstreamDownstream) before it checks the checkpoint. */
@@ -165,7 +200,9 @@ static void serve_resume(struct td_ticdc_call *call, int capture)
 	call->wait_ms = sim_range(50, 1500);
 	if (hangs && changefeed->is_stored_stopped)
 		call->wait_ms += pause_faults.sink_unreachable_until_ms - sim_now_ms();
-	if (!changefeed->is_stored_stopped) {
+	if (meets_other_resume(call))
+		call->wait_ms = later(call->wait_ms, storing_until_ms[call->feed] - sim_now_ms());
+	if (!changefeed->is_stored_stopped || meets_other_resume(call)) {
 		refuse(call, 500, "CDC:ErrChangefeedUpdateRefused");
 		call->err.cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
 	} else if (is_sink_unreachable(call->feed) && !hangs) {
@@ -180,13 +217,25 @@ static void serve_resume(struct td_ticdc_call *call, int capture)
 	judge_resume_served(call->daemon, call->feed, td_min_ms(sim_now_ms() + call->wait_ms, call->deadline_ms));
 }
 
+static const struct endpoint resume_route = {REACH_COORDINATOR_WITH_PASSWORD, serve_resume, deliver_result};
+
 struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					   const char *changefeed, td_ticdc_done_fn done, void *userdata)
 {
-	static const struct endpoint route = {REACH_COORDINATOR_WITH_PASSWORD, serve_resume, deliver_result};
-	struct td_ticdc_call *call = send_about(client, endpoint, &route, changefeed, userdata);
+	struct td_ticdc_call *call = send_about(client, endpoint, &resume_route, changefeed, userdata);
 
 	record_request(client, endpoint, "resume changefeed=%s", changefeed);
+	call->done.result = done;
+	return call;
+}
+
+struct td_ticdc_call *td_ticdc_post_replay(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+					   const char *changefeed, uint64_t from_tso, td_ticdc_done_fn done, void *userdata)
+{
+	struct td_ticdc_call *call = send_about(client, endpoint, &resume_route, changefeed, userdata);
+
+	record_request(client, endpoint, "replay changefeed=%s from=%" PRIu64, changefeed, from_tso);
+	call->from_tso = from_tso;
 	call->done.result = done;
 	return call;
 }

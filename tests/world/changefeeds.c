@@ -1,5 +1,6 @@
 /* Implements changefeeds.h. The names in parentheses are functions of TiCDC. */
 #include "changefeeds.h"
+#include "replays.h"
 
 #include <string.h>
 
@@ -157,6 +158,8 @@ void changefeed_resume(int feed)
 
 	changefeed->has_second_maintainer |= has_running_maintainer(feed) && !is_paused(feed);
 	changefeed->is_stored_stopped = changefeed->is_shown_stopped = false;
+	changefeed->is_paused_by_user = false;
+	replays_note_resume(feed);
 	sim_trace("TiCDC", "* %s is resumed", changefeed_names[feed]);
 }
 
@@ -196,12 +199,17 @@ static void stop_without_maintainer(int feed)
 /* A new coordinator takes the state from etcd, and the checkpoint from any maintainer (finishBootstrap). */
 void changefeeds_note_election(void)
 {
+	if (pause_faults.next_bootstrap_ms)
+		world.ticdc.ready_ms = sim_now_ms() + pause_faults.next_bootstrap_ms;
+	pause_faults.next_bootstrap_ms = 0;
+	replays_note_election();
 	for (int feed = 0; feed < FEEDS; feed++) {
 		struct changefeed *changefeed = &changefeeds[feed];
 		bool is_finishing = !has_hung_table(feed) && sim_now_ms() - REMOVER_MS < changefeed->finished_ms;
 		bool meets_remover = changefeed->has_remover && has_running_maintainer(feed);
 
 		changefeed->is_shown_stopped = changefeed->is_stored_stopped;
+		changefeed->is_paused_by_user &= changefeed->is_stored_stopped;
 		changefeed->has_lost_checkpoint = false;
 		if (changefeed->is_stored_stopped)
 			changefeed->has_lost_checkpoint = meets_remover || (is_finishing && sim_chance(500));
@@ -275,4 +283,5 @@ void changefeeds_tick(void)
 			memset(changefeed->has_stray_manager, 0, sizeof(changefeed->has_stray_manager));
 		}
 	}
+	replays_tick();
 }

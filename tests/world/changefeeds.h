@@ -42,6 +42,9 @@ struct pause_faults {
 	bool hangs_outlast_pauses;	   /* a hung table closes only with its process */
 	bool cuts_next_resume;
 	bool resigns_at_next_pause;
+	/* A command gets a response to a pause that has missed, as from tests/fakes. Otherwise such a request hangs. */
+	bool answers_missed_pauses;
+	int64_t next_bootstrap_ms; /* the next coordinator refuses requests for so long. 0: as usual */
 	/* From the first read by a pod that stays, TiCDC denies a stopped changefeed for so long. */
 	int64_t denial_ms;
 };
@@ -64,7 +67,7 @@ bool has_jumped(int feed); /* true if a table still holds rows that the checkpoi
 
 /* Returns for how long TiCDC holds its response back. */
 int64_t changefeed_pause(int feed);
-void changefeed_resume(int feed);
+void changefeed_resume(int feed); /* a replay also calls replays_rewind */
 void changefeed_cut_resume_off(int feed);
 void changefeed_jump(int feed, int capture);
 void changefeed_remove(int feed);

@@ -1,5 +1,5 @@
 /* The way from each pod to the API server, and an API server that restarts. */
-#include "world.h"
+#include "commands.h"
 
 #define LOSS_PERMILLE 120
 
@@ -73,5 +73,5 @@ json_t *network_refuse(const struct api_request *request)
 				  request->plural, request->plural, API_NAMESPACE);
 	if (sim_now_ms() < served_ms && (needs_cache || world.api_refuses_all_verbs))
 		return api_status(429, "TooManyRequests", "storage is (re)initializing");
-	return NULL;
+	return command_refusal && command_of(request) ? command_refusal(request) : NULL;
 }

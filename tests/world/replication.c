@@ -8,6 +8,7 @@
  *  - A process that cannot open a sink blocks a control queue. A new maintainer of QUEUED_FEED cannot start then.
  *  - A classic process can outlive SIGTERM beside a silent Kafka broker. */
 #include "changefeeds.h"
+#include "replays.h"
 
 #define LAG_MS SECONDS(2)
 #define LONG_LAG_MS SECONDS(600)
@@ -219,7 +220,7 @@ static bool does_its_work(int feed, int number)
 		return false;
 	if (number == 0)
 		return !world.ticdc.feeds[feed].is_closing && !world.ticdc.feeds[feed].cannot_start;
-	return !is_sink_stalled(at, feed) && !is_scanning(feed, number);
+	return !is_sink_stalled(at, feed) && !is_scanning(feed, number) && !awaits_first_rows(feed);
 }
 
 bool changefeed_advances(int feed)
@@ -306,14 +307,23 @@ static void restart_beyond_jump(int feed)
 	}
 }
 
+void replication_rewind(int feed, int64_t to_ms)
+{
+	world.checkpoint_ms[feed] = to_ms;
+	for (int number = 0; number <= TABLES; number++)
+		piece_checkpoint_ms[feed][number] = to_ms;
+}
+
 void replication_advance(void)
 {
-	int64_t reached_ms = sim_now_ms() - (world.traits.has_long_lag ? LONG_LAG_MS : LAG_MS);
+	int64_t present_ms = sim_now_ms() - (world.traits.has_long_lag ? LONG_LAG_MS : LAG_MS);
 
 	note_stalls();
 	if (world.traits.has_long_lag && sim_now_ms() % LONG_STEP_MS != 0)
 		return;
 	for (int feed = 0; feed < FEEDS; feed++) {
+		int64_t reached_ms = replay_reach_ms(feed, present_ms);
+
 		restart_beyond_jump(feed);
 		if (world.ticdc.feeds[feed].is_closing && world.traits.has_creeping_checkpoints)
 			world.checkpoint_ms[feed]++;

@@ -1,7 +1,7 @@
 /* The container of a sidecar or a controller: a supervisor that behaves like cmd/ticdc-drain-sidecar/supervise.c, and
  * the real daemon. Below them are the parts of net/ and kube/ that would read the container's
  * environment and files. */
-#include "world.h"
+#include "commands.h"
 
 #include "autopause/overview.h"
 #include "base/memory.h"
@@ -160,6 +160,7 @@ void sidecar_start(struct pod *pod)
 
 void sidecar_stop(struct pod *pod)
 {
+	commands_kill_in(pod);
 	sidecar_kill_daemon(pod);
 	pod->daemon_due_ms = NEVER;
 }
@@ -180,9 +181,14 @@ void sidecar_tick(struct pod *pod)
 
 struct daemon *daemon_of_loop(const struct td_loop *loop)
 {
+	struct command *command;
+
 	FOR_EACH_POD (pod)
 		if (pod->daemon && pod->daemon->loop == loop)
 			return pod->daemon;
+	for (int i = 0; (command = command_at(i)); i++)
+		if (command->process.loop == loop)
+			return &command->process;
 	abort();
 }
 

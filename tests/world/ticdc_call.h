@@ -39,7 +39,8 @@ struct td_ticdc_call {
 
 	int capture, feed; /* arguments; NOBODY if TiCDC has never known the name */
 	int64_t table;
-	int64_t read_ms; /* of a drain request: when its sender had last read the capture's metrics */
+	uint64_t from_tso; /* of a replay, or 0 */
+	int64_t read_ms;   /* of a drain request: when its sender had last read the capture's metrics */
 
 	struct td_error err;
 	struct td_response answer;
@@ -67,5 +68,6 @@ void refuse(struct td_ticdc_call *call, int http_status, const char *text);
 bool refuse_while_starting(struct td_ticdc_call *call); /* true if it has refused the request */
 int parse_changefeed(const char *name);
 int64_t to_wall_ms(int64_t at_ms);
+uint64_t to_tso(int64_t at_ms);
 
 #endif

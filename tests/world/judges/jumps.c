@@ -1,6 +1,7 @@
 /* A checkpoint that has jumped past a table is neither paused nor called safe, if the jump can be read.
  *
- *  - No daemon pauses the changefeed while it runs, because that would discard the table's rows.
+ *  - No daemon pauses the changefeed while it runs, because that would discard the table's rows. Nor does a command,
+ *    unless its user has named the changefeed for a pause.
  *  - The report of a pod that stops with the value marks the changefeed, with a checkpoint from before the jump. */
 #include "pauses.h"
 
@@ -32,13 +33,21 @@ void judge_jumps_step(void)
 		note_if(!is_jump_readable(feed), &hidden_ms[feed]);
 }
 
+/* A command's look follows its start, and a sidecar's look follows its pod's deletion. */
+static int64_t earliest_look_ms(const struct daemon *caller)
+{
+	if (caller->command)
+		return later(caller->started_ms, sim_now_ms() - LOOK_MS);
+	if (pod_is_terminating(caller->pod))
+		return later(caller->pod->deleted_ms, sim_now_ms() - LOOK_MS);
+	return sim_now_ms() - LOOK_MS;
+}
+
 void judge_pause_beside_jump(const struct daemon *caller, int feed)
 {
-	/* A sidecar's look follows its pod's deletion. */
-	int64_t looked_ms = pod_is_terminating(caller->pod) ? later(caller->pod->deleted_ms, sim_now_ms() - LOOK_MS)
-							    : sim_now_ms() - LOOK_MS;
-
-	if (has_jumped(feed) && hidden_ms[feed] < looked_ms - SLOW_TICK_MS)
+	if (pauses_by_name(caller->command, feed))
+		return;
+	if (has_jumped(feed) && hidden_ms[feed] < earliest_look_ms(caller) - SLOW_TICK_MS)
 		sim_fail("jump: %s pauses %s, and so discards rows", caller->pod->name, changefeed_names[feed]);
 }
 

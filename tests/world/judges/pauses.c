@@ -6,7 +6,10 @@
  *  - Each pause is in a stored report first, and no daemon deletes a report with an open pause.
  *  - A user's earlier pause is never recorded or resumed.
  *  - Resumes come one at a time, and never beside a maintainer.
- *  - No pause meets our own resignation. No election follows until 3 s after the pauses, or until the wait is over. */
+ *  - No pause meets our own resignation. No election follows until 3 s after the pauses, or until the wait is over.
+ *
+ * A user's command needs no report and no claim, and its requests may run side by side. But it never resumes beside a
+ * maintainer either, and a pause that it has made or taken over is a user's. */
 #include "pauses.h"
 
 #include "../changefeeds.h"
@@ -28,6 +31,7 @@ static int64_t lagging_ms[FEEDS], not_lagging_ms[FEEDS];
 static int64_t jumped_ms[FEEDS]; /* the last moment at which its checkpoint was past a table */
 static const struct pod *pausers[FEEDS];
 static int paused_generations[FEEDS];
+static bool was_last_paused_by_command[FEEDS];
 /* A sidecar's wait begins when it chooses a changefeed. The report has that only once a coordinator has responded. */
 static int64_t chosen_ms[FEEDS];
 static int64_t own_resignation_ms = LONG_AGO;
@@ -52,6 +56,7 @@ void judge_pauses_step(void)
 	}
 	judge_jumps_step();
 	judge_pause_ends();
+	judge_commands_step();
 }
 
 /* ---- the record ---- */
@@ -112,6 +117,8 @@ static void judge_entry(const struct daemon *writer, int feed, const json_t *bef
 	if (after && strcmp(text_at(after, "pauseTime"), text_at(before, "pauseTime")) > 0)
 		judge_new_entry(writer->pod, feed, after);
 	if (!after) {
+		if (writer->command || was_last_paused_by_command[feed])
+			changefeeds[feed].is_paused_by_user = changefeeds[feed].is_shown_stopped;
 		note_step(STEP_ENDED, writer->pod);
 	} else if (is_equal(state, "Resuming")) {
 		pause_history.claimed_ms = sim_now_ms();
@@ -144,7 +151,7 @@ void judge_pause_write(const json_t *before, const json_t *after, const struct a
 
 void judge_changefeed_request(const struct daemon *caller)
 {
-	if (!world.traits.pause_lagging_s || world.ticdc.arch == CLASSIC)
+	if (!caller->command && (!world.traits.pause_lagging_s || world.ticdc.arch == CLASSIC))
 		sim_fail("pause: %s sends a request without the value, or to classic TiCDC", caller->pod->name);
 }
 
@@ -171,7 +178,9 @@ void judge_pause_sent(const struct daemon *caller, int feed)
 	bool is_repetition = pause_history.claimant == caller && has_open_pause_with(feed, "state", "Resuming");
 
 	judge_pause_beside_jump(caller, feed);
-	if (is_repetition)
+	if (caller->command)
+		judge_commands_pause(caller->command, feed);
+	if (is_repetition || caller->command)
 		return;
 	if (!is_stopping(pod) || !may_pause(pod))
 		sim_fail("pause: %s pauses, although it does not stop or its settings forbid that", pod->name);
@@ -183,6 +192,12 @@ void judge_pause_sent(const struct daemon *caller, int feed)
 
 void judge_pause_served(const struct daemon *caller, int feed)
 {
+	was_last_paused_by_command[feed] = caller->command;
+	if (caller->command) {
+		/* A daemon may end an open pause until the command has taken it over. */
+		changefeeds[feed].is_paused_by_user |= !has_open_pause(feed);
+		return;
+	}
 	if (is_coordinator_resigning() && is_recent(own_resignation_ms, SETTLE_MS))
 		sim_fail("pause: %s pauses %s during our own resignation", caller->pod->name, changefeed_names[feed]);
 	pausers[feed] = caller->pod;
@@ -199,12 +214,16 @@ void judge_resume_served(const struct daemon *caller, int feed, int64_t end_ms)
 	static int64_t last_end_ms;
 	const char *name = caller->pod->name;
 
+	if (changefeeds[feed].is_stored_stopped && has_running_maintainer(feed))
+		sim_fail("pause: %s resumes %s beside a maintainer", name, changefeed_names[feed]);
+	if (caller->command) {
+		judge_commands_resume(caller->command, feed);
+		return;
+	}
 	if (changefeeds[feed].is_paused_by_user)
 		sim_fail("pause: %s resumes %s, which its user has paused", name, changefeed_names[feed]);
 	if (!has_open_pause_with(feed, "state", "Resuming"))
 		sim_fail("pause: %s resumes %s without a claim", name, changefeed_names[feed]);
-	if (changefeeds[feed].is_stored_stopped && has_running_maintainer(feed))
-		sim_fail("pause: %s resumes %s beside a maintainer", name, changefeed_names[feed]);
 	if (sim_now_ms() < last_end_ms)
 		sim_fail("pause: %s resumes %s during another resume", name, changefeed_names[feed]);
 	last_end_ms = end_ms;

@@ -1,5 +1,5 @@
-/* The judge of the automatic pause. pauses.c has the rules for each request, pause_ends.c those for the end, and
- * jumps.c those for a checkpoint that has jumped. */
+/* The judge of pauses. pauses.c has the rules for each request, pause_ends.c those for the end of an automatic pause,
+ * jumps.c those for a checkpoint that has jumped, and commands.c those that only a user's command has. */
 #ifndef TD_WORLD_JUDGES_PAUSES_H
 #define TD_WORLD_JUDGES_PAUSES_H
 
@@ -9,6 +9,9 @@
 #define RESUME_SERVED "pause: TiCDC got a resume"
 #define TRUE_CAUSE "pause: a report named the true cause of an overdue resume"
 #define MARKED_JUMP "jump: a report marked the changefeed"
+#define PAUSE_SUCCEEDED "command: a pause succeeded"
+#define RESUME_SUCCEEDED "command: a resume succeeded"
+#define REPLAY_SUCCEEDED "command: a replay succeeded"
 
 /* The moments of a pause at which a fault can strike. */
 enum pause_step {
@@ -60,5 +63,16 @@ void judge_jumps_step(void);
 void judge_pause_beside_jump(const struct daemon *caller, int feed);
 void note_release_beside_jumps(const struct pod *pod); /* for a pod that could pause, and that nothing hindered */
 void judge_mark_of_jump(const struct pod *pod, int feed, const json_t *entry);
+
+/* ---- commands.c ---- */
+
+void judge_command_start(const struct command *command);
+void judge_command_exit(const struct command *command); /* not if it is killed */
+void judge_commands_step(void);
+void judge_commands_pause(const struct command *command, int feed);  /* when it is sent */
+void judge_commands_resume(const struct command *command, int feed); /* when it is served, also for a replay */
+void judge_resume_stored(const struct daemon *caller, int feed, uint64_t from_tso); /* 0 unless it is a replay */
+bool pauses_by_name(const struct command *command, int feed);			    /* NULL is fine */
+bool are_commands_pending(void);
 
 #endif
