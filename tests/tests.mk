@@ -11,18 +11,22 @@ SUITES = @MAKE='$(MAKE)' /usr/bin/python3 tests/run.py
 SCRIPT_COUNT = $(shell cat tests/world/scripts/*.c | grep -c '^\s*\.name = "')
 # Every third seed of simulate-restarts takes the next of its scripts.
 RESTART_SEEDS = $(shell expr 3 \* $$(grep -c '^\s*{"' tests/world/mixes/restarts.c))
+# Every second seed of simulate-commands takes the next of its stories.
+COMMAND_SEEDS = $(shell expr 2 \* $$(cat tests/world/stories/*.c | grep -c '^\s*{"'))
 test: CHECKS = --smoke
 test: deps ## the everyday tests: units, simulations, charts, and end to end one scenario for each mechanism
 	+$(SUITES) 'checks $(ALL_CORES)' 'unit UNIT_MODES=release' 'simulate SEEDS=500' 'simulate-reports SEEDS=50' \
 	  'simulate-controller SEEDS=30' 'simulate-restarts SEEDS=$(RESTART_SEEDS)' 'simulate-named SEEDS=$(SCRIPT_COUNT)' \
-	  'simulate-grid SEEDS=30' 'simulate-pauses SEEDS=90' 'charts CHECKS=--smoke' 'e2e-smoke E2E_MODE=release'
+	  'simulate-grid SEEDS=30' 'simulate-pauses SEEDS=90' 'simulate-commands SEEDS=$(COMMAND_SEEDS)' \
+	  'charts CHECKS=--smoke' 'e2e-smoke E2E_MODE=release'
 test-more: deps ## the unit tests with sanitizers, and all tests of the charts and the simulators
 	+$(SUITES) 'unit UNIT_MODES=asan' charts fakes
 test-seeds: deps ## more seeds of the simulations than make test has, and some with sanitizers
 	+$(SUITES) simulate 'simulate-reports LIVES_reports=200' \
 	  'simulate-controller LIVES_controller=200' 'simulate-moves ASAN_LIVES=10' 'simulate-restarts ASAN_LIVES=10' \
 	  'simulate-stalls ASAN_LIVES=10' 'simulate-rows ASAN_LIVES=3' 'simulate-named LIVES_named=$(shell expr 3 \* $(SCRIPT_COUNT))' \
-	  'simulate-twins ASAN_LIVES=2' 'simulate-grid FIRST=31 LIVES_grid=120 ASAN_LIVES=5' 'simulate-pauses ASAN_LIVES=10'
+	  'simulate-twins ASAN_LIVES=2' 'simulate-grid FIRST=31 LIVES_grid=120 ASAN_LIVES=5' 'simulate-pauses ASAN_LIVES=10' \
+	  'simulate-commands ASAN_LIVES=10'
 
 UNIT := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(filter tests/unit/test_%,$(wildcard tests/unit/*$(TEST)*.c)))
 
@@ -114,6 +118,7 @@ $(filter-out %-moves %-twins,$(MIXES:%=$(BUILD)/simulate-%)): $(BUILD)/simulate-
 $(BUILD)/simulate-twins: $(TWINS:%=$(BUILD)/%) $(WORLD)
 $(BUILD)/simulate-grid: $(GRID:%=$(BUILD)/%)
 $(BUILD)/simulate-named: $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/world/scripts/*.c))
+$(BUILD)/simulate-commands: $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/world/stories/*.c))
 $(MIXES:%=$(BUILD)/simulate-%): $(CHECKED_CORE) $(LIBS)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(LDFLAGS) $(WRAP_CORE) -Wl,--wrap=td_json_parse,--wrap=td_reflector_init,--wrap=td_open_pauses_find $(filter %.o,$^) $(LIBS) $(LDLIBS) -o $@
@@ -127,6 +132,7 @@ simulate-restarts: ## users ask for restarts, and walk away: make simulate-resta
 simulate-stalls: ## sinks hang while several pods stop: make simulate-stalls [FIRST=n SEEDS=n | SEED=n]
 simulate-rows: ## rows at risk in rolling restarts, with and without ticdc-drain: make simulate-rows [FIRST=n SEEDS=n | SEED=n]
 simulate-pauses: ## the automatic pause, with a fault at each step: make simulate-pauses [FIRST=n SEEDS=n | SEED=n]
+simulate-commands: ## the commands pause, resume, replay and changefeeds: make simulate-commands [FIRST=n SEEDS=n | SEED=n]
 simulate-grid: ## each single fault, with and without ticdc-drain: make simulate-grid [CELL=name | CELL=pattern] [SEEDS=n]
 simulate-twins: ## each life with and without ticdc-drain: make simulate-twins [FIRST=n SEEDS=n | SEED=n]
 simulate-large-twins: ## the same with waves, batches and hand-offs: make simulate-large-twins [FIRST=n SEEDS=n | SEED=n]
@@ -142,6 +148,7 @@ endif
 # The lives of each simulation in make same, which together take about a minute of processor time. Each script runs once.
 SAME_LIVES_named       = $(SCRIPT_COUNT)
 SAME_LIVES_restarts    = $(RESTART_SEEDS)
+SAME_LIVES_commands    = $(COMMAND_SEEDS)
 SAME_LIVES_core        = 1000
 SAME_LIVES_reports     = 60
 SAME_LIVES_stalls      = 40

@@ -1,0 +1,291 @@
+/* The stories of the commands changefeeds, pause and resume. The user runs them in the first pod, so faults hit others. */
+#include "stories.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PAUSED "paused until you resume it"
+#define ADVANCES "runs, and its checkpoint advances"
+#define TAKEN_OVER "no longer ends by itself"
+#define OVERRULED "a user has paused it again"
+#define HOLD_GC "Hold TiDB's garbage collection first"
+#define LONG_MS SECONDS(300)
+#define USERS_FEED 3
+
+/* Lets the tables of "stock" hang in the second pod, until the changefeed lags by more than the sidecars' value. */
+static void hang_sink(void)
+{
+	strike_now(INCIDENT_SINK_HUNG, 1, LONG_MS);
+	wait_for_span(SECONDS(PAUSE_VALUE_S + 10));
+}
+
+static void heal_sink(void)
+{
+	pod_of(1)->trouble_until_ms[TROUBLE_SINK_HUNG] = 0;
+}
+
+/* Expects a row of the table, without its lag and its checkpoint. */
+static void expect_row(const char *name, const char *columns)
+{
+	const char *row = strstr(td_buf_str(&succeeds(name, "changefeeds")->output), name);
+	char state[16], pauser[16], holder[NAME_SIZE], found[2 * NAME_SIZE];
+
+	expect(row && sscanf(row, "%*s %15s %*s %*s %15s %95s", state, pauser, holder) == 3, "the row has all columns");
+	(void)snprintf(found, sizeof(found), "%s %s %s", state, pauser, holder);
+	expect(is_equal(found, columns), columns);
+}
+
+static bool has_closed(void)
+{
+	return is_paused(SICK_FEED) && changefeeds[SICK_FEED].finished_ms != NEVER;
+}
+
+/* ---- without automatic pauses ---- */
+
+static void pause_lagging(void)
+{
+	succeeds("No running changefeed lags", "pause --lagging");
+	hang_sink();
+	expect_row("default/stock", "normal - ticdc-1");
+	succeeds("default/stock: paused", "pause --lagging");
+	expect_row("default/stock", "stopped user -");
+	expect_row("default/users", "normal - -");
+	heal_sink();
+	succeeds(ADVANCES, "resume stock");
+}
+
+static void pause_beside_bad_names(void)
+{
+	expect_output(fails("default/typo: TiCDC has no such changefeed", "pause a;b stock typo"), "default/stock: " PAUSED);
+	expect_exit(start_in(0, "resume a;b stock"), 2, "is not a changefeed's name");
+	succeeds("Commands, for kubectl exec", "changefeeds --help");
+}
+
+static void pause_beside_jump(void)
+{
+	hang_sink();
+	changefeed_jump(SICK_FEED, pod_of(1)->capture);
+	wait_for_span(SECONDS(15));
+	succeeds("has jumped past a table in ticdc-1", "changefeeds");
+	fails("NOT paused, because the checkpoint has jumped", "pause --lagging");
+	expect(!is_paused(SICK_FEED), "the changefeed runs");
+	succeeds("whose rows this pause discards", "pause stock");
+}
+
+static void pause_during_resignation(void)
+{
+	pause_faults.resigns_at_next_pause = true;
+	succeeds(PAUSED, "pause stock");
+	succeeds(ADVANCES, "resume stock");
+}
+
+static void resume_with_long_scan(void)
+{
+	succeeds(PAUSED, "pause stock");
+	replay_faults.scan_ms = SECONDS(90);
+	fails("Wait, because a scan", "resume stock");
+	expect_output(succeeds(ADVANCES, "resume stock"), "not paused, waiting");
+}
+
+static void resume_beside_faults(void)
+{
+	succeeds(PAUSED, "pause stock");
+	pause_faults.sink_unreachable_until_ms = sim_now_ms() + LONG_MS;
+	fails("reach the sink", "resume stock");
+	pause_faults.sink_drops_packets = true;
+	fails("reach the sink", "resume stock");
+	pause_faults.sink_unreachable_until_ms = 0;
+	pause_faults.cuts_next_resume = true;
+	expect_output(succeeds(ADVANCES, "resume stock"), "both are repeated");
+}
+
+/* The changefeed cannot close, so a resume waits for its maintainer, and a second resume waits for the first. */
+static void overrule_waiting_resumes(void)
+{
+	struct command *abandoned, *queued;
+
+	pause_faults.hangs_outlast_pauses = true;
+	hang_sink();
+	succeeds("has not closed it yet", "pause stock");
+	fails("has not finished", "replay stock --yes --from %" PRIu64, to_tso(SECONDS(60)));
+	abandoned = start_in(0, "resume stock");
+	wait_for_output(abandoned, "still closing");
+	queued = start_in(0, "resume stock");
+	wait_for_output(queued, "waiting for an earlier command");
+	succeeds("", "pause stock");
+	expect_exit(abandoned, 1, OVERRULED);
+	expect_exit(queued, 1, OVERRULED);
+	heal_sink();
+	wait_until(has_closed, "the changefeed closes");
+	succeeds(PAUSED, "pause stock");
+}
+
+static void leave_manager(void)
+{
+	changefeeds[SICK_FEED].has_stray_manager[pod_of(1)->capture] = true;
+}
+
+/* The wait for the manager counts from each pause, and not from the last command. */
+static void resume_beside_lasting_manager(void)
+{
+	struct command *interrupted;
+
+	succeeds(PAUSED, "pause stock");
+	leave_manager();
+	fails("is still closing it", "resume stock");
+	wait_for_span(SECONDS(90));
+	interrupted = start_in(0, "resume stock");
+	wait_for_output(interrupted, "both are repeated");
+	leave_manager();
+	wait_for_output(interrupted, "still closing");
+	wait_for_span(SECOND);
+	command_kill(interrupted);
+	wait_for_span(SECONDS(150));
+	expect(!command_has_said(succeeds("through two pauses", "resume stock"), "both are repeated"), "no pause follows");
+}
+
+static void run_beside_hung_ticdc(void)
+{
+	struct command *pause, *resume;
+
+	succeeds(PAUSED, "pause stock");
+	strike_now(INCIDENT_TICDC_HUNG, THE_COORDINATOR, SECONDS(200));
+	pause = start_in(0, "pause users");
+	resume = start_in(0, "resume stock");
+	fails("TiCDC does not respond in time", "changefeeds");
+	expect_exit(pause, 1, "TiCDC does not respond in time");
+	expect_exit(resume, 1, "TiCDC does not respond in time");
+}
+
+/* ---- an API server that refuses ---- */
+
+static json_t *forbid(const struct api_request *request)
+{
+	return api_status(403, "Forbidden", "%s is forbidden", request->plural);
+}
+
+static json_t *forbid_two_reads_of_notes(const struct api_request *request)
+{
+	static int reads;
+
+	return is_equal(request->plural, "leases") && reads++ < 2 ? forbid(request) : NULL;
+}
+
+/* The earlier pause shows only in the third read, and must not pass for a later pause. */
+static void resume_after_failed_reads(void)
+{
+	succeeds(PAUSED, "pause stock");
+	command_refusal = forbid_two_reads_of_notes;
+	succeeds(ADVANCES, "resume stock");
+}
+
+static json_t *forbid_writes_of_notes(const struct api_request *request)
+{
+	return is_equal(request->plural, "leases") && request->body ? forbid(request) : NULL;
+}
+
+static json_t *forbid_reports(const struct api_request *request)
+{
+	return is_equal(request->plural, "drainrequests") ? forbid(request) : NULL;
+}
+
+static void lack_rights(void)
+{
+	succeeds(PAUSED, "pause stock");
+	command_refusal = forbid_writes_of_notes;
+	fails("403", "replay stock --yes --from %" PRIu64, to_tso(SECONDS(60)));
+	command_refusal = forbid_reports;
+	expect_output(fails("403", "changefeeds"), " unknown ");
+	fails("403", "resume stock");
+	fails("403", "pause users");
+	expect(is_paused(SICK_FEED) && is_paused(USERS_FEED), "only the pauses have taken effect");
+}
+
+/* ---- beside pods that stop ---- */
+
+static bool is_third_pod_replaced(void)
+{
+	return pod_of(2)->created_ms > 0 && pod_of(2)->is_ready;
+}
+
+static void resume_after_risky_stop(void)
+{
+	hang_sink();
+	strike_now(INCIDENT_DELETION, 2, 0);
+	wait_until(is_third_pod_replaced, "the pod is replaced");
+	succeeds("", "pause stock users");
+	heal_sink();
+	fails(HOLD_GC, "resume stock");
+	expect(changefeeds[SICK_FEED].is_shown_stopped, "the changefeed is still paused");
+	succeeds(HOLD_GC, "resume stock --yes");
+	expect(!command_has_said(succeeds(ADVANCES, "resume users"), HOLD_GC), "only the risk gets the advice");
+	succeeds(PAUSED, "pause stock");
+	fails("has an earlier checkpoint", "replay stock --from %" PRIu64, to_tso(world.checkpoint_ms[SICK_FEED]));
+}
+
+static bool has_failed_resumes(void)
+{
+	return has_open_pause_with(SICK_FEED, "reason", "ResumeFailed") &&
+	       has_open_pause_with(USERS_FEED, "reason", "ResumeFailed");
+}
+
+static bool has_no_open_pause(void)
+{
+	return !are_pauses_pending();
+}
+
+static void take_automatic_pause_over(void)
+{
+	world.traits.has_one_downstream = true;
+	pause_faults.sink_unreachable_until_ms = sim_now_ms() + 3 * LONG_MS;
+	hang_sink();
+	strike_now(INCIDENT_DELETION, 1, 0);
+	wait_until(has_failed_resumes, "the automatic resumes fail");
+	expect_row("default/stock", "stopped ticdc-drain -");
+	succeeds(TAKEN_OVER, "pause stock");
+	fails("reach the sink", "resume users --yes");
+	expect(has_open_pause(USERS_FEED), "a resume that fails leaves the automatic pause open");
+	pause_faults.sink_unreachable_until_ms = 0;
+	wait_until(has_no_open_pause, "the other pauses end");
+	expect_row("default/stock", "stopped user -");
+	expect(is_listed_as_running(USERS_FEED), "a daemon has resumed the other changefeed");
+}
+
+static bool is_paused_automatically(void)
+{
+	return has_open_pause_with(SICK_FEED, "state", "Paused");
+}
+
+/* The pod's moves are slow, so it still stops when the user resumes. */
+static void resume_beside_stopping_pod(void)
+{
+	hang_sink();
+	world.ticdc.fastest_move_ms = world.ticdc.slowest_move_ms = SECONDS(20);
+	strike_now(INCIDENT_DELETION, 2, 0);
+	wait_until(is_paused_automatically, "the sidecar pauses");
+	heal_sink();
+	succeeds(TAKEN_OVER, "pause stock");
+	wait_for_output(start_in(0, "resume stock --yes"), "a TiCDC pod is restarting");
+	world.ticdc.fastest_move_ms = TICK_MS;
+	world.ticdc.slowest_move_ms = world.traits.slowest_move_ms;
+	wait_until(is_third_pod_replaced, "the pod is replaced");
+	succeeds(ADVANCES, "resume stock --yes");
+}
+
+const struct story pause_stories[] = {
+	{"a pause of what lags", .play = pause_lagging},
+	{"good names beside bad names", .play = pause_beside_bad_names},
+	{"a pause beside a jump", .play = pause_beside_jump},
+	{"a pause during a resignation", .play = pause_during_resignation},
+	{"a resume with a scan of 90 s", .play = resume_with_long_scan},
+	{"resumes that fail, hang, or are cut off", .play = resume_beside_faults},
+	{"a pause overrules two waiting resumes", .play = overrule_waiting_resumes},
+	{"a dispatcher manager outlasts two pauses", .play = resume_beside_lasting_manager},
+	{"a hung coordinator", .play = run_beside_hung_ticdc},
+	{"a resume after failed reads of the notes", .play = resume_after_failed_reads},
+	{"missing rights", .play = lack_rights},
+	{"a resume after a stop that may have lost rows", .play = resume_after_risky_stop},
+	{"the takeover of an automatic pause", take_automatic_pause_over, .pauses_automatically = true},
+	{"a resume beside a stopping pod", resume_beside_stopping_pod, .pauses_automatically = true},
+	{0},
+};

@@ -1,0 +1,242 @@
+/* The stories of the command replay. The judges check that each success is a true start, so the stories mostly say which
+ * commands must succeed, and what the others must tell their user. */
+#include "stories.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define REPLAY "replay stock --yes --from %" PRIu64
+#define ADVANCES "the replay has begun, and its checkpoint advances"
+#define UNPROVEN "may NOT have started"
+#define TSO_TEXT_MAX 96
+
+/* The TSO of the story's replay, and the checkpoint before it. */
+static uint64_t from_tso, reached_tso;
+
+static void pause_for_replay(void)
+{
+	succeeds("paused until you resume it", "pause stock");
+	reached_tso = to_tso(world.checkpoint_ms[SICK_FEED]);
+	from_tso = to_tso(world.checkpoint_ms[SICK_FEED] - SECONDS(100));
+}
+
+static void expect_tso(const struct command *command, const char *words, uint64_t tso)
+{
+	char text[TSO_TEXT_MAX];
+
+	(void)snprintf(text, sizeof(text), "%s %" PRIu64 "\n", words, tso);
+	expect_output(command, text);
+}
+
+/* Does what a replay that has failed advises. */
+static void pause_and_replay_again(const struct command *failed)
+{
+	expect_output(failed, "Pause it now, and do not resume it");
+	expect_tso(failed, "replay again: kubectl ticdc-drain replay default/stock --from", from_tso);
+	expect_tso(succeeds("do not resume it", "pause stock"), "--from", from_tso);
+	replay_faults.read_only_until_ms = 0;
+	expect_tso(fails("NOT resumed", "resume stock"), "--from", from_tso);
+	succeeds(ADVANCES, REPLAY, from_tso);
+}
+
+static void expect_late_start(void)
+{
+	wait_for_span(SECONDS(15));
+	expect(!starts[SICK_FEED].is_due && !starts[SICK_FEED].true_start_ms, "the replay has started late");
+}
+
+/* ---- refusals ---- */
+
+static void refuse_unsafe_replays(void)
+{
+	static const char *const answers[] = {NULL, "", "no", "yesterday"};
+
+	fails("is not paused", REPLAY, to_tso(SECONDS(60)));
+	pause_for_replay();
+	fails("would skip rows", REPLAY, reached_tso + 1);
+	fails("default/users is not paused", REPLAY " users", from_tso);
+	fails("nothing was replayed", REPLAY " typo", from_tso);
+	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
+		struct command *asking = start_in(0, "replay stock --from %" PRIu64, from_tso);
+
+		asking->answer = answers[i];
+		expect_exit(asking, 1, "answer yes, or add --yes");
+	}
+	expect(changefeeds[SICK_FEED].is_shown_stopped, "the changefeed is still paused");
+}
+
+static struct command *ask_slowly(int ordinal, uint64_t tso)
+{
+	struct command *asking = start_in(ordinal, "replay stock --from %" PRIu64, tso);
+
+	asking->answer = "y";
+	asking->think_ms = SECONDS(100);
+	wait_for_output(asking, "[y/N]");
+	return asking;
+}
+
+static void answer_late(void)
+{
+	pause_for_replay();
+	expect_output(expect_exit(ask_slowly(0, from_tso), 0, ADVANCES), "DDLs are repeated");
+}
+
+static void take_way_out(void)
+{
+	uint64_t earlier_tso;
+
+	pause_for_replay();
+	earlier_tso = to_tso(world.checkpoint_ms[SICK_FEED] - SECONDS(130));
+	expect_tso(succeeds(ADVANCES, REPLAY, from_tso), "--from", reached_tso);
+	succeeds("its replay has not finished", "pause stock");
+	expect_tso(succeeds(ADVANCES, REPLAY, earlier_tso), "--from", reached_tso);
+	succeeds("its replay has not finished", "pause stock");
+	expect_tso(expect_exit(start_in(1, REPLAY, reached_tso + 1), 1, "would skip rows"), "use --from", reached_tso);
+	expect_exit(start_in(1, REPLAY, reached_tso), 0, "skips the rest");
+}
+
+static void replay_two(void)
+{
+	succeeds("", "pause stock users");
+	from_tso = to_tso(SECONDS(60));
+	expect_output(succeeds("default/stock: " ADVANCES, REPLAY " users", from_tso), "default/users: " ADVANCES);
+	succeeds("this replay has already begun", REPLAY " users", from_tso);
+}
+
+/* ---- starts that go wrong ---- */
+
+static void replay_into_read_only_sink(void)
+{
+	const struct command *failed;
+
+	pause_for_replay();
+	replay_faults.read_only_until_ms = NEVER;
+	failed = fails("NOT replayed", REPLAY, from_tso);
+	expect_output(failed, "--read-only");
+	expect_tso(failed, "skip the rest: kubectl ticdc-drain replay default/stock --from", reached_tso);
+	fails("NOT replayed", REPLAY, from_tso);
+	pause_and_replay_again(failed);
+}
+
+static void fail_first_start(void)
+{
+	replay_faults.read_only_until_ms = sim_now_ms() + SECONDS(5);
+}
+
+static void repeat_after_late_start(void)
+{
+	pause_for_replay();
+	replay_faults.on_replay = fail_first_start;
+	fails("NOT replayed", REPLAY, from_tso);
+	expect_late_start();
+	pause_and_replay_again(fails(UNPROVEN, REPLAY, from_tso));
+}
+
+static void replay_beside(void (*fault)(void))
+{
+	const struct command *failed;
+
+	pause_for_replay();
+	replay_faults.on_replay = fault;
+	failed = fails(UNPROVEN, REPLAY, from_tso);
+	expect_late_start();
+	pause_and_replay_again(failed);
+}
+
+static void replay_before_election(void)
+{
+	replay_beside(cluster_change_coordinator);
+}
+
+static void elect_same_capture(void)
+{
+	reelect_coordinator(SECONDS(3));
+}
+
+static void replay_before_reelection(void)
+{
+	replay_beside(elect_same_capture);
+}
+
+static void hide_failed_start(void)
+{
+	fail_first_start();
+	add_trouble(pod_of(0), TROUBLE_TICDC_SILENT, SECONDS(14));
+}
+
+static void replay_with_gap_in_reads(void)
+{
+	replay_beside(hide_failed_start);
+}
+
+/* A queue has no record, so an election does its replay no harm. */
+static void replay_into_kafka(void)
+{
+	world.traits.has_kafka = true;
+	pause_for_replay();
+	replay_faults.on_replay = cluster_change_coordinator;
+	expect_output(succeeds(ADVANCES, REPLAY, from_tso), "the sink of default/stock is read by consumers");
+}
+
+/* ---- slow starts, other users and the notes ---- */
+
+static void replay_with_long_scan(void)
+{
+	pause_for_replay();
+	replay_faults.scan_ms = SECONDS(90);
+	fails("runs from the TSO, but its checkpoint has not advanced yet. Wait, because a scan", REPLAY, from_tso);
+	succeeds("this replay has already begun", REPLAY, from_tso);
+}
+
+static void replay_as_second_user(void)
+{
+	struct command *second;
+
+	pause_for_replay();
+	second = ask_slowly(1, to_tso(SECONDS(100)));
+	succeeds(ADVANCES, REPLAY, from_tso);
+	expect_exit(start_in(2, REPLAY, from_tso), 0, "this replay has already begun");
+	expect_exit(second, 1, "is not paused");
+	expect_exit(start_in(1, REPLAY, from_tso), 0, "this replay has already begun");
+}
+
+static bool has_refused_note;
+
+static json_t *refuse_first_note_of_start(const struct api_request *request)
+{
+	char *body = request->body ? json_dumps(request->body, 0) : NULL;
+	bool is_refused = !has_refused_note && body && strstr(body, "begun");
+
+	free(body);
+	has_refused_note |= is_refused;
+	return is_refused ? api_status(500, "InternalError", "etcdserver: request timed out") : NULL;
+}
+
+static void replay_with_failed_save(void)
+{
+	pause_for_replay();
+	replay_faults.scan_ms = SECONDS(10);
+	command_refusal = refuse_first_note_of_start;
+	succeeds(ADVANCES, REPLAY, from_tso);
+	expect(has_refused_note, "a save has failed");
+	succeeds("its replay has not finished", "pause stock");
+	succeeds("its checkpoint advances", "resume stock");
+}
+
+const struct story replay_stories[] = {
+	{"replays that are refused", .play = refuse_unsafe_replays},
+	{"an answer after 100 s", .play = answer_late},
+	{"the way out of two replays", .play = take_way_out},
+	{"a replay of two changefeeds", .play = replay_two},
+	{"a replay into a read-only sink", .play = replay_into_read_only_sink},
+	{"a replay that is repeated after its late start", .play = repeat_after_late_start},
+	{"an election just after a replay's request", .play = replay_before_election},
+	{"such an election that the same capture wins", .play = replay_before_reelection},
+	{"a gap in a replay's reads", .play = replay_with_gap_in_reads},
+	{"a replay into Kafka", .play = replay_into_kafka},
+	{"a replay with a scan of 90 s", .play = replay_with_long_scan},
+	{"a second user's replay from another pod", .play = replay_as_second_user},
+	{"a failed save of a replay's note", .play = replay_with_failed_save},
+	{0},
+};

@@ -1,0 +1,56 @@
+/* A story is what a user does with the commands, and what the user must see. It runs as a process that blocks, so it
+ * reads from top to bottom. An unmet expectation aborts the life, and ends the story.
+ *
+ *	user.c		the steps of a story
+ *	pauses.c	the stories of changefeeds, pause and resume
+ *	replays.c	the stories of replay */
+#ifndef TD_WORLD_STORIES_STORIES_H
+#define TD_WORLD_STORIES_STORIES_H
+
+#include "../changefeeds.h"
+#include "../commands.h"
+#include "../judges/pauses.h"
+#include "../replays.h"
+#include "../ticdc_call.h"
+
+#include <inttypes.h>
+
+/* A story begins at this time, so that a replay can go back by minutes. */
+#define STORY_MS SECONDS(150)
+#define PAUSE_VALUE_S 30
+
+/* Most stories are about "stock", which is SICK_FEED. */
+struct story {
+	const char *name;
+	void (*play)(void);
+	bool pauses_automatically; /* the sidecars have pause-lagging-seconds */
+};
+
+/* Each list ends with an entry without a name. */
+extern const struct story pause_stories[];
+extern const struct story replay_stories[];
+
+/* Lets time pass, and keeps the life from ending meanwhile. */
+void wait_for_span(int64_t span_ms);
+void wait_until(bool (*has_happened)(void), const char *what);
+void wait_for_output(const struct command *command, const char *text);
+void wait_for_exit(const struct command *command);
+
+struct pod *pod_of(int ordinal); /* the newest pod with this ordinal */
+/* Starts a command in the pod of this ordinal. */
+struct command *start_in(int ordinal, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Waits for the command's end, and returns it. Its output must contain `says`. */
+struct command *expect_exit(struct command *command, int status, const char *says);
+void expect_output(const struct command *command, const char *says);
+void expect(bool is_true, const char *what);
+
+/* These macros run a command in the first pod, with a line in the form of printf. */
+#define succeeds(says, ...) expect_exit(start_in(0, __VA_ARGS__), 0, says)
+#define fails(says, ...) expect_exit(start_in(0, __VA_ARGS__), 1, says)
+
+void strike_now(enum incident_kind kind, int ordinal, int64_t span_ms);
+/* Lets the coordinator lose its office and win it back. It then refuses requests for bootstrap_ms. */
+void reelect_coordinator(int64_t bootstrap_ms);
+
+#endif
