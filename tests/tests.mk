@@ -327,8 +327,8 @@ run-cover: core-tests controller-tests
 	@/usr/bin/python3 tests/lint/cover.py --least 80 $(BUILD)/pkg-c/health
 
 mutate: ## break the product on purpose, one way at a time: some test must fail: make mutate [MUTATION=name] [SLICE=3/14]
-	@$(MAKE) -s -j$$(nproc) MODE=mutate core-tests controller-tests $(addprefix build/mutate/simulate-,reports restarts grid twins)
-	@/usr/bin/python3 tests/mutate/mutate.py tests/mutate/mutations,tests/mutate/controller,tests/mutate/reports,tests/mutate/stalls,tests/mutate/units $(MUTATION)
+	@$(MAKE) -s -j$$(nproc) MODE=mutate core-tests controller-tests $(addprefix build/mutate/simulate-,reports restarts grid twins commands)
+	@/usr/bin/python3 tests/mutate/mutate.py tests/mutate/mutations,tests/mutate/controller,tests/mutate/reports,tests/mutate/stalls,tests/mutate/commands,tests/mutate/units $(MUTATION)
 mutate-rows: fetch-clients ## break the rule behind each situation, one at a time: its scenario must fail: make mutate-rows [MUTATION=name] [SLICE=3/14]
 	@$(MAKE) -s -j$$(nproc) MODE=mutate all
 	@TICDC_DRAIN_CACHE=$(CACHE) /usr/bin/python3 tests/mutate/mutate.py tests/mutate/rows $(MUTATION)
@@ -373,7 +373,7 @@ lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, s
 	$(Q)/usr/bin/python3 tests/lint/sleeps.py $(wildcard tests/e2e/*.py)
 	$(Q)/usr/bin/flake8 --max-line-length 120 $(NEWER_PYTHON)
 	$(Q)/usr/bin/mypy --config-file tests/bench/restart/mypy.ini
-	$(Q)/usr/bin/python3 tests/mutate/mutate.py --check tests/mutate/mutations tests/mutate/controller tests/mutate/reports tests/mutate/stalls tests/mutate/units tests/mutate/rows
+	$(Q)/usr/bin/python3 tests/mutate/mutate.py --check tests/mutate/mutations tests/mutate/controller tests/mutate/reports tests/mutate/stalls tests/mutate/commands tests/mutate/units tests/mutate/rows
 	$(Q)/usr/bin/python3 tests/lint/test_analyze.py
 	$(Q)/usr/bin/python3 tests/lint/analyze.py '$(CACHE)/lint' '$(CPPFLAGS) -std=c11' $(LINTED_C)
 
