@@ -1,4 +1,9 @@
-"""The commands changefeeds, pause, resume and replay, started as `kubectl exec` starts them."""
+"""The commands changefeeds, pause, resume and replay, started as `kubectl exec` starts them.
+
+simulate-commands has their stories. These scenarios add real processes with their locks and input, TLS, passwords,
+TiCDC's responses as text, and what that simulation lacks: classic TiCDC, garbage collection, failed changefeeds,
+and more than four changefeeds.
+"""
 
 import json
 import signal
@@ -6,10 +11,9 @@ import subprocess
 import time
 from pathlib import Path
 
-from claims import Stop, cluster_of, daemon_of, followers
+from claims import cluster_of, daemon_of, followers
 from harness import NAMESPACE, wait_for
-from scenarios_autopause import (FIRST, LAG_MS, SECOND, SMALL, THIRD, accepted, let_lag, pauses_of, pausing_cluster,
-                                 sink_unreachable, wait_for_paused_gauge, wait_for_reason)
+from scenarios_autopause import FIRST, LAG_MS, SECOND, SMALL, THIRD, accepted, let_lag, sink_unreachable
 
 LIMIT_S = 90
 MINUTE_TSO = 60000 << 18
@@ -106,64 +110,19 @@ def scenario_commands_in_the_controller_of_classic_ticdc():
         play_incident(cluster, Commands(cluster, "preflight"))
 
 
-def scenario_commands_replay_never_skips_unwritten_rows():
+def scenario_commands_replay_reads_its_answer_and_ticdcs_refusal():
     with cluster_of("N1", **SMALL) as cluster:
         commands = Commands(cluster)
-        let_lag(cluster, FIRST, SECOND)
-        reached = commands.checkpoint(FIRST)
-        start = reached - MINUTE_TSO
-        commands.refuses("replay", FIRST, "--from", start, "--yes", says="is not paused")
-        commands.refuses("pause", FIRST, SECOND, "typo", says="default/typo: TiCDC has no such changefeed")
-        commands.refuses("replay", FIRST, "--from", reached + 1, "--yes", says="would skip rows")
-        commands.refuses("replay", FIRST, "--from", start - 60 * MINUTE_TSO, "--yes", says="copy the tables")
-        for answer in ("", "\n", "no\n", "yesterday\n"):
+        commands.run("pause", FIRST)
+        start = commands.checkpoint(FIRST) - MINUTE_TSO
+        for answer in ("", "no\n"):
             commands.refuses("replay", FIRST, "--from", start, answer=answer, says="nothing was replayed")
-
-        asking = commands.start("replay", SECOND, "--from", start)
-        read_until(asking, "[y/N]")
-        cluster.sim("POST", f"/sim/changefeed/{SECOND}/resume")
-        wait_for("another user's resume has worked", lambda: commands.row(SECOND)["STATE"] == "normal")
-        expect(asking, "is not paused", 1, "y\n")
-        commands.refuses("replay", FIRST, SECOND, "--from", start, "--yes", says=f"{SECOND} is not paused")
+        commands.refuses("replay", FIRST, "--from", start - 60 * MINUTE_TSO, "--yes", says="copy the tables")
         assert replays(cluster) == []
-
-        # The way out outlasts a further replay, and is known in each pod.
-        cluster.fault("sink_hangs", enabled=False)
-        cluster.fault("connection_hangs", capture=Stop(cluster).id, changefeeds=[FIRST], rate=0.1)
-        for tso in (start, start - MINUTE_TSO):
-            commands.run("replay", FIRST, "--from", tso, "--yes", says=f"--from {reached}\n")
-            commands.run("pause", FIRST, says="its replay has not finished")
-        elsewhere = Commands(cluster, followers(cluster)[0])
-        elsewhere.refuses("replay", FIRST, "--from", reached + 1, "--yes", says=f"use --from {reached}")
-        elsewhere.run("replay", FIRST, "--from", reached, "--yes", says="skips the rest")
-        assert replays(cluster) == [start, start - MINUTE_TSO, reached], replays(cluster)
-        commands.run("pause", SECOND, THIRD)
-        commands.run("replay", SECOND, THIRD, "--from", start, "--yes")
-        assert accepted(cluster)[-2:] == [("replay", SECOND), ("replay", THIRD)], accepted(cluster)
 
 
 def table_starts(cluster):
     return [event["unix_ms"] for event in cluster.judge()["timeline"] if event["event"] == "tables_start"]
-
-
-def scenario_commands_replay_into_a_read_only_sink():
-    """Following each message makes the tables start at the TSO, and never later."""
-    with cluster_of("N1", **SMALL) as cluster:
-        commands = Commands(cluster)
-        commands.run("pause", FIRST)
-        reached = commands.checkpoint(FIRST)
-        start = reached - 5 * MINUTE_TSO
-        again = f"replay default/{FIRST} --from {start}\n"
-        cluster.fault("sink_is_read_only", changefeeds=[FIRST], ddl_unix_ms=(reached - MINUTE_TSO) >> 18)
-        said = commands.refuses("replay", FIRST, "--from", start, "--yes", says=again)
-        assert "NOT replayed" in said and "--read-only" in said and f"--from {reached}\n" in said, said
-        commands.refuses("replay", FIRST, "--from", start, "--yes", says="NOT replayed")
-        commands.run("pause", FIRST, says=again)
-        cluster.fault("sink_is_read_only", enabled=False)
-        commands.refuses("replay", FIRST, "--from", start - 60 * MINUTE_TSO, "--yes", says="copy the tables")
-        commands.refuses("resume", FIRST, says=again)
-        commands.run("replay", FIRST, "--from", start, "--yes", says="its checkpoint advances")
-        assert table_starts(cluster) == [start >> 18], table_starts(cluster)
 
 
 def scenario_commands_replay_names_what_it_does_not_repair():
@@ -179,18 +138,6 @@ def scenario_commands_replay_names_what_it_does_not_repair():
         assert replays(cluster) == [start_ms << 18] * 3, replays(cluster)
 
 
-def scenario_commands_advise_to_wait_for_a_scan():
-    with cluster_of("N1", sim_args=("--scan-ms", "80000"), **SMALL) as cluster:
-        commands = Commands(cluster)
-        commands.run("pause", FIRST, SECOND)
-        lines = ("resume", FIRST), ("replay", SECOND, "--from", commands.checkpoint(SECOND) - MINUTE_TSO, "--yes")
-        for process in [commands.start(*words) for words in lines]:
-            expect(process, "Wait, because a scan", 1)
-        for words in lines:
-            commands.run(*words)
-        assert sorted(requests(cluster)) == ["pause", "pause", "replay", "resume"], requests(cluster)
-
-
 def scenario_commands_pause_the_good_names_beside_bad_names():
     with cluster_of("N1", **SMALL) as cluster:
         commands = Commands(cluster)
@@ -199,61 +146,6 @@ def scenario_commands_pause_the_good_names_beside_bad_names():
         commands.refuses("resume", f"tidb/{SECOND}", says="does not accept this name")
         commands.refuses("replay", f"tidb/{SECOND}", "--from", commands.checkpoint(SECOND), "--yes", says="nothing was")
         assert accepted(cluster) == [("pause", SECOND)], accepted(cluster)
-
-
-def scenario_commands_take_an_automatic_pause_over():
-    with pausing_cluster() as cluster:
-        commands = Commands(cluster)
-        let_lag(cluster, FIRST, SECOND)
-        cluster.fault("sink_is_unreachable", changefeeds=[FIRST, SECOND])
-        stop = Stop(cluster).delete()
-        wait_for_reason(stop, FIRST, "ResumeFailed")
-        assert commands.row(FIRST)["PAUSED-BY"] == "ticdc-drain"
-        commands.run("pause", FIRST, says="no longer ends by itself")
-        # A resume that fails leaves the automatic pause open.
-        commands.refuses("resume", SECOND, "--yes", says="reach the sink")
-        cluster.fault("sink_is_unreachable", enabled=False)
-        wait_for_reason(stop, SECOND, "Running")
-        wait_for_paused_gauge(cluster, cluster.pods, 0)
-        assert pauses_of(stop)[FIRST]["reason"] == "TakenOver" and commands.row(FIRST)["PAUSED-BY"] == "user"
-
-
-def scenario_commands_beside_a_terminating_pod():
-    """After a takeover, its sidecar still pauses further changefeeds. A resume waits until the pod has gone."""
-    with pausing_cluster(sidecar_args=("--pause-lagging-seconds", "30")) as cluster:
-        commands = Commands(cluster)
-        let_lag(cluster, FIRST)
-        cluster.fault("freeze")
-        stop = Stop(cluster).delete()
-        wait_for("the sidecar has paused", lambda: pauses_of(stop).get(FIRST, {}).get("state") == "Paused")
-        commands.run("pause", FIRST, says="no longer ends by itself")
-        cluster.fault("sink_hangs", enabled=False)
-        let_lag(cluster, SECOND)
-        wait_for("it has paused again", lambda: pauses_of(stop).get(SECOND, {}).get("state") == "Paused", 60)
-        resume = commands.start("resume", FIRST, "--yes")
-        read_until(resume, "a TiCDC pod is restarting")
-        assert "resume" not in requests(cluster), requests(cluster)
-        cluster.fault("sink_hangs", enabled=False)
-        cluster.fault("freeze", enabled=False)
-        expect(resume, "its checkpoint advances")
-
-
-def scenario_commands_resume_says_to_hold_garbage_collection():
-    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
-        commands = Commands(cluster)
-        stop = Stop(cluster)
-        let_lag(cluster, FIRST)
-        uid = cluster.pod(stop.pod)["metadata"]["uid"]
-        stop.delete()
-        cluster.wait_replaced(stop.pod, uid)
-        commands.run("pause", FIRST, SECOND)
-        cluster.fault("sink_hangs", enabled=False)
-        commands.refuses("resume", FIRST, says="Hold TiDB's garbage collection first")
-        assert "resume" not in requests(cluster)
-        commands.run("resume", FIRST, "--yes", says="Hold TiDB's garbage collection first")
-        assert "garbage" not in commands.run("resume", SECOND)
-        commands.run("pause", FIRST)
-        commands.refuses("replay", FIRST, "--from", commands.checkpoint(FIRST), says="has an earlier checkpoint")
 
 
 def scenario_commands_cure_half_done_requests():
@@ -297,52 +189,6 @@ def scenario_commands_go_on_after_ctrl_c():
         assert not cluster.kube("GET", LEASE)["metadata"].get("annotations")
 
 
-def scenario_commands_resume_repeats_the_pause_only_once_for_a_manager():
-    with cluster_of("N1", **SMALL) as cluster:
-        commands = Commands(cluster)
-        cluster.fault("manager_stays", changefeeds=[FIRST])
-        commands.run("pause", FIRST)
-        backdate_notes(cluster, 150000)
-        interrupted = commands.start("resume", FIRST)
-        wait_for("the second pause is noted", lambda: "repeated" in str(cluster.kube("GET", LEASE)), LIMIT_S)
-        interrupted.terminate()
-        expect(interrupted, status=-signal.SIGTERM)
-        backdate_notes(cluster, 150000)
-        commands.run("resume", FIRST, says="through two pauses")
-        assert requests(cluster) == ["pause", "resume"] * 2, requests(cluster)
-
-
-def scenario_commands_pause_overrules_a_waiting_resume():
-    """The pause has missed twice, so a resume waits for the maintainer, and a second resume waits for the first.
-
-    A later pause ends both resumes.
-    """
-    with cluster_of("N1", **SMALL) as cluster:
-        commands = Commands(cluster)
-        cluster.fault("pause_meets_resignation", changefeeds=[FIRST], count=2)
-        commands.refuses("pause", FIRST, says="still has its maintainer")
-        abandoned = commands.start("resume", FIRST)
-        read_until(abandoned, "still closing")
-        queued = commands.start("resume", FIRST)
-        read_until(queued, "waiting for an earlier command")
-        commands.run("pause", FIRST)
-        expect(abandoned, "a user has paused it again", 1)
-        expect(queued, "a user has paused it again", 1)
-        backdate_notes(cluster, 150000)
-        commands.run("pause", FIRST, says="paused until you resume it")
-        assert requests(cluster) == ["pause"] * 3, requests(cluster)
-
-
-def scenario_commands_resume_after_failed_reads_of_the_notes():
-    """The earlier pause shows only in the third read, and must not pass for a later pause."""
-    with cluster_of("N1", **SMALL) as cluster:
-        commands = Commands(cluster)
-        commands.run("pause", FIRST)
-        cluster.kube_sim("POST", "/sim/fault",
-                         {"resource": "leases", "verb": "get", "action": "status", "status": 403, "count": 2})
-        commands.run("resume", FIRST, says="its checkpoint advances")
-
-
 def scenario_commands_fail_in_time_if_ticdc_hangs():
     with cluster_of("N1", **SMALL) as cluster:
         commands = Commands(cluster)
@@ -357,20 +203,6 @@ def scenario_commands_fail_in_time_if_ticdc_hangs():
         expect(resume, "reach the sink", 1)
         cluster.fault("http", path_prefix="/", action="hang")
         commands.refuses("changefeeds", says="TiCDC does not respond in time")
-
-
-def scenario_commands_name_a_missing_right():
-    with cluster_of("N1", **SMALL) as cluster:
-        commands = Commands(cluster)
-        commands.run("pause", FIRST)
-        cluster.kube_sim("POST", "/sim/fault", {"resource": "leases", "verb": "patch", "action": "status",
-                                                "status": 403})
-        commands.refuses("replay", FIRST, "--from", commands.checkpoint(FIRST), "--yes", says="403")
-        cluster.kube_sim("POST", "/sim/fault", {"resource": "drainrequests", "action": "status", "status": 403})
-        assert "unknown" in commands.refuses("changefeeds", says="403").splitlines()[1]
-        commands.refuses("resume", FIRST, says="403")
-        commands.refuses("pause", SECOND, says="403")
-        assert accepted(cluster) == [("pause", FIRST), ("pause", SECOND)], accepted(cluster)
 
 
 def scenario_commands_pause_all_batches_before_anything_else():
