@@ -173,14 +173,24 @@ static void await_closing(struct td_jobs *jobs)
 }
 
 /* TiCDC responds to a pause when the maintainer has closed. So a maintainer has missed the pause if
- * it outlasts the response, or the longest time to close. */
+ * it outlasts the response, or the longest time to close, or if it is still assigned. */
 static bool has_missed_pause(const struct td_job *job, const struct td_pause_view *view)
 {
 	bool is_answered = job->reply.has_arrived && job->reply.err.code != TD_ERR_TIMEOUT;
 	bool is_overdue =
 		!td_pause_is_recent(job->pause.paused_wall_ms, TD_PAUSE_CLOSING_MS, view->wall_ms);
 
-	return view->maintainer_pod && !job->call && (is_answered || is_overdue);
+	if (!view->maintainer_pod)
+		return false;
+	return job->info.is_assigned || (!job->call && (is_answered || is_overdue));
+}
+
+/* A coordinator that resigns shows no maintainer as assigned, but its successor does. */
+static void reread_unclosed(struct td_jobs *jobs)
+{
+	td_jobs_foreach (jobs, job)
+		if (td_job_view(jobs, job).maintainer_pod && !td_invocation_is_late(jobs->run))
+			(void)td_job_read(jobs, job);
 }
 
 /* Returns true if any pause is repeated. An earlier repetition would make TiCDC lose track of a
@@ -194,8 +204,9 @@ static bool repeat_missed_pauses(struct td_jobs *jobs)
 
 		if (repeated == TD_JOBS_MAX || !has_missed_pause(job, &view))
 			continue;
-		if (!td_job_read(jobs, job) || job->info.state != TD_CHANGEFEED_STOPPED)
+		if (job->info.state != TD_CHANGEFEED_STOPPED)
 			continue;
+		job->call = td_ticdc_cancel(job->call);
 		td_job_send(jobs, job, TD_SEND_PAUSE);
 		repeated++;
 	}
@@ -276,8 +287,11 @@ static void pause_all(struct td_jobs *jobs)
 	td_reports_take_over(jobs->run, jobs->names);
 	stop_all(jobs);
 	await_closing(jobs);
-	if (repeat_missed_pauses(jobs))
+	reread_unclosed(jobs);
+	if (repeat_missed_pauses(jobs)) {
 		await_closing(jobs);
+		reread_unclosed(jobs);
+	}
 	td_jobs_foreach (jobs, job) {
 		const struct td_pause_view view = td_job_view(jobs, job);
 

@@ -119,10 +119,11 @@ enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start
 					     const struct td_census *census)
 {
 	const struct td_job *job = start->job;
+	bool is_overtaken = job->reply.err.cause == TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
 
 	if (job->last_replay.has_begun)
 		return TD_REPLAY_STARTED;
-	if (!start->is_requested)
+	if (!start->is_requested || is_overtaken)
 		return TD_REPLAY_UNPROVEN;
 	if (!can_start_later(job, census))
 		return TD_REPLAY_STARTED;

@@ -113,6 +113,9 @@ static void take_step(struct td_jobs *jobs, struct td_job *job, struct td_notes 
 	/* Unlike a daemon, a user may resume a failed changefeed, after fixing its error. */
 	if (job->info.state == TD_CHANGEFEED_FAILED && !td_job_is_resume_accepted(job))
 		job->info.state = TD_CHANGEFEED_STOPPED;
+	/* The return of a lost checkpoint must not pass for an advance. */
+	if (job->pause.checkpoint_tso <= 1)
+		job->pause.checkpoint_tso = job->info.checkpoint_tso;
 	view.must_wait = must_await_restart(jobs->run) || is_refused(job);
 	view.is_late = td_invocation_is_late(jobs->run);
 	td_job_send(jobs, job, td_pause_step_to_resume(&job->pause, &view));
@@ -283,6 +286,10 @@ static void resume_all(struct td_jobs *jobs, const struct td_pause_record *autom
 
 	td_jobs_lock(jobs);
 	td_notes_load(&notes, jobs->run);
+	if (notes.err.code != TD_OK)
+		td_say("The Lease cannot be read, so a replay that has failed is not known here. "
+		       "After such a replay, pause and replay again. The error: %s",
+		       notes.err.text);
 	td_jobs_foreach (jobs, job) {
 		if (!td_job_read(jobs, job))
 			continue;

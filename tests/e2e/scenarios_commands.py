@@ -121,8 +121,18 @@ def scenario_commands_replay_reads_its_answer_and_ticdcs_refusal():
         assert replays(cluster) == []
 
 
-def table_starts(cluster):
-    return [event["unix_ms"] for event in cluster.judge()["timeline"] if event["event"] == "tables_start"]
+def scenario_commands_replay_reads_the_error_of_a_failed_start():
+    with cluster_of("N1", **SMALL) as cluster:
+        commands = Commands(cluster)
+        commands.run("pause", FIRST)
+        start = commands.checkpoint(FIRST) - 5 * MINUTE_TSO
+        cluster.fault("sink_is_read_only", changefeeds=[FIRST], ddl_unix_ms=(start + MINUTE_TSO) >> 18)
+        commands.refuses("replay", FIRST, "--from", start, "--yes", says="--read-only")
+        commands.run("pause", FIRST)
+        cluster.fault("sink_is_read_only", enabled=False)
+        commands.run("replay", FIRST, "--from", start, "--yes")
+        starts = [event["unix_ms"] for event in cluster.judge()["timeline"] if event["event"] == "tables_start"]
+        assert starts == [start >> 18], starts
 
 
 def scenario_commands_replay_names_what_it_does_not_repair():

@@ -118,8 +118,8 @@ static void a_time_with_a_zone_is_read(void **state)
 
 static void a_time_without_a_valid_zone_is_refused(void **state)
 {
-	static const char *const ends[] = {"", ".", ".Z", "ZZ", " Z", "+", "+8", "+08", "+08:", "+08:0", "+24:00",
-					   "+08:60", "+08:000", "UTC", "+08:00Z"};
+	static const char *const ends[] = {"",	   ".",	    ".Z",     "ZZ",	" Z",	   "+",	  "+8",	    "+08",
+					   "+08:", "+08:0", "+24:00", "+08:60", "+08:000", "UTC", "+08:00Z"};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(ends); i++) {

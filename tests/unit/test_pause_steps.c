@@ -6,8 +6,10 @@
 #define START_MS INT64_C(1800000000000)
 #define TSO UINT64_C(471546789012345678)
 
-#define INFO(its_state, tso, created, assigned) \
-	{.state = (its_state), .checkpoint_tso = (tso), .create_time = {created}, .is_assigned = (assigned)}
+#define INFO(its_state, tso, created, assigned)                                                                             \
+	{                                                                                                                   \
+		.state = (its_state), .checkpoint_tso = (tso), .create_time = {created}, .is_assigned = (assigned)          \
+	}
 
 static const struct td_changefeed_info running = INFO(TD_CHANGEFEED_RUNNING, TSO, "monday", true);
 static const struct td_changefeed_info missed = INFO(TD_CHANGEFEED_STOPPED, TSO, "monday", true);

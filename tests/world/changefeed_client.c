@@ -106,8 +106,6 @@ static void serve_pause(struct td_ticdc_call *call, int capture)
 	sim_trace("TiCDC", "* %s pauses %s", call->daemon->pod->name, changefeed_names[call->feed]);
 	judge_pause_served(call->daemon, call->feed);
 	call->wait_ms = changefeed_pause(call->feed);
-	if (call->daemon->command && pause_faults.answers_missed_pauses && is_coordinator_resigning())
-		call->wait_ms = 0;
 }
 
 static void deliver_result(struct td_ticdc_call *call)

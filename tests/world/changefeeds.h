@@ -42,8 +42,6 @@ struct pause_faults {
 	bool hangs_outlast_pauses;	   /* a hung table closes only with its process */
 	bool cuts_next_resume;
 	bool resigns_at_next_pause;
-	/* A command gets a response to a pause that has missed, as from tests/fakes. Otherwise such a request hangs. */
-	bool answers_missed_pauses;
 	int64_t next_bootstrap_ms; /* the next coordinator refuses requests for so long. 0: as usual */
 	/* From the first read by a pod that stays, TiCDC denies a stopped changefeed for so long. */
 	int64_t denial_ms;

@@ -146,11 +146,10 @@ static void prolong_scans(struct command *command)
 	replay_faults.scan_ms = draw_span_ms();
 }
 
-/* Two replays meet only under their container's lock. From two pods, the replay that TiCDC refuses can take the other's
- * start for its own. */
 static void add_second_user(struct command *command)
 {
-	(void)start_drawn_command(command_is(command, "replay") ? command->process.pod : draw_pod());
+	(void)command;
+	(void)start_drawn_command(draw_pod());
 }
 
 static const struct command_fault {
@@ -293,8 +292,6 @@ static void live(void)
 		draw_traits();
 		sim_after(ALERT_MS, cure_lost_checkpoints, NULL);
 	}
-	/* While its request hangs, the command pause takes a pause that has missed for a slow pause, and succeeds. */
-	pause_faults.answers_missed_pauses = true;
 	world.busy_until_ms = STORY_MS;
 	sim_name_process(sim_spawn(be_user, NULL), "user");
 	world_live();

@@ -272,7 +272,22 @@ static void resume_beside_stopping_pod(void)
 	succeeds(ADVANCES, "resume stock --yes");
 }
 
+/* The true checkpoint is above the lost one, which is no advance. */
+static void resume_with_lost_checkpoint(void)
+{
+	struct command *resume;
+
+	succeeds("paused until you resume it", "pause stock");
+	changefeeds[SICK_FEED].has_lost_checkpoint = true;
+	replay_faults.scan_ms = SECONDS(40);
+	resume = start_in(0, "resume stock");
+	wait_for_span(60);
+	cluster_change_coordinator();
+	wait_for_exit(resume);
+}
+
 const struct story pause_stories[] = {
+	{"an election restores the checkpoint during a resume", .play = resume_with_lost_checkpoint},
 	{"a pause of what lags", .play = pause_lagging},
 	{"good names beside bad names", .play = pause_beside_bad_names},
 	{"a pause beside a jump", .play = pause_beside_jump},

@@ -114,7 +114,7 @@ static void replay_into_read_only_sink(void)
 	replay_faults.read_only_until_ms = NEVER;
 	failed = fails("NOT replayed", REPLAY, from_tso);
 	expect_output(failed, "--read-only");
-	expect_tso(failed, "skip the rest: kubectl ticdc-drain replay default/stock --from", reached_tso);
+	expect_tso(failed, "give the repair up: kubectl ticdc-drain replay default/stock --from", reached_tso);
 	fails("NOT replayed", REPLAY, from_tso);
 	pause_and_replay_again(failed);
 }
@@ -224,7 +224,20 @@ static void replay_with_failed_save(void)
 	succeeds("its checkpoint advances", "resume stock");
 }
 
+/* TiCDC refuses one of the two requests, whose command must not take the other's start for its own. */
+static void replay_at_once(void)
+{
+	struct command *first, *second;
+
+	pause_for_replay();
+	first = start_in(0, REPLAY, from_tso);
+	second = start_in(1, REPLAY, to_tso(SECONDS(100)));
+	wait_for_exit(first);
+	wait_for_exit(second);
+}
+
 const struct story replay_stories[] = {
+	{"two replays at once, from different TSOs", .play = replay_at_once},
 	{"replays that are refused", .play = refuse_unsafe_replays},
 	{"an answer after 100 s", .play = answer_late},
 	{"the way out of two replays", .play = take_way_out},
