@@ -49,7 +49,8 @@ static void warn_of_hazards(const char *name, const struct td_pause_hazards *haz
 {
 	if (hazards->jump_pod)
 		td_say("%s: its checkpoint has jumped past a table in %s, whose rows this pause "
-		       "discards. The true checkpoint is %" PRIu64 ". See " TD_JUMP_CURES,
+		       "discards. The true checkpoint is %" PRIu64
+		       ". Note it, because no later command shows it. See " TD_JUMP_CURES,
 		       name, hazards->jump_pod, hazards->true_tso);
 	else if (hazards->may_hide_jump)
 		td_say("%s: not all pods' checkpoints could be compared, so this pause may discard "
@@ -172,14 +173,24 @@ static void await_closing(struct td_jobs *jobs)
 }
 
 /* TiCDC responds to a pause when the maintainer has closed. So a maintainer has missed the pause if
- * it outlasts the response, or the longest time to close. */
+ * it outlasts the response, or the longest time to close, or if it is still assigned. */
 static bool has_missed_pause(const struct td_job *job, const struct td_pause_view *view)
 {
 	bool is_answered = job->reply.has_arrived && job->reply.err.code != TD_ERR_TIMEOUT;
 	bool is_overdue =
 		!td_pause_is_recent(job->pause.paused_wall_ms, TD_PAUSE_CLOSING_MS, view->wall_ms);
 
-	return view->maintainer_pod && !job->call && (is_answered || is_overdue);
+	if (!view->maintainer_pod)
+		return false;
+	return job->info.is_assigned || (!job->call && (is_answered || is_overdue));
+}
+
+/* A coordinator that resigns shows no maintainer as assigned, but its successor does. */
+static void reread_unclosed(struct td_jobs *jobs)
+{
+	td_jobs_foreach (jobs, job)
+		if (td_job_view(jobs, job).maintainer_pod && !td_invocation_is_late(jobs->run))
+			(void)td_job_read(jobs, job);
 }
 
 /* Returns true if any pause is repeated. An earlier repetition would make TiCDC lose track of a
@@ -193,8 +204,9 @@ static bool repeat_missed_pauses(struct td_jobs *jobs)
 
 		if (repeated == TD_JOBS_MAX || !has_missed_pause(job, &view))
 			continue;
-		if (!td_job_read(jobs, job) || job->info.state != TD_CHANGEFEED_STOPPED)
+		if (job->info.state != TD_CHANGEFEED_STOPPED)
 			continue;
+		job->call = td_ticdc_cancel(job->call);
 		td_job_send(jobs, job, TD_SEND_PAUSE);
 		repeated++;
 	}
@@ -240,6 +252,8 @@ static void warn_of_replay(const struct td_job *job, const struct td_notes *note
 		td_say("%s: its replay has not finished, so downstream rows keep older values "
 		       "until you resume it",
 		       name);
+	else
+		td_job_warn_of_unproven_replay(job, &replay);
 }
 
 /* The notes end any resume that still waits. They also tell a later resume how long to wait. */
@@ -273,8 +287,11 @@ static void pause_all(struct td_jobs *jobs)
 	td_reports_take_over(jobs->run, jobs->names);
 	stop_all(jobs);
 	await_closing(jobs);
-	if (repeat_missed_pauses(jobs))
+	reread_unclosed(jobs);
+	if (repeat_missed_pauses(jobs)) {
 		await_closing(jobs);
+		reread_unclosed(jobs);
+	}
 	td_jobs_foreach (jobs, job) {
 		const struct td_pause_view view = td_job_view(jobs, job);
 
@@ -298,20 +315,30 @@ static void pause_changefeeds(struct td_invocation *run, struct td_strv names, b
 	td_jobs_done(&jobs);
 }
 
-/* Selects the changefeeds that lag, and those that ticdc-drain has paused because they did. */
+static bool has_jumped(const struct td_invocation *run, const struct td_changefeed *changefeed)
+{
+	return !changefeed->lacks_sink &&
+	       td_census_find_hazards(&run->census, changefeed->name).jump_pod;
+}
+
+/* Selects the changefeeds that lag, and those that ticdc-drain has paused because they did. A jump
+ * can hide a lag, so such a changefeed is selected too, and its job then tells the user. */
 static struct td_strv select_lagging(struct td_invocation *run)
 {
 	struct td_pause_record automatic = {0};
 	struct td_changefeed_list list;
 	struct td_strv names = {0};
+	int64_t listed_wall_ms;
 
 	if (!td_invocation_cache_error(run))
 		automatic = td_reports_read_open_pauses(run);
 	list = td_invocation_list_changefeeds(run);
+	listed_wall_ms = td_invocation_wall_ms(run);
+	td_invocation_look_for_hazards(run);
 	for (size_t i = 0; i < list.count; i++) {
 		const struct td_changefeed *changefeed = &list.at[i];
 
-		if (td_changefeed_lags(changefeed, td_invocation_wall_ms(run)) ||
+		if (td_changefeed_lags(changefeed, listed_wall_ms) || has_jumped(run, changefeed) ||
 		    td_reports_have_paused(&automatic, changefeed))
 			td_names_add(&names, changefeed->name);
 	}
