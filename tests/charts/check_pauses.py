@@ -2,7 +2,7 @@
 import re
 import subprocess
 
-from check_docs import PLAIN, TREE
+from check_docs import PLAIN, TREE, pages
 from check_lost_rows import AtOneMoment, ago
 from check_plugin import Lines, Plugin
 from check_switch_blocks import blocks
@@ -193,11 +193,12 @@ helm() {
 class PauseBlocks(Plugin):
     def setUp(self):
         super().setUp()
-        self.script = blocks("install.md", "In a script")[-1]
+        self.script = blocks("tasks.md", "Remove")[0]
+        self.function, = blocks(PLAIN, "Check for open pauses")
         self.alone = blocks("sidecar-alone.md", "Remove")[0]
         gitops = re.search(r"(?s)    kubectl wait .*?grep -x Remove", (TREE / "docs" / "gitops.md").read_text())[0]
         self.way_back = blocks("reference/older-ways.md", "Go back to a version before 0.13.0")
-        self.guarded = [self.script, self.alone, gitops, *blocks("tasks.md", "Remove"),
+        self.guarded = [self.script, self.alone, gitops,
                         *self.way_back, *blocks(PLAIN, "Roll back to a version before 0.13.0")]
 
     def paste(self, block, way=1, empty_reads=0):
@@ -205,7 +206,7 @@ class PauseBlocks(Plugin):
         env = {"PATH": f"{self.path(shell)}:/usr/bin:/bin", "HOME": self.folder.name, "NS": NAMESPACE,
                "KUBECONFIG": self.path("config"), "EMPTY_READS": str(empty_reads),
                **dict.fromkeys(("CHART", "REGISTRY", "VERSION", "FILE", "REVISION", "SYSTEM_REVISION"), "1")}
-        return subprocess.run([*shell.split(), "-uc", TOOLS + block], env=env, cwd=self.folder.name,
+        return subprocess.run([*shell.split(), "-uc", TOOLS + self.function + block], env=env, cwd=self.folder.name,
                               capture_output=True, text=True, check=False)
 
     def add_reports_without_an_open_pause(self):
@@ -233,6 +234,13 @@ class PauseBlocks(Plugin):
     def test_they_change_nothing_if_the_reports_are_unreadable(self):
         self.api.forbidden.add("drainrequests")
         self.expect_all(1, "^$")
+
+    def test_they_change_nothing_if_the_function_was_not_pasted(self):
+        self.function = ""
+        self.expect_all(127, "^$")
+
+    def test_the_manual_has_the_check_once(self):
+        self.assertEqual(sum(page.read_text().count("Open pauses: ") for page in pages(TREE)), 1)
 
     def test_a_removal_checks_again_after_the_restarts(self):
         add_report(self.api, entry())

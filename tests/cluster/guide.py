@@ -30,14 +30,19 @@ def blocks(page="install.md"):
     return {heading: commands for heading, commands in found.items() if commands}
 
 
+def with_function(commands):
+    """The commands, after the function that their page tells its reader to paste first."""
+    return blocks(PLAIN)["Check for open pauses"][0] + commands if "no_pause_is_open" in commands else commands
+
+
 def run(commands, namespace, timeout=600, **variables):
     """What they print. The registry is one that this checkout is published to; the block that names another is left out."""
     if commands.startswith("NS="):
         return ""
     address = registry.published()
     where = {"NS": namespace, "REGISTRY": address, "CHART": f"oci://{address}/charts/ticdc-drain", "VERSION": VERSION, **variables}
-    done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=ROOT, env={**registry.ENVIRONMENT, **where}, capture_output=True, text=True,
-                          timeout=timeout, check=False)
+    done = subprocess.run(["bash", "-euo", "pipefail", "-c", with_function(commands)], cwd=ROOT,
+                          env={**registry.ENVIRONMENT, **where}, capture_output=True, text=True, timeout=timeout, check=False)
     if done.returncode:
         raise RuntimeError(f"docs: {commands}\n{done.stdout}{done.stderr}")
     return done.stdout + done.stderr

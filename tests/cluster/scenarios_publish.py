@@ -16,7 +16,8 @@ from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
 NEWER = "99.0.0"
-DRY_RUN, ROLLOUT, DELETION, REMOVAL = guide.blocks()["In a script"]
+DRY_RUN, ROLLOUT, DELETION = guide.blocks()["In a script"]
+REMOVAL, = guide.blocks("tasks.md")["Remove"]
 BUDGET, = guide.blocks()["A disruption budget"]
 
 
@@ -120,7 +121,7 @@ def install_repeat_upgrade_drain(world):
     assert (report["phase"], report["reason"]) == ("Drained", "ProvenEmpty"), report
     world.wait_settled()
 
-    run_script(address, world.namespace, REMOVAL)
+    run_script(address, world.namespace, f"VERSION={NEWER}\n", guide.with_function(REMOVAL))
     assert len(world.pods()) == world.count and not sidecars(world), world.pods()
     assert not world.items("sidecartemplates")
 
