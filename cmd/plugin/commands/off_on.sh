@@ -31,7 +31,7 @@ run_off() {
   if switch_drains off; then
     say "The drains are $DRAINS_OFF"
     deliver_settings || has_failed=yes
-    say "With the drains off, no pod waits for a sick pod, so keep the safe order yourself."
+    say "With the drains off, no pod waits for one with a blocked sink to stop first."
   else
     has_failed=yes
   fi
@@ -62,8 +62,8 @@ run_on() {
   fi
   deliver_settings || has_failed=yes
   end_switch
-  say "If Helm or Git has maxDrainSeconds=0, it switches them off again. In that case, store" \
-    "your limit there (null is none): $(how_to_store_limit "${limit:-null}")"
+  say "Only if you have stored maxDrainSeconds=0 in Helm or Git, which would switch them off" \
+    "again, store your limit there (null is none): $(how_to_store_limit "${limit:-null}")"
   if release_is_synced_from_git; then
     say "If you have suspended $release_owner, resume it when Git has the values that you want."
   fi
