@@ -13,7 +13,7 @@ import unittest
 
 import release_tools
 import rendering
-from check_docs import broken_links
+from check_docs import broken_links, section
 from rendering import ROOT, must, parse, read
 
 
@@ -106,9 +106,11 @@ class Dist(unittest.TestCase):
         """skopeo only checks its archive, and helm renders the chart instead of installing it."""
         tools = """
             skopeo() { test -f "${3#oci-archive:}" && echo "pushed $4"; }
+            kubectl() { :; }
             helm() { shift 2; command helm template $(echo "$@" | sed 's/--reset-then-reuse-values//') --kube-version=1.34.0; }
         """
         steps = read("docs", "install.md").partition("### From the files of `make dist`")[2].partition("\n#")[0]
+        steps += section("install.md", "Look first")
         home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(self.out, home / "files")
         env = {"PATH": f"{os.path.abspath(rendering.BIN)}:/usr/bin:/bin", "HOME": str(home), "NS": "replication",

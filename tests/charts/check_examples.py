@@ -1,9 +1,13 @@
 """The files of values in the chart's folder examples."""
 import os
 import re
+import subprocess
+import tempfile
 import unittest
 
-from rendering import CHART, EXAMPLES, named, parse, read, render
+from check_docs import section
+from check_switch_blocks import blocks
+from rendering import CHART, EXAMPLES, ROOT, named, parse, read, render
 
 V1 = {"app.kubernetes.io/name": "tidb-cluster", "app.kubernetes.io/instance": "basic",
       "app.kubernetes.io/component": "ticdc", "app.kubernetes.io/managed-by": "tidb-operator"}
@@ -16,6 +20,33 @@ PODS = {"recommended.yaml": ({"app.kubernetes.io/component": "ticdc"}, None),
         "rollout-tidb-operator-v2.yaml": (V2, None)}
 # Users give these files to Helm, so a rollout in one of them would replace their pods.
 RELEASED = {"statefulset.yaml", "tidb-operator-v1.yaml", "tidb-operator-v2.yaml", "tls-podmonitor.yaml"}
+
+# Helm only prints its upgrades, each followed by the values file that it was given.
+TOOLS = """
+helm() {
+  case $* in
+    pull*) mkdir "$5/ticdc-drain" && cp -R charts/ticdc-drain/examples "$5/ticdc-drain" ;;
+    *' -f '*) echo "helm $*" && cat "$VALUES" ;;
+    *) echo "helm $*" ;;
+  esac
+}
+kubectl() { case $* in *jsonpath*) echo AllPods ;; esac; }
+make() { :; }
+"""
+
+
+def last_upgrades(commands):
+    """Runs an installation. Returns {release: (the options of its last upgrade, the values in its file)}."""
+    with tempfile.TemporaryDirectory() as home:
+        printed = subprocess.run(["sh", "-ec", TOOLS + commands], cwd=ROOT, capture_output=True, text=True, check=True,
+                                 env={"PATH": "/usr/bin:/bin", "HOME": home, "TMPDIR": home}).stdout.replace(home, "~")
+    upgrades = {}
+    for call in re.split(r"(?m)^helm upgrade --install ", printed.replace("\nAllPods\n", "\n"))[1:]:
+        line, _, values = call.partition("\n")
+        release, *options = line.split()
+        # A first installation has no values to reuse.
+        upgrades[release] = set(options) - {"--reset-then-reuse-values"}, values
+    return upgrades
 
 
 def path_of(name):
@@ -49,6 +80,17 @@ class Examples(unittest.TestCase):
         self.assertIn("examples/recommended.yaml", commands)
         self.assertNotRegex(commands, r"&&|\||\$\(|jsonpath|go-template|\b(grep|sed)\b")
         self.assertNotIn("#", commands, "an interactive zsh takes a comment for a command")
+
+    def test_the_readme_and_the_script_end_with_the_same_values(self):
+        readme = read("README.md").partition("\n## Install\n")[2].partition("\n## ")[0]
+        by_readme = last_upgrades("".join(re.findall(r"(?s)```sh\n(.*?)```", readme)))
+        headings = re.findall(r"\[([^]]+)\]\(#", section("install.md", "In a script"))
+        by_script = last_upgrades("".join(block for heading in ["Publish", *headings] for block in blocks("install.md", heading)))
+        self.assertEqual(by_script, by_readme)
+        self.assertEqual(set(by_readme), {"ticdc-drain-system", "ticdc-drain"})
+        options, values = by_readme["ticdc-drain"]
+        self.assertNotIn("--set", options)
+        self.assertEqual(values, read(path_of("recommended.yaml")))
 
     def test_a_released_example_starts_no_rollout_and_says_so(self):
         for name in RELEASED:

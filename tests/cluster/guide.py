@@ -4,7 +4,7 @@ import re
 import subprocess
 
 import registry
-from machine import HERE
+from machine import FOLDER, HERE
 
 ROOT = HERE.parent.parent
 PLAIN = "reference/plain-commands.md"
@@ -46,3 +46,10 @@ def run(commands, namespace, timeout=600, **variables):
     if done.returncode:
         raise RuntimeError(f"docs: {commands}\n{done.stdout}{done.stderr}")
     return done.stdout + done.stderr
+
+
+def rollout_values(namespace):
+    """Returns the path of a values file that asks for the rollout, and sets no other value."""
+    path = FOLDER / f"{namespace}.values.yaml"
+    path.write_text("sidecarTemplate: {rollout: AllPods}\n", encoding="utf-8")
+    return str(path)

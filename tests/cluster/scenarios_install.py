@@ -3,10 +3,11 @@
 import json
 
 import guide
+from machine import FOLDER
 from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
-INSTALLATION = "The system chart", "Look first", "The rollout", "After the rollout"
+INSTALLATION = "The system chart", "Your values", "Look first", "The rollout"
 
 
 @runs(when=OWN_CLUSTER, seconds=150)
@@ -15,7 +16,7 @@ def scenario_install_guide(name):
     with World(name, install_with=None, start=False) as world:
         world.deploy_bare()
         steps, tasks = guide.blocks(), guide.blocks("tasks.md")
-        works = steps.pop("See that it works")
+        deletion, = steps.pop("See that it works")
         plugin, = steps.pop("The plugin")
         said = ""
         for commands in sum((steps[heading] for heading in INSTALLATION), []):
@@ -23,10 +24,10 @@ def scenario_install_guide(name):
                 wait_for("all are looked at", lambda: [d.get("status", {}).get("phase") for d in world.items("drainrequests")].count("DryRun") == 3, 60)
                 wait_for("nothing is in the way", lambda: world.get("sidecartemplates", "ticdc-drain").get("status", {}).get("reason") == "Looking", 60)
                 said += guide.run(plugin, name)
-            said += guide.run(commands, name)
+            said += guide.run(commands, name, VALUES=str(FOLDER / f"{name}.values.yaml"))
         assert said.count("DryRun") >= 3 and " native " in said and " Looking " in said and "WRONG" not in said, said
         world.wait_settled()
-        pods, deleted = (guide.run(commands, name, POD="ticdc-1") for commands in works)
+        pods, deleted = world.kubectl("get", "pods"), guide.run(deletion, name)
         assert pods.count("2/2") == 3, pods
         assert max(map(len, deleted.splitlines())) <= 100 and "ProvenEmpty" in deleted, deleted
         world.wait_settled()

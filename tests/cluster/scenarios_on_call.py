@@ -14,7 +14,7 @@ def run(world, page, heading, index=0, **variables):
 
 def stop_a_running_rollout(world):
     start, = guide.blocks()["The rollout"]
-    guide.run(start.partition("&&")[0], world.namespace)
+    guide.run(start.partition("&&")[0], world.namespace, VALUES=guide.rollout_values(world.namespace))
     wait_for("a drain has begun", lambda: world.status().get("reason") in ("Draining", "Replacing") or world.sidecars(),
              120)
     run(world, guide.PLAIN, "Stop the rollout")
@@ -124,7 +124,7 @@ def exports_an_undrained_stop(world):
 @runs(seconds=240)
 def scenario_on_call_switches_the_drains_off(name):
     with Rollout(name, rollout=None, pods=2, grace=600) as world:
-        run(world, "install.md", "The rollout")
+        run(world, "install.md", "The rollout", VALUES=guide.rollout_values(name))
         switch_off = guide.blocks(guide.PLAIN)["Switch it off"][0]
         change_settings(world, switch_off)
         pod = world.pod("ticdc-1")  # the rollout has drained ticdc-0 onto it

@@ -68,7 +68,7 @@ def scenario_operator_runs_the_command_of_the_message(name):
         world.apply(other)
         wait_for("the second cluster has its pod", lambda: world.pod("other-0"), 60)
         before = world.pods()
-        guide.run(guide.blocks()["The rollout"][0].partition("&&")[0], name)
+        guide.run(guide.blocks()["The rollout"][0].partition("&&")[0], name, VALUES=guide.rollout_values(name))
         message = world.wait_reason("Refused", "several TiCDC clusters", "other-ticdc-cluster-secret")["message"]
         assert [pod["metadata"]["uid"] for pod in world.pods()] == [pod["metadata"]["uid"] for pod in before]
 

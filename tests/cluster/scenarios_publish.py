@@ -16,9 +16,14 @@ from schedule import OWN_CLUSTER, runs
 from world import World, wait_for
 
 NEWER = "99.0.0"
-DRY_RUN, ROLLOUT, DELETION = guide.blocks()["In a script"]
+STEPS = guide.blocks()
+# The blocks that "In a script" names. Each must succeed before the next begins.
+DRY_RUN = [*STEPS["The system chart"], *STEPS["Your values"], *STEPS["Look first"]]
+ROLLOUT, = STEPS["The rollout"]
+DELETION, = STEPS["See that it works"]
 REMOVAL, = guide.blocks("tasks.md")["Remove"]
-BUDGET, = guide.blocks()["A disruption budget"]
+# The reader's edit of the values file.
+ENABLE_BUDGET = """sed -i 's/^  enabled: false/  enabled: true/' "$VALUES"\n"""
 
 
 class OperatorWorld(World):
@@ -40,7 +45,8 @@ def run_script(address, namespace, *blocks):
     commands = '[ "$?" = 0 ]\n'.join(blocks)
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, capture_output=True, text=True, timeout=400, check=False,
                           env={**registry.ENVIRONMENT, "REGISTRY": address, "NS": namespace,
-                               "CHART": f"oci://{address}/charts/ticdc-drain"})
+                               "CHART": f"oci://{address}/charts/ticdc-drain",
+                               "VALUES": str(FOLDER / f"{namespace}.values.yaml")})
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -69,7 +75,7 @@ def wait_for_image(world, image):
 
 def expect_dry_run_changes_no_pod(world, address):
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
-    printed = run_script(address, world.namespace, DRY_RUN)
+    printed = run_script(address, world.namespace, *DRY_RUN)
     assert "Looking" in printed.split(), printed
     assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "the dry run has replaced pods"
 
@@ -83,7 +89,8 @@ def budgets(world):
 def expect_recommended_state(world):
     world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=100s")
     template = world.get("sidecartemplates", "ticdc-drain")
-    assert (template["spec"]["rollout"], template["status"]["reason"]) == ("NewPods", "Complete"), template
+    assert (template["spec"]["rollout"], template["status"]["reason"]) == ("AllPods", "Complete"), template
+    assert "pause-lagging-seconds: 30" in world.text("settings.yaml")
     wait_for("the release's budget allows one eviction", lambda: budgets(world) == {"ticdc-drain": 1}, 60)
 
 
@@ -97,15 +104,15 @@ def install_repeat_upgrade_drain(world):
     wait_for_image(world, f"{address}/ticdc-drain:{guide.VERSION}")
     assert {status["imageID"] for status in sidecars(world)} == {pushed_image}, sidecars(world)
     pods = {pod["metadata"]["uid"] for pod in world.pods()}
-    run_script(address, world.namespace, BUDGET)
+    run_script(address, world.namespace, ENABLE_BUDGET, ROLLOUT)
     expect_recommended_state(world)
 
     template = world.get("sidecartemplates", "ticdc-drain")["spec"]
-    run_script(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
+    run_script(address, world.namespace, *DRY_RUN, ROLLOUT)
     assert world.get("sidecartemplates", "ticdc-drain")["spec"] == template
 
     registry.publish("readme", NEWER)
-    run_script(address, world.namespace, DRY_RUN, ROLLOUT, BUDGET)
+    run_script(address, world.namespace, *DRY_RUN, ROLLOUT)
     wait_for_image(world, f"{address}/ticdc-drain:{NEWER}")
     assert {pod["metadata"]["uid"] for pod in world.pods()} == pods, "a repetition or a new image has replaced pods"
     expect_recommended_state(world)

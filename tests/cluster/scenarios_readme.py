@@ -11,7 +11,7 @@ import registry
 import workers
 from machine import CACHE, ENVIRONMENT, FOLDER
 from pod_maker import PodMaker
-from scenarios_publish import BUDGET, sidecars
+from scenarios_publish import ENABLE_BUDGET, sidecars
 from scenarios_requests import apply, wait_phase
 from schedule import OWN_CLUSTER, runs
 from world import SIM_IMAGE, World, kubectl, wait_for
@@ -108,15 +108,14 @@ def follow_the_readme(name, helm):
         world.deploy_bare()
         world.paste(PREPARE)
         world.paste(DRY_RUN)
-        world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=110s")
         world.expect("Look", True, 0)
 
         world.interrupt(INSTALL, INTERRUPTED)
         world.expect("NewPods", False, 1)
         world.switch_on_and_resume()
         world.paste(INSTALL)
-        world.paste(TASKS["Change a value"][0], VERSION=guide.VERSION)
-        world.paste(BUDGET)
+        world.paste(ENABLE_BUDGET + TASKS["Change a value"][0], VERSION=guide.VERSION)
+        assert world.kubectl("get", "pdb", "-o", "name").strip()
         world.expect("AllPods", True, 2)
         assert "pause-lagging-seconds: 30" in world.text("settings.yaml")
 

@@ -282,12 +282,13 @@ def scenario_rollout_out_of_broken_sidecars(name):
 def look_and_roll_out(world, operator, before):
     """The commands of docs/install.md, first with Look. They set no other value."""
     steps, began = guide.blocks(), time.time()
-    guide.run(steps["Look first"][0].splitlines()[0], world.namespace)
+    values = guide.rollout_values(world.namespace)
+    guide.run(steps["Look first"][0].partition("&&")[0], world.namespace, VALUES=values)
     if operator == "Operator v2":
         world.wait_reason("Paused", f"kubectl -n {world.namespace} patch clusters.core.pingcap.com basic")
         world.kubectl("patch", "cluster.core.pingcap.com", "basic", "--type=merge", "-p", '{"spec":{"paused":false}}')
     world.wait_reason("Looking")
-    guide.run(steps["The rollout"][0], world.namespace, timeout=600)
+    guide.run(steps["The rollout"][0], world.namespace, timeout=600, VALUES=values)
     assert len(world.sidecars()) == world.count
     world.replaced(operator, before, began)
     world.wait_settled()
