@@ -85,7 +85,8 @@ class Examples(unittest.TestCase):
         readme = read("README.md").partition("\n## Install\n")[2].partition("\n## ")[0]
         by_readme = last_upgrades("".join(re.findall(r"(?s)```sh\n(.*?)```", readme)))
         headings = re.findall(r"\[([^]]+)\]\(#", section("install.md", "In a script"))
-        by_script = last_upgrades("".join(block for heading in ["Publish", *headings] for block in blocks("install.md", heading)))
+        script = [block for heading in ["Publish", *headings] for block in blocks("install.md", heading)]
+        by_script = last_upgrades("".join(script))
         self.assertEqual(by_script, by_readme)
         self.assertEqual(set(by_readme), {"ticdc-drain-system", "ticdc-drain"})
         options, values = by_readme["ticdc-drain"]

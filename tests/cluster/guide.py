@@ -42,7 +42,8 @@ def run(commands, namespace, timeout=600, **variables):
     address = registry.published()
     where = {"NS": namespace, "REGISTRY": address, "CHART": f"oci://{address}/charts/ticdc-drain", "VERSION": VERSION, **variables}
     done = subprocess.run(["bash", "-euo", "pipefail", "-c", with_function(commands)], cwd=ROOT,
-                          env={**registry.ENVIRONMENT, **where}, capture_output=True, text=True, timeout=timeout, check=False)
+                          env={**registry.ENVIRONMENT, **where}, capture_output=True, text=True,
+                          timeout=timeout, check=False)
     if done.returncode:
         raise RuntimeError(f"docs: {commands}\n{done.stdout}{done.stderr}")
     return done.stdout + done.stderr
