@@ -217,7 +217,7 @@ static void make_surroundings(const char *words, struct world *world)
 		.is_leaderless = has(words, "headless"),
 		.progress = {.is_awaited = has(words, "stuck"),
 			     .is_overdue = has(words, "for-long"),
-			     .stuck.text = "default/orders"},
+			     .still.text = "default/orders"},
 		.remaining = {.blocked_ms = has(words, "blocked") ? TD_NO_PROGRESS_MS : TD_NO_PROGRESS_MS - 1,
 			       .since_wall_ms = has(words, "no-work-leaves"),
 			       .left = {.count = 1, .text = "default/orders"}},
