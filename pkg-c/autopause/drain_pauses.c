@@ -16,7 +16,7 @@
 #define STILL_MIN_MS 30000
 /* An election this long after the end of all pauses no longer loses their checkpoints. */
 #define SETTLE_MS 3000
-#define CENSUS_POLL_MS 1000
+#define INVENTORY_POLL_MS 1000
 
 static int64_t now_ms(const struct td_drain_pauses *pauses)
 {
@@ -119,15 +119,16 @@ static void choose_changefeeds(struct td_drain_pauses *pauses, const struct td_d
 
 /* ---- keeping elections apart ---- */
 
-/* True if the census has read all captures, and none has a maintainer of a stopped changefeed. */
+/* True if the inventory has read all captures, and none has a maintainer of a stopped changefeed.
+ */
 static bool have_pauses_finished(const struct td_drain_pauses *pauses)
 {
-	const struct td_census *census = &pauses->termination.census;
+	const struct td_inventory *inventory = &pauses->termination.inventory;
 
-	if (census->err.code != TD_OK || census->silent_pod[0])
+	if (inventory->err.code != TD_OK || inventory->silent_pod[0])
 		return false;
-	for (size_t i = 0; i < census->count; i++) {
-		const struct td_strv *names = &census->captures[i].maintainers;
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_strv *names = &inventory->captures[i].maintainers;
 
 		for (size_t j = 0; j < names->count; j++)
 			if (td_checkpoints_show_stopped(pauses->listed, names->at[j]))
@@ -136,7 +137,7 @@ static bool have_pauses_finished(const struct td_drain_pauses *pauses)
 	return true;
 }
 
-static void on_census(void *userdata)
+static void on_inventory(void *userdata)
 {
 	struct td_drain_pauses *pauses = userdata;
 
@@ -160,19 +161,20 @@ static void observe_pauses(struct td_drain_pauses *pauses, const struct td_open_
 	if (has_new_pause || open->is_pausing || open->is_resuming || is_busy) {
 		state->pausing_ms = now_ms(pauses);
 		state->finished_ms = 0;
-		td_census_done(&state->census);
+		td_inventory_done(&state->inventory);
 	}
 }
 
-static void poll_census(struct td_drain_pauses *pauses)
+static void poll_inventory(struct td_drain_pauses *pauses)
 {
 	struct td_termination_pauses *state = &pauses->termination;
 	/* Only a list since the pauses says which changefeeds are stopped. */
 	bool has_list = listed_ms(pauses) > state->pausing_ms;
-	bool is_due = now_ms(pauses) - state->census.ended_ms >= CENSUS_POLL_MS;
+	bool is_due = now_ms(pauses) - state->inventory.ended_ms >= INVENTORY_POLL_MS;
 
-	if (has_list && is_due && !td_census_is_under_way(&state->census) && !state->finished_ms)
-		td_census_start(&state->census);
+	if (has_list && is_due && !td_inventory_is_under_way(&state->inventory) &&
+	    !state->finished_ms)
+		td_inventory_start(&state->inventory);
 }
 
 /* ---- the hold ---- */
@@ -213,7 +215,7 @@ static enum td_pause_hold hold_of_termination(const struct td_drain_pauses *paus
 void td_drain_pauses_done(struct td_drain_pauses *pauses)
 {
 	td_pauser_free(pauses->termination.pauser);
-	td_census_done(&pauses->termination.census);
+	td_inventory_done(&pauses->termination.inventory);
 	td_strv_done(&pauses->termination.chosen);
 	pauses->termination = (struct td_termination_pauses){0};
 }
@@ -223,19 +225,20 @@ static void update_termination(struct td_drain_pauses *pauses, struct td_desired
 	const struct td_open_pauses open = td_open_pauses_find(pauses->context);
 
 	if (!pauses->termination.since_ms)
-		pauses->termination = (struct td_termination_pauses){
-			.since_ms = desired->since_ms,
-			.wait_ms = desired->since_ms,
-			.lags_due_ms = desired->since_ms,
-			.census = {
-				.context = pauses->context, .done = on_census, .userdata = pauses}};
+		pauses->termination =
+			(struct td_termination_pauses){.since_ms = desired->since_ms,
+						       .wait_ms = desired->since_ms,
+						       .lags_due_ms = desired->since_ms,
+						       .inventory = {.context = pauses->context,
+								     .done = on_inventory,
+								     .userdata = pauses}};
 	observe_pauses(pauses, &open);
 	if (may_pause(pauses, desired))
 		choose_changefeeds(pauses, desired);
 	desired->pause_hold = hold_of_termination(pauses, desired, &open);
 	if (desired->pause_hold == TD_PAUSE_HOLD_ELECTION &&
 	    td_core_may_need_election(pauses->core))
-		poll_census(pauses);
+		poll_inventory(pauses);
 }
 
 /* A stuck resume holds a request only during an attempt. That can be a repeated pause, which an

@@ -1,10 +1,10 @@
 /* Fits the automatic pause into one drain: it chooses the changefeeds to pause, and says what the
  * drain must hold back for them. It uses the drain's own lists of checkpoints. A healthy drain
- * only adds one census, which looks for jumps, and does not wait for it. */
+ * only adds one inventory, which looks for jumps, and does not wait for it. */
 #ifndef TD_AUTOPAUSE_DRAIN_PAUSES_H
 #define TD_AUTOPAUSE_DRAIN_PAUSES_H
 
-#include "autopause/census.h"
+#include "autopause/inventory.h"
 #include "coordinator/desired.h"
 #include "health/checkpoints.h"
 #include "messages/lagging.h"
@@ -46,8 +46,8 @@ struct td_drain_pauses {
 		 */
 		int64_t newest_wall_ms;
 		int64_t pausing_ms;
-		struct td_census census;
-		/* When a census showed that all pauses had finished, or 0. */
+		struct td_inventory inventory;
+		/* When an inventory showed that all pauses had finished, or 0. */
 		int64_t finished_ms;
 	} termination;
 };

@@ -1,12 +1,12 @@
 /* A batch consists of rounds, each of which takes one step of pause/steps.h for every unfinished
  * pause. Normally the first round identifies the changefeeds, and saves the record. The second
  * requests the pauses. Further rounds see them stopped, also if their responses take minutes.
- * A census for the pauses' hazards runs beside the first round. If it has failed, or is no longer
- * fresh when a request is due, it is repeated. */
+ * An inventory for the pauses' hazards runs beside the first round. If it has failed, or is no
+ * longer fresh when a request is due, it is repeated. */
 #include "autopause/pauser.h"
 
 #include "api/drainrequest.h"
-#include "autopause/census.h"
+#include "autopause/inventory.h"
 #include "autopause/overview.h"
 #include "autopause/relay.h"
 #include "autopause/store.h"
@@ -71,7 +71,7 @@ struct td_pauser {
 	struct td_pause_store store;
 	struct td_relay relay;
 	struct td_ticdc_call *read;
-	struct td_census census;
+	struct td_inventory inventory;
 	/* Both arrays are in the order of the record. */
 	struct pause_call calls[TD_PAUSES_MAX];
 	bool is_unfinished[TD_PAUSES_MAX];
@@ -188,12 +188,13 @@ static bool has_time_for_request(const struct td_pauser *pauser)
 }
 
 /* A capture that does not respond must leave the pauses time to finish. */
-static bool awaits_census(const struct td_pauser *pauser)
+static bool awaits_inventory(const struct td_pauser *pauser)
 {
 	const struct pause_batch *batch = &pauser->batch;
 	int64_t limit_ms = td_min_ms(TD_PAUSE_HAZARDS_MS, (batch->until_ms - batch->began_ms) / 2);
 
-	return !td_census_is_fresh(&pauser->census) && now_ms(pauser) - batch->began_ms < limit_ms;
+	return !td_inventory_is_fresh(&pauser->inventory) &&
+	       now_ms(pauser) - batch->began_ms < limit_ms;
 }
 
 static bool may_request_now(const struct td_pauser *pauser)
@@ -268,8 +269,8 @@ static void note_result(struct td_pauser *pauser, const struct td_pause *pause,
 	}
 }
 
-/* Returns the view for the round's current pause. If its request lacks only a fresh census, this
- * starts that census. */
+/* Returns the view for the round's current pause. If its request lacks only a fresh inventory, this
+ * starts that inventory. */
 static struct td_pause_view prepare_view(struct td_pauser *pauser, const char *changefeed,
 					 const struct td_changefeed_info *info)
 {
@@ -279,16 +280,16 @@ static struct td_pause_view prepare_view(struct td_pauser *pauser, const char *c
 	bool may_yet_arrive = request->call && !request->is_stored;
 	bool is_due = !may_yet_arrive && may_request_now(pauser);
 	bool is_running = info && info->state == TD_CHANGEFEED_RUNNING;
-	bool needs_census = is_due && is_running && awaits_census(pauser);
+	bool needs_inventory = is_due && is_running && awaits_inventory(pauser);
 
-	if (needs_census && !td_census_is_under_way(&pauser->census))
-		td_census_start(&pauser->census);
+	if (needs_inventory && !td_inventory_is_under_way(&pauser->inventory))
+		td_inventory_start(&pauser->inventory);
 	return (struct td_pause_view){
 		.wall_ms = td_loop_wall_ms(pauser->context->loop),
 		.changefeed = info,
 		.error = info ? NULL : pauser->batch.error,
-		.hazards = td_census_find_hazards(&pauser->census, changefeed),
-		.must_wait = !is_due || needs_census,
+		.hazards = td_inventory_find_hazards(&pauser->inventory, changefeed),
+		.must_wait = !is_due || needs_inventory,
 		.needs_check = !request->has_succeeded && has_time_for_request(pauser),
 		.is_late = is_late(pauser)};
 }
@@ -508,15 +509,15 @@ void td_pauser_begin(struct td_pauser *pauser, const struct td_strv *changefeeds
 /* ---- jumps ---- */
 
 /* A changefeed need not lag just after its jump, so this covers more than the batch. */
-static void on_census(void *userdata)
+static void on_inventory(void *userdata)
 {
 	struct td_pauser *pauser = userdata;
 	const char *changefeed;
 	const json_t *listed;
 
-	json_object_foreach (pauser->census.listed, changefeed, listed) {
+	json_object_foreach (pauser->inventory.listed, changefeed, listed) {
 		const struct td_pause_hazards hazards =
-			td_census_find_hazards(&pauser->census, changefeed);
+			td_inventory_find_hazards(&pauser->inventory, changefeed);
 
 		if (hazards.jump_pod)
 			td_lagging_list_add_risk(pauser->risks, changefeed, hazards.true_tso);
@@ -527,7 +528,7 @@ static void on_census(void *userdata)
 
 void td_pauser_look_for_jumps(struct td_pauser *pauser)
 {
-	td_census_start(&pauser->census);
+	td_inventory_start(&pauser->inventory);
 }
 
 /* ---- lifecycle ---- */
@@ -555,8 +556,8 @@ struct td_pauser *td_pauser_new(const struct td_context *context, const struct t
 	pauser->userdata = userdata;
 	pauser->timer = td_timer_new(context->loop, begin_round, pauser);
 	pauser->store = (struct td_pause_store){.context = context, .userdata = pauser};
-	pauser->census =
-		(struct td_census){.context = context, .done = on_census, .userdata = pauser};
+	pauser->inventory =
+		(struct td_inventory){.context = context, .done = on_inventory, .userdata = pauser};
 	return pauser;
 }
 
@@ -566,7 +567,7 @@ struct td_pauser *td_pauser_free(struct td_pauser *pauser)
 		return NULL;
 	cancel_requests(pauser);
 	td_ticdc_cancel(pauser->read);
-	td_census_done(&pauser->census);
+	td_inventory_done(&pauser->inventory);
 	td_pause_store_done(&pauser->store);
 	td_strv_done(&pauser->batch.waiting);
 	td_timer_free(pauser->timer);

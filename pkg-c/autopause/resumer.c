@@ -1,5 +1,5 @@
-/* The resumer works in rounds. A round loads one report's record, takes a census, and then takes
- * one step of pause/steps.h for each open pause:
+/* The resumer works in rounds. A round loads one report's record, takes an inventory, and then
+ *takes one step of pause/steps.h for each open pause:
  *
  *	read --> step -+--------------------------------------------+-> save --> next pause
  *	               +-> save the claim --> request --> read, step -+
@@ -11,7 +11,7 @@
 #include "autopause/resumer.h"
 
 #include "api/drainrequest.h"
-#include "autopause/census.h"
+#include "autopause/inventory.h"
 #include "autopause/overview.h"
 #include "autopause/removals.h"
 #include "autopause/store.h"
@@ -36,16 +36,16 @@
 /* A cache that stays behind holds the requests back only for this long. Two resumes at a time do
  * less harm than none. */
 #define CACHE_PATIENCE_MS 60000
-/* A round repeats its census after this time. */
-#define CENSUS_VALID_MS 10000
+/* A round repeats its inventory after this time. */
+#define INVENTORY_VALID_MS 10000
 
 struct td_resumer {
 	const struct td_context *context;
 	struct td_timer *timer;
 	struct td_pause_store store;
-	struct td_census census;
-	/* The pod that the relay pointed to when the census ended. */
-	char census_pod[TD_NAME_MAX];
+	struct td_inventory inventory;
+	/* The pod that the relay pointed to when the inventory ended. */
+	char inventory_pod[TD_NAME_MAX];
 	struct td_removals removals;
 
 	/* Whether a pod was terminating at the last look, and when that last held. */
@@ -113,7 +113,7 @@ static bool is_round_due(const struct td_resumer *resumer)
 	/* The API server decides only between two claims in the same report. */
 	if (td_open_pauses_find_other_claim(resumer->context, resumer->store.report))
 		return false;
-	return report && is_due(resumer, report, resumer->census.joined_pods);
+	return report && is_due(resumer, report, resumer->inventory.joined_pods);
 }
 
 /* ---- a round ---- */
@@ -126,7 +126,7 @@ static struct td_pause *current_pause(const struct td_resumer *resumer)
 static void end_round(struct td_resumer *resumer)
 {
 	td_pause_store_done(&resumer->store);
-	td_census_done(&resumer->census);
+	td_inventory_done(&resumer->inventory);
 	td_removals_end_visit(&resumer->removals);
 	resumer->is_in_round = false;
 	resumer->idle = (struct td_streak){0};
@@ -234,7 +234,7 @@ static void use_or_release_claim(struct td_resumer *resumer)
 {
 	struct td_ticdc_client *ticdc = resumer->context->ticdc;
 	const struct td_ticdc_endpoint *relay =
-		td_relay_pick(&resumer->census.relay, resumer->context);
+		td_relay_pick(&resumer->inventory.relay, resumer->context);
 	const char *changefeed = current_pause(resumer)->changefeed;
 	int64_t now_ms = td_loop_now_ms(resumer->context->loop);
 	bool is_behind = !td_pause_store_is_cached(&resumer->store);
@@ -292,7 +292,7 @@ static void take_step(struct td_resumer *resumer, const struct td_changefeed_inf
 			    info && td_pause_is_denied(pause, info));
 	view.is_removal_proven =
 		td_removals_is_proven(&resumer->removals, report, pause->changefeed);
-	td_census_describe(&resumer->census, pause->changefeed, &view);
+	td_inventory_describe(&resumer->inventory, pause->changefeed, &view);
 	if (!resumer->store.record.due_wall_ms)
 		resumer->store.record.due_wall_ms = view.wall_ms;
 	resumer->unclaimed = *pause;
@@ -315,13 +315,13 @@ static void handle_denial(struct td_resumer *resumer, const struct td_changefeed
 	const char *unheard_pod;
 	char error[TD_MESSAGE_MAX];
 
-	td_removals_add_denial(&resumer->removals, resumer->census.relay.pod);
+	td_removals_add_denial(&resumer->removals, resumer->inventory.relay.pod);
 	unheard_pod = td_removals_find_unheard_pod(&resumer->removals, report_pod);
 	if (!unheard_pod) {
 		take_step(resumer, info, NULL);
 		return;
 	}
-	if (td_removals_turn_relay(&resumer->removals, &resumer->census.relay)) {
+	if (td_removals_turn_relay(&resumer->removals, &resumer->inventory.relay)) {
 		visit_pause(resumer);
 		return;
 	}
@@ -339,7 +339,7 @@ static void on_changefeed(const struct td_changefeed_info *info, const struct td
 {
 	struct td_resumer *resumer = userdata;
 
-	td_relay_observe(&resumer->census.relay, err);
+	td_relay_observe(&resumer->inventory.relay, err);
 	if (info && td_pause_is_denied(current_pause(resumer), info))
 		handle_denial(resumer, info);
 	else
@@ -351,19 +351,19 @@ static void read_changefeed(struct td_resumer *resumer)
 	const struct td_context *context = resumer->context;
 
 	(void)td_ticdc_get_changefeed(context->ticdc,
-				      td_relay_pick(&resumer->census.relay, context),
+				      td_relay_pick(&resumer->inventory.relay, context),
 				      current_pause(resumer)->changefeed, on_changefeed, resumer);
 }
 
-/* True if the census is recent, and the next read goes to the same TiCDC cluster. */
-static bool is_census_valid(struct td_resumer *resumer)
+/* True if the inventory is recent, and the next read goes to the same TiCDC cluster. */
+static bool is_inventory_valid(struct td_resumer *resumer)
 {
-	struct td_census *census = &resumer->census;
-	int64_t age_ms = td_loop_now_ms(resumer->context->loop) - census->ended_ms;
+	struct td_inventory *inventory = &resumer->inventory;
+	int64_t age_ms = td_loop_now_ms(resumer->context->loop) - inventory->ended_ms;
 
-	(void)td_relay_pick(&census->relay, resumer->context);
-	return age_ms < CENSUS_VALID_MS &&
-	       td_share_workload(census->relay.pod, resumer->census_pod);
+	(void)td_relay_pick(&inventory->relay, resumer->context);
+	return age_ms < INVENTORY_VALID_MS &&
+	       td_share_workload(inventory->relay.pod, resumer->inventory_pod);
 }
 
 /* Continues the round with the first open pause from its position on. */
@@ -376,18 +376,19 @@ static void visit_pause(struct td_resumer *resumer)
 		resumer->index++;
 	if (resumer->index == count || !is_round_due(resumer))
 		end_round(resumer);
-	else if (!is_census_valid(resumer))
-		td_census_start(&resumer->census);
+	else if (!is_inventory_valid(resumer))
+		td_inventory_start(&resumer->inventory);
 	else
 		read_changefeed(resumer);
 }
 
-static void on_census(void *userdata)
+static void on_inventory(void *userdata)
 {
 	struct td_resumer *resumer = userdata;
 
-	(void)td_relay_pick(&resumer->census.relay, resumer->context);
-	memcpy(resumer->census_pod, resumer->census.relay.pod, sizeof(resumer->census_pod));
+	(void)td_relay_pick(&resumer->inventory.relay, resumer->context);
+	memcpy(resumer->inventory_pod, resumer->inventory.relay.pod,
+	       sizeof(resumer->inventory_pod));
 	visit_pause(resumer);
 }
 
@@ -411,7 +412,7 @@ static void on_loaded(const struct td_error *err, void *userdata)
 	else if (is_claimed(resumer))
 		end_round(resumer);
 	else
-		td_census_start(&resumer->census);
+		td_inventory_start(&resumer->inventory);
 }
 
 /* ---- between rounds ---- */
@@ -485,8 +486,8 @@ struct td_resumer *td_resumer_new(const struct td_context *context)
 	resumer->timer = td_timer_new(context->loop, reconcile, resumer);
 	resumer->store = (struct td_pause_store){.context = context, .userdata = resumer};
 	resumer->removals = (struct td_removals){.context = context};
-	resumer->census =
-		(struct td_census){.context = context, .done = on_census, .userdata = resumer};
+	resumer->inventory = (struct td_inventory){
+		.context = context, .done = on_inventory, .userdata = resumer};
 	return resumer;
 }
 

@@ -24,11 +24,11 @@ static void append_pod(struct td_buf *pods, const char *pod)
 
 /* ---- the new architecture, whose captures show their own checkpoints ---- */
 
-static void find_by_checkpoints(const struct td_census *census,
+static void find_by_checkpoints(const struct td_inventory *inventory,
 				const struct td_changefeed *changefeed, struct td_buf *pods)
 {
-	for (size_t i = 0; i < census->count; i++) {
-		const struct td_census_capture *capture = &census->captures[i];
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_inventory_capture *capture = &inventory->captures[i];
 		json_int_t own_wall_ms =
 			json_integer_value(json_object_get(capture->checkpoints, changefeed->name));
 
@@ -58,22 +58,22 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 static void find_by_slowest_table(struct td_invocation *run, const char *changefeed,
 				  struct td_buf *pods)
 {
-	const struct td_census *census = &run->census;
-	int64_t table = json_integer_value(json_object_get(census->slowest_tables, changefeed));
+	const struct td_inventory *inventory = &run->inventory;
+	int64_t table = json_integer_value(json_object_get(inventory->slowest_tables, changefeed));
 	struct table_search *searches;
 
-	if (!table || td_invocation_now_ms(run) - census->ended_ms >= SEARCH_MS)
+	if (!table || td_invocation_now_ms(run) - inventory->ended_ms >= SEARCH_MS)
 		return;
-	searches = td_alloc(census->count * sizeof(*searches));
-	for (size_t i = 0; i < census->count; i++) {
+	searches = td_alloc(inventory->count * sizeof(*searches));
+	for (size_t i = 0; i < inventory->count; i++) {
 		searches[i] = (struct table_search){.reply.run = run, .table = table};
 		(void)td_ticdc_get_tables(run->context.ticdc, TD_FAMILY_CLASSIC,
 					  td_invocation_relay(run), changefeed,
-					  census->captures[i].id, on_tables, &searches[i]);
+					  inventory->captures[i].id, on_tables, &searches[i]);
 	}
-	for (size_t i = 0; i < census->count; i++)
+	for (size_t i = 0; i < inventory->count; i++)
 		if (td_reply_await(&searches[i].reply) && searches[i].is_found)
-			append_pod(pods, census->captures[i].pod);
+			append_pod(pods, inventory->captures[i].pod);
 	free(searches);
 }
 
@@ -82,10 +82,10 @@ static void find_by_slowest_table(struct td_invocation *run, const char *changef
 static void find_holders(struct td_invocation *run, const struct td_changefeed *changefeed,
 			 struct td_buf *pods)
 {
-	if (run->census.is_classic)
+	if (run->inventory.is_classic)
 		find_by_slowest_table(run, changefeed->name, pods);
 	else
-		find_by_checkpoints(&run->census, changefeed, pods);
+		find_by_checkpoints(&run->inventory, changefeed, pods);
 	if (!pods->len)
 		append_pod(pods, "unknown");
 }
@@ -134,7 +134,7 @@ static void print_jumps(const struct changefeed_table *table)
 	for (size_t i = 0; i < table->list.count; i++) {
 		const struct td_changefeed *changefeed = &table->list.at[i];
 		const struct td_pause_hazards hazards =
-			td_census_find_hazards(&table->run->census, changefeed->name);
+			td_inventory_find_hazards(&table->run->inventory, changefeed->name);
 
 		may_hide_jump |= hazards.may_hide_jump && !changefeed->lacks_sink;
 		if (hazards.jump_pod)
@@ -149,7 +149,7 @@ static void print_jumps(const struct changefeed_table *table)
 
 static void print_table(struct changefeed_table *table)
 {
-	const struct td_census *census = &table->run->census;
+	const struct td_inventory *inventory = &table->run->inventory;
 	bool is_any_lagging = false;
 
 	table->name_width = (int)strlen("CHANGEFEED");
@@ -162,7 +162,7 @@ static void print_table(struct changefeed_table *table)
 	}
 	/* A changefeed need not lag just after its jump. */
 	if (is_any_lagging)
-		td_invocation_take_census(table->run);
+		td_invocation_take_inventory(table->run);
 	else
 		td_invocation_look_for_hazards(table->run);
 	td_say(ROW_FORMAT, table->name_width, "CHANGEFEED", "STATE", "LAG", "CHECKPOINT",
@@ -172,11 +172,11 @@ static void print_table(struct changefeed_table *table)
 	print_jumps(table);
 	if (!is_any_lagging)
 		return;
-	if (census->err.code != TD_OK)
-		td_complain("TiCDC's pods could not be checked: %s", census->err.text);
-	if (census->silent_pod[0])
+	if (inventory->err.code != TD_OK)
+		td_complain("TiCDC's pods could not be checked: %s", inventory->err.text);
+	if (inventory->silent_pod[0])
 		td_complain("the metrics of %s cannot be read, so it may hold changefeeds back",
-			    census->silent_pod);
+			    inventory->silent_pod);
 }
 
 void td_command_changefeeds(struct td_invocation *run, const struct td_arguments *arguments)

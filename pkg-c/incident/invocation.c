@@ -95,7 +95,7 @@ bool td_reply_await(struct td_reply *reply)
 
 const struct td_ticdc_endpoint *td_invocation_relay(struct td_invocation *run)
 {
-	return td_relay_pick(&run->census.relay, &run->context);
+	return td_relay_pick(&run->inventory.relay, &run->context);
 }
 
 void td_fail_with_advice(const struct td_error *err)
@@ -126,7 +126,7 @@ static bool await_read(struct ticdc_read *read)
 		   !td_invocation_is_late(run);
 	if (!has_time || td_advice_for(err->cause, true)->blames_settings)
 		td_fail_with_advice(err);
-	td_relay_observe(&run->census.relay, err);
+	td_relay_observe(&run->inventory.relay, err);
 	td_invocation_wait(run, NULL, TD_ROUND_MS);
 	return false;
 }
@@ -199,44 +199,45 @@ bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms)
 	       wall_ms - changefeed->checkpoint_wall_ms > TD_LAG_MS;
 }
 
-static void on_census(void *userdata)
+static void on_inventory(void *userdata)
 {
 	struct td_invocation *run = userdata;
 
-	run->has_census = true;
+	run->has_inventory = true;
 	wake(run);
 }
 
-static void start_and_await_census(struct td_invocation *run, int64_t span_ms)
+static void start_and_await_inventory(struct td_invocation *run, int64_t span_ms)
 {
-	run->has_census = false;
-	td_census_start(&run->census);
-	td_invocation_wait(run, &run->has_census, span_ms);
+	run->has_inventory = false;
+	td_inventory_start(&run->inventory);
+	td_invocation_wait(run, &run->has_inventory, span_ms);
 }
 
 void td_invocation_look_for_hazards(struct td_invocation *run)
 {
 	int64_t until_ms = td_invocation_now_ms(run) + TD_PAUSE_HAZARDS_MS;
 
-	/* A census that is under way here has outlasted an earlier look. */
-	while (!td_census_is_fresh(&run->census) && !td_census_is_under_way(&run->census)) {
+	/* An inventory that is under way here has outlasted an earlier look. */
+	while (!td_inventory_is_fresh(&run->inventory) &&
+	       !td_inventory_is_under_way(&run->inventory)) {
 		int64_t left_ms = until_ms - td_invocation_now_ms(run);
 
 		if (left_ms <= 0 || td_invocation_is_late(run))
 			return;
-		start_and_await_census(run, left_ms);
-		if (run->has_census && !td_census_is_fresh(&run->census))
+		start_and_await_inventory(run, left_ms);
+		if (run->has_inventory && !td_inventory_is_fresh(&run->inventory))
 			td_invocation_wait(run, NULL, TD_ROUND_MS);
 	}
 }
 
-void td_invocation_take_census(struct td_invocation *run)
+void td_invocation_take_inventory(struct td_invocation *run)
 {
-	start_and_await_census(run, LIMIT_MS);
-	if (run->has_census)
+	start_and_await_inventory(run, LIMIT_MS);
+	if (run->has_inventory)
 		return;
-	td_census_done(&run->census);
-	(void)td_error_set(&run->census.err, TD_ERR_TIMEOUT,
+	td_inventory_done(&run->inventory);
+	(void)td_error_set(&run->inventory.err, TD_ERR_TIMEOUT,
 			   "the metrics of TiCDC's pods have not arrived in time");
 }
 
@@ -333,7 +334,7 @@ void td_invocation_init(struct td_invocation *run, const struct td_config *confi
 			    .namespace_ = run->namespace_,
 			    .pod_name = config->pod_name,
 			    .pod_uid = config->pod_uid},
-		.census = {.context = context, .done = on_census, .userdata = run}};
+		.inventory = {.context = context, .done = on_inventory, .userdata = run}};
 	run->began_ms = td_invocation_now_ms(run);
 	run->timer = td_timer_new(context->loop, wake, run);
 	if (td_kube_config_load(&run->kube_config, config->service_account, run->namespace_,

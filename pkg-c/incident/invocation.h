@@ -6,17 +6,17 @@
 #ifndef TD_INCIDENT_INVOCATION_H
 #define TD_INCIDENT_INVOCATION_H
 
-#include "autopause/census.h"
+#include "autopause/inventory.h"
 
 /* The interval between two rounds of reads. */
 #define TD_ROUND_MS 1000
 /* Metrics are costly for TiCDC, so a command that waits reads them less often. */
-#define TD_CENSUS_INTERVAL_MS 2000
+#define TD_INVENTORY_INTERVAL_MS 2000
 
 struct td_invocation {
 	struct td_context context;
-	/* The result of the last td_invocation_take_census(). */
-	struct td_census census;
+	/* The result of the last td_invocation_take_inventory(). */
+	struct td_inventory inventory;
 	/* The beginning of the time limit. */
 	int64_t began_ms;
 
@@ -25,7 +25,7 @@ struct td_invocation {
 	struct td_kube_config kube_config;
 	char namespace_[TD_NAMESPACE_MAX];
 	struct td_pod_endpoint local_endpoint;
-	bool has_census;
+	bool has_inventory;
 	/* Why the pods or the reports could not be listed. */
 	struct td_error cache_error;
 };
@@ -82,10 +82,11 @@ void td_changefeed_list_done(struct td_changefeed_list *list);
 /* True if the changefeed runs, and lags by so much that a restart could lose its rows. */
 bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms);
 
-/* Reads the metrics of all captures. The census holds any error. */
-void td_invocation_take_census(struct td_invocation *run);
+/* Reads the metrics of all captures. The inventory holds any error. */
+void td_invocation_take_inventory(struct td_invocation *run);
 
-/* Tries for at most TD_PAUSE_HAZARDS_MS to have a fresh census for td_census_find_hazards(). */
+/* Tries for at most TD_PAUSE_HAZARDS_MS to have a fresh inventory for td_inventory_find_hazards().
+ */
 void td_invocation_look_for_hazards(struct td_invocation *run);
 
 /* Sends a request to the API server. Returns a new reference, or NULL with *err set. */

@@ -114,7 +114,8 @@ void td_job_send(struct td_jobs *jobs, struct td_job *job, enum td_pause_request
 		return;
 	job->request = request;
 	job->reply = (struct td_reply){.run = jobs->run};
-	memcpy(job->coordinator_id, jobs->run->census.coordinator_id, sizeof(job->coordinator_id));
+	memcpy(job->coordinator_id, jobs->run->inventory.coordinator_id,
+	       sizeof(job->coordinator_id));
 	if (request == TD_SEND_PAUSE)
 		job->call = td_ticdc_post_pause(ticdc, relay, name, on_response, job);
 	else if (job->from_tso)
@@ -137,7 +138,7 @@ struct td_pause_view td_job_view(const struct td_jobs *jobs, const struct td_job
 	struct td_pause_view view = {.wall_ms = td_invocation_wall_ms(jobs->run),
 				     .changefeed = &job->info};
 
-	td_census_describe(&jobs->run->census, job->pause.changefeed, &view);
+	td_inventory_describe(&jobs->run->inventory, job->pause.changefeed, &view);
 	return view;
 }
 

@@ -32,7 +32,7 @@ struct td_job {
 	enum td_pause_request request;
 	struct td_ticdc_call *call;
 	struct td_reply reply;
-	/* The coordinator that the last census before the request has shown. */
+	/* The coordinator that the last inventory before the request has shown. */
 	char coordinator_id[TD_ID_MAX];
 };
 
@@ -76,7 +76,7 @@ void td_job_send(struct td_jobs *jobs, struct td_job *job, enum td_pause_request
 /* True if the last request was a resume, and TiCDC has accepted it. */
 bool td_job_is_resume_accepted(const struct td_job *job);
 
-/* Returns what the last read and the last census say of the job's changefeed. */
+/* Returns what the last read and the last inventory say of the job's changefeed. */
 struct td_pause_view td_job_view(const struct td_jobs *jobs, const struct td_job *job);
 
 /* Returns a pod that still has a part of the changefeed, or NULL. */

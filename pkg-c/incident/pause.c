@@ -64,7 +64,8 @@ static void warn_of_hazards(const char *name, const struct td_pause_hazards *haz
 static void request_pause(struct td_jobs *jobs, struct td_job *job)
 {
 	const char *name = job->pause.changefeed;
-	const struct td_pause_hazards hazards = td_census_find_hazards(&jobs->run->census, name);
+	const struct td_pause_hazards hazards =
+		td_inventory_find_hazards(&jobs->run->inventory, name);
 	struct td_pause_view view = {.wall_ms = td_invocation_wall_ms(jobs->run),
 				     .changefeed = &job->info,
 				     .must_wait = job->call || must_await_election(jobs)};
@@ -151,10 +152,10 @@ static bool is_any_closing(const struct td_jobs *jobs)
 
 static bool may_close_soon(const struct td_jobs *jobs, int64_t began_ms)
 {
-	const struct td_census *census = &jobs->run->census;
+	const struct td_inventory *inventory = &jobs->run->inventory;
 	int64_t waited_ms = td_invocation_now_ms(jobs->run) - began_ms;
 
-	if (census->err.code != TD_OK || census->silent_pod[0])
+	if (inventory->err.code != TD_OK || inventory->silent_pod[0])
 		return waited_ms < DEAD_CAPTURE_MS;
 	return is_any_closing(jobs) && waited_ms < CLOSE_MS;
 }
@@ -163,12 +164,12 @@ static void await_closing(struct td_jobs *jobs)
 {
 	int64_t began_ms = td_invocation_now_ms(jobs->run);
 
-	td_invocation_take_census(jobs->run);
+	td_invocation_take_inventory(jobs->run);
 	while (may_close_soon(jobs, began_ms)) {
 		if (td_invocation_is_late(jobs->run))
 			return;
 		td_invocation_wait(jobs->run, NULL, TD_ROUND_MS);
-		td_invocation_take_census(jobs->run);
+		td_invocation_take_inventory(jobs->run);
 	}
 }
 
@@ -318,7 +319,7 @@ static void pause_changefeeds(struct td_invocation *run, struct td_strv names, b
 static bool has_jumped(const struct td_invocation *run, const struct td_changefeed *changefeed)
 {
 	return !changefeed->lacks_sink &&
-	       td_census_find_hazards(&run->census, changefeed->name).jump_pod;
+	       td_inventory_find_hazards(&run->inventory, changefeed->name).jump_pod;
 }
 
 /* Selects the changefeeds that lag, and those that ticdc-drain has paused because they did. A jump

@@ -93,7 +93,7 @@ static void check_changefeed(const struct td_job *job)
 /* A part of a changefeed that still runs would keep its own checkpoint. */
 static void check_pods(const struct td_jobs *jobs)
 {
-	td_invocation_take_census(jobs->run);
+	td_invocation_take_inventory(jobs->run);
 	td_jobs_foreach (jobs, job) {
 		const struct td_pause_view view = td_job_view(jobs, job);
 		const char *name = job->pause.changefeed;

@@ -84,7 +84,7 @@ static void check_job(struct td_job *job, const struct td_replay_start *start,
 {
 	bool is_late = td_invocation_is_late(notes->run);
 
-	switch (td_replay_start_judge(start, &notes->run->census)) {
+	switch (td_replay_start_judge(start, &notes->run->inventory)) {
 	case TD_REPLAY_STARTED:
 		note_start(job, notes);
 		job->is_finished = report_started(start, is_late);
@@ -108,18 +108,19 @@ static void check_job(struct td_job *job, const struct td_replay_start *start,
 	job->is_finished = true;
 }
 
-/* A census can take half a minute, so that of the resume serves as long as it decides. */
-static bool needs_census(const struct td_job *job, const struct td_replay_start *start,
-			 const struct td_census *census)
+/* An inventory can take half a minute, so that of the resume serves as long as it decides. */
+static bool needs_inventory(const struct td_job *job, const struct td_replay_start *start,
+			    const struct td_inventory *inventory)
 {
 	if (job->last_replay.has_begun)
 		return false;
-	return !census->began_wall_ms || td_replay_start_judge(start, census) == TD_REPLAY_PENDING;
+	return !inventory->began_wall_ms ||
+	       td_replay_start_judge(start, inventory) == TD_REPLAY_PENDING;
 }
 
 static void look(struct td_jobs *jobs, struct td_replay_start *starts)
 {
-	bool is_census_due = false;
+	bool is_inventory_due = false;
 
 	td_jobs_foreach (jobs, job) {
 		struct td_replay_start *start = &starts[job - jobs->at];
@@ -127,10 +128,10 @@ static void look(struct td_jobs *jobs, struct td_replay_start *starts)
 		if (td_invocation_is_late(jobs->run) || !td_job_read(jobs, job))
 			continue;
 		td_replay_start_observe(start, &job->info);
-		is_census_due |= needs_census(job, start, &jobs->run->census);
+		is_inventory_due |= needs_inventory(job, start, &jobs->run->inventory);
 	}
-	if (is_census_due)
-		td_invocation_take_census(jobs->run);
+	if (is_inventory_due)
+		td_invocation_take_inventory(jobs->run);
 }
 
 void td_replay_await_results(struct td_jobs *jobs, struct td_replay_start *starts,
@@ -146,7 +147,7 @@ void td_replay_await_results(struct td_jobs *jobs, struct td_replay_start *start
 			td_notes_reload(notes);
 		is_saved = td_notes_save(notes);
 		if (td_jobs_next(jobs, NULL))
-			td_invocation_wait(jobs->run, NULL, TD_CENSUS_INTERVAL_MS);
+			td_invocation_wait(jobs->run, NULL, TD_INVENTORY_INTERVAL_MS);
 	}
 	if (!is_saved)
 		td_say("The replay's start cannot be noted in the Lease, so later commands may ask "

@@ -99,24 +99,24 @@ void td_replay_start_done(struct td_replay_start *start)
 
 /* ---- judging ---- */
 
-static bool can_start_later(const struct td_job *job, const struct td_census *census)
+static bool can_start_later(const struct td_job *job, const struct td_inventory *inventory)
 {
-	return !census->is_classic && !job->info.has_consumers;
+	return !inventory->is_classic && !job->info.has_consumers;
 }
 
-/* True if tables ran by the time of the census, and the reads reach up to that time. */
+/* True if tables ran by the time of the inventory, and the reads reach up to that time. */
 static bool shows_running_tables(const struct td_replay_start *start,
-				 const struct td_census *census)
+				 const struct td_inventory *inventory)
 {
-	bool has_tables = td_census_has_tables(census, start->job->pause.changefeed);
+	bool has_tables = td_inventory_has_tables(inventory, start->job->pause.changefeed);
 
 	if (start->has_advanced)
-		return has_tables || census->began_wall_ms >= start->observed_wall_ms;
+		return has_tables || inventory->began_wall_ms >= start->observed_wall_ms;
 	return has_tables && !is_overdue(start);
 }
 
 enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start,
-					     const struct td_census *census)
+					     const struct td_inventory *inventory)
 {
 	const struct td_job *job = start->job;
 	bool is_overtaken = job->reply.err.cause == TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
@@ -125,15 +125,15 @@ enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start
 		return TD_REPLAY_STARTED;
 	if (!start->is_requested || is_overtaken)
 		return TD_REPLAY_UNPROVEN;
-	if (!can_start_later(job, census))
+	if (!can_start_later(job, inventory))
 		return TD_REPLAY_STARTED;
 	if (start->has_failed)
 		return TD_REPLAY_FAILED;
 	if (start->has_gap)
 		return TD_REPLAY_UNPROVEN;
-	if (!census->coordinator_id[0])
+	if (!inventory->coordinator_id[0])
 		return TD_REPLAY_PENDING;
-	if (strcmp(census->coordinator_id, job->coordinator_id) != 0)
+	if (strcmp(inventory->coordinator_id, job->coordinator_id) != 0)
 		return TD_REPLAY_UNPROVEN;
-	return shows_running_tables(start, census) ? TD_REPLAY_STARTED : TD_REPLAY_PENDING;
+	return shows_running_tables(start, inventory) ? TD_REPLAY_STARTED : TD_REPLAY_PENDING;
 }

@@ -56,8 +56,8 @@ void td_replay_start_done(struct td_replay_start *start);
 /* Records a read of the job's changefeed. */
 void td_replay_start_observe(struct td_replay_start *start, const struct td_changefeed_info *info);
 
-/* Judges by the reads so far, and by the last census. */
+/* Judges by the reads so far, and by the last inventory. */
 enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start,
-					     const struct td_census *census);
+					     const struct td_inventory *inventory);
 
 #endif

@@ -18,11 +18,11 @@
 static bool must_await_restart(const struct td_invocation *run)
 {
 	const struct td_pod_overview pods = td_pod_overview_take(&run->context);
-	bool may_join_soon = run->census.joined_pods < pods.count &&
+	bool may_join_soon = run->inventory.joined_pods < pods.count &&
 			     td_pause_is_recent(pods.stopped_wall_ms, TD_RESUME_LIMIT_MS,
 						td_invocation_wall_ms(run));
 
-	return !run->census.is_classic && (pods.has_terminating || may_join_soon);
+	return !run->inventory.is_classic && (pods.has_terminating || may_join_soon);
 }
 
 /* True if TiCDC has refused the resume for a cause that the steps cannot cure. */
@@ -166,7 +166,7 @@ static bool play_round(struct td_jobs *jobs, struct td_notes *notes)
 {
 	bool is_any_open = false;
 
-	td_invocation_take_census(jobs->run);
+	td_invocation_take_inventory(jobs->run);
 	if (!td_invocation_is_late(jobs->run))
 		yield_to_later_pauses(jobs, notes);
 	td_jobs_foreach (jobs, job) {
@@ -201,7 +201,7 @@ void td_jobs_resume(struct td_jobs *jobs, struct td_notes *notes)
 			td_say("Waiting, because a TiCDC pod is restarting.");
 			has_told_of_restart = true;
 		}
-		td_invocation_wait(jobs->run, NULL, TD_CENSUS_INTERVAL_MS);
+		td_invocation_wait(jobs->run, NULL, TD_INVENTORY_INTERVAL_MS);
 	}
 }
 

@@ -316,7 +316,7 @@ static void the_last_pod_gets_time_to_drain_into_a_new_pod(void **state)
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 30000), 19000, 20100);
 }
 
-static void while_work_keeps_leaving_only_changefeeds_aboard_count(void **state)
+static void while_work_keeps_leaving_only_changefeeds_here_count(void **state)
 {
 	struct script s;
 
@@ -442,7 +442,7 @@ int main(void)
 		cmocka_unit_test(lists_that_fail_count_as_standing_still),
 		cmocka_unit_test(a_sidecar_that_is_cut_off_leaves_its_helper_time),
 		cmocka_unit_test(the_last_pod_gets_time_to_drain_into_a_new_pod),
-		cmocka_unit_test(while_work_keeps_leaving_only_changefeeds_aboard_count),
+		cmocka_unit_test(while_work_keeps_leaving_only_changefeeds_here_count),
 		cmocka_unit_test(only_a_classic_pod_gets_20_s_more_after_any_pod_has_gone),
 		cmocka_unit_test(a_pod_without_time_lists_the_checkpoints_once_and_does_not_wait_for_them),
 		cmocka_unit_test(a_short_drain_lists_again_only_beside_a_checkpoint_that_may_be_still),

@@ -226,7 +226,7 @@ static void the_moves_of_a_paused_changefeed_hide_no_other_moves(void **state)
 	assert_string_equal(test.health.moving, ORDERS);
 }
 
-static void a_ddl_of_a_maintainer_aboard_counts_for_two_seconds(void **state)
+static void a_ddl_of_a_maintainer_here_counts_for_two_seconds(void **state)
 {
 	(void)state;
 	begin(0);
@@ -255,7 +255,7 @@ static void tables_that_wait_at_a_barrier_do_not_make_their_pod_sick(void **stat
 	}
 }
 
-static void only_a_changefeed_with_tables_on_the_capture_is_behind_aboard(void **state)
+static void only_a_changefeed_with_tables_on_the_capture_is_behind_here(void **state)
 {
 	(void)state;
 	begin(0);
@@ -393,9 +393,9 @@ int main(void)
 		cmocka_unit_test(a_list_that_cannot_show_a_changefeed_does_not_pass_it_for_paused),
 		cmocka_unit_test(only_work_that_may_be_on_the_capture_counts),
 		cmocka_unit_test(the_moves_of_a_paused_changefeed_hide_no_other_moves),
-		cmocka_unit_test(a_ddl_of_a_maintainer_aboard_counts_for_two_seconds),
+		cmocka_unit_test(a_ddl_of_a_maintainer_here_counts_for_two_seconds),
 		cmocka_unit_test(tables_that_wait_at_a_barrier_do_not_make_their_pod_sick),
-		cmocka_unit_test(only_a_changefeed_with_tables_on_the_capture_is_behind_aboard),
+		cmocka_unit_test(only_a_changefeed_with_tables_on_the_capture_is_behind_here),
 		cmocka_unit_test(tables_at_a_barrier_are_not_sick_beside_a_backlog_unless_the_list_is_older),
 		cmocka_unit_test(a_lagging_table_that_arrives_at_a_barrier_is_watched_before_it_has_stalled),
 		cmocka_unit_test(the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock),

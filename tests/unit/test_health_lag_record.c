@@ -132,7 +132,7 @@ static void a_changefeed_stays_when_it_has_left_or_its_checkpoint_has_jumped(voi
 	expect(TSO(START_MS - 90000) + LOGICAL, false);
 }
 
-static void only_a_changefeed_that_may_have_been_aboard_counts(void **state)
+static void only_a_changefeed_that_may_have_been_here_counts(void **state)
 {
 	(void)state;
 	begin(90000);
@@ -422,7 +422,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_lag_of_over_10_s_is_recorded_with_the_checkpoint_as_first_read),
 		cmocka_unit_test(a_changefeed_stays_when_it_has_left_or_its_checkpoint_has_jumped),
-		cmocka_unit_test(only_a_changefeed_that_may_have_been_aboard_counts),
+		cmocka_unit_test(only_a_changefeed_that_may_have_been_here_counts),
 		cmocka_unit_test(a_changefeed_that_advances_is_at_risk_only_beside_unfinished_moves),
 		cmocka_unit_test(the_own_tables_count_if_the_list_has_passed_them_or_cannot_show_them),
 		cmocka_unit_test(only_a_pause_before_the_drain_clears_a_changefeed),

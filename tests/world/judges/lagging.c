@@ -1,5 +1,5 @@
 /* A stop that may have lost rows keeps what a repair needs. If a pod of the new architecture stops, drained or not, while
- * a changefeed aboard lags by over 10 s, its report has that changefeed.
+ * a changefeed in the pod lags by over 10 s, its report has that changefeed.
  *
  * The checkpoint in the report is no later than the true one at the moment at which the sidecar must have read it. A
  * replay from a later checkpoint could skip lost rows.
@@ -16,7 +16,7 @@
 #define TSO_LOGICAL_BITS 18
 
 static struct lagging_feed {
-	int64_t unseen_ms;	    /* the last moment at which it was not aboard, had caught up, or could not be seen */
+	int64_t unseen_ms;	    /* the last moment at which it was not in the pod, had caught up, or could not be seen */
 	bool is_owed;		    /* the pod's report must have it */
 	int64_t checkpoint_ms;	    /* when it became owed */
 	int64_t hidden_ms;	    /* the last moment at which it did not run, or could not be seen */
@@ -34,7 +34,7 @@ static bool can_see_checkpoints(const struct pod *pod)
 	return can_list_checkpoints();
 }
 
-static bool lags_aboard(const struct pod *pod, int feed)
+static bool lags_here(const struct pod *pod, int feed)
 {
 	bool runs = !is_paused(feed) && is_listed_as_running(feed);
 
@@ -59,7 +59,7 @@ static void observe(const struct pod *pod, int feed)
 {
 	struct lagging_feed *lagging = &lagging_feeds[pod - world.pods][feed];
 
-	if (!lags_aboard(pod, feed) || !can_see_checkpoints(pod)) {
+	if (!lags_here(pod, feed) || !can_see_checkpoints(pod)) {
 		lagging->unseen_ms = sim_now_ms();
 	} else if (!lagging->is_owed && must_have_read_since(pod, lagging->unseen_ms)) {
 		lagging->is_owed = true;

@@ -5,7 +5,7 @@
  * after our last read. A release is also excused by a deadline that we did not shorten, or if no pod is ahead of it.
  *
  * Two rules keep such moves rare:
- *  - No drain or hand-off begins while a maintainer aboard has unfinished moves, or runs a DDL.
+ *  - No drain or hand-off begins while a maintainer in the pod has unfinished moves, or runs a DDL.
  *  - A pod that is not draining requests no resignation beside another capture's unfinished drain. */
 #include "truth.h"
 
@@ -22,7 +22,7 @@ static struct conduct {
 	bool is_handed_off;
 	int64_t first_ms;     /* the last moment at which no pod was ahead of it */
 	int64_t undrained_ms; /* the last moment at which it had no unfinished drain */
-	int64_t ddl_ms;	      /* the last moment at which a maintainer aboard ran a DDL */
+	int64_t ddl_ms;	      /* the last moment at which a maintainer in the pod ran a DDL */
 	int64_t ddl_free_ms;  /* the last moment at which none did */
 } conducts[CAPTURES_MAX];
 
@@ -43,9 +43,9 @@ bool has_unfinished_moves(const struct pod *pod, int64_t begun_before_ms)
 {
 	for (int feed = 0; feed < FEEDS; feed++) {
 		const struct piece *maintainer = piece_of(feed, 0);
-		bool is_aboard = maintainer->at == pod->capture && maintainer->move_ms < begun_before_ms;
+		bool is_here = maintainer->at == pod->capture && maintainer->move_ms < begun_before_ms;
 
-		if (is_aboard && !is_paused(feed) && count_unfinished_moves(feed, begun_before_ms))
+		if (is_here && !is_paused(feed) && count_unfinished_moves(feed, begun_before_ms))
 			return true;
 	}
 	return false;

@@ -1,7 +1,7 @@
 /* When a stall lets a terminating pod stop with work, and what its user then reads. The grid limits how long that takes.
  *
  *  - It may stop when all its work is stalled or paused, or a changefeed has fallen 70 s further behind.
- *    While work keeps leaving, only changefeeds aboard count. A classic pod gets 20 s more after another has gone.
+ *    While work keeps leaving, only changefeeds in the pod count. A classic pod gets 20 s more after another has gone.
  *  - A classic pod may also stop when all its work is paused, or has stood still since before its deletion. Such a
  *    checkpoint is 10 s old, and has been the same for 1.5 s.
  *  - In the new architecture, it may also stop when its own tables have stalled. If its drain is withheld, it may stop beside

@@ -1,15 +1,15 @@
 /* Reads from the metrics of all captures which changefeeds they still run, and how far they are.
- * TiCDC shows the state "stopped" when a pause begins, so only a census shows that it has finished.
- * And only a census shows that a changefeed's checkpoint has jumped past a table. */
-#ifndef TD_AUTOPAUSE_CENSUS_H
-#define TD_AUTOPAUSE_CENSUS_H
+ * TiCDC shows the state "stopped" when a pause begins, so only an inventory shows that it has
+ * finished. And only an inventory shows that a changefeed's checkpoint has jumped past a table. */
+#ifndef TD_AUTOPAUSE_INVENTORY_H
+#define TD_AUTOPAUSE_INVENTORY_H
 
 #include "autopause/relay.h"
 #include "pause/steps.h"
 
-struct td_census_capture {
+struct td_inventory_capture {
 	char id[TD_ID_MAX];
-	/* The capture's pod, or its address if no pod is known to have it. Until the census has
+	/* The capture's pod, or its address if no pod is known to have it. Until the inventory has
 	 * ended, the ID stands in. */
 	char pod[TD_ADDRESS_MAX];
 	/* The sorted names of the changefeeds with a maintainer, and with a dispatcher manager. In
@@ -28,17 +28,17 @@ struct td_census_capture {
 };
 
 /* To initialize the struct, set the first three members, and zero the rest. */
-struct td_census {
+struct td_inventory {
 	const struct td_context *context;
-	/* Runs from the event loop when a census has ended. */
+	/* Runs from the event loop when an inventory has ended. */
 	void (*done)(void *userdata);
 	void *userdata;
 	struct td_relay relay;
-	/* While a census is under way, either of its two reads is not NULL. */
+	/* While an inventory is under way, either of its two reads is not NULL. */
 	struct td_ticdc_call *list_call;
 	struct td_captures_probe *probe;
 
-	/* When the last census began and ended. The members below are its result. */
+	/* When the last inventory began and ended. The members below are its result. */
 	int64_t began_wall_ms;
 	int64_t ended_ms;
 	/* The result of listing the captures. */
@@ -50,7 +50,7 @@ struct td_census {
 	/* True if the checkpoints of all captures that may run have been read. */
 	bool has_all_checkpoints;
 	/* The captures that have responded. */
-	struct td_census_capture *captures;
+	struct td_inventory_capture *captures;
 	size_t count;
 	/* The pod of a capture that has not responded, or "". */
 	char silent_pod[TD_ADDRESS_MAX];
@@ -63,26 +63,27 @@ struct td_census {
 	json_t *slowest_tables;
 };
 
-void td_census_start(struct td_census *census);
+void td_inventory_start(struct td_inventory *inventory);
 
-bool td_census_is_under_way(const struct td_census *census);
+bool td_inventory_is_under_way(const struct td_inventory *inventory);
 
-/* True if a pause may go by the last census: it has just ended, and has had both of its lists. */
-bool td_census_is_fresh(const struct td_census *census);
+/* True if a pause may go by the last inventory: it has just ended, and has had both of its lists.
+ */
+bool td_inventory_is_fresh(const struct td_inventory *inventory);
 
-/* Cancels the census, and frees its result. It can be started again. */
-void td_census_done(struct td_census *census);
+/* Cancels the inventory, and frees its result. It can be started again. */
+void td_inventory_done(struct td_inventory *inventory);
 
 /* Returns the hazards of a changefeed's pause, from the captures that have responded so far. The
  * string is borrowed. */
-struct td_pause_hazards td_census_find_hazards(const struct td_census *census,
-					       const char *changefeed);
+struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
+						  const char *changefeed);
 
 /* True if any capture that has responded has tables of the changefeed. */
-bool td_census_has_tables(const struct td_census *census, const char *changefeed);
+bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed);
 
-/* Adds what the last census says of a changefeed to the view. The strings are borrowed. */
-void td_census_describe(const struct td_census *census, const char *changefeed,
-			struct td_pause_view *view);
+/* Adds what the last inventory says of a changefeed to the view. The strings are borrowed. */
+void td_inventory_describe(const struct td_inventory *inventory, const char *changefeed,
+			   struct td_pause_view *view);
 
 #endif

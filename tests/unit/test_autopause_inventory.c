@@ -1,29 +1,30 @@
-/* Which hazards of a pause the result of a census shows. */
+/* Which hazards of a pause the result of an inventory shows. */
 #include "base_test.h"
 
-#include "autopause/census.h"
+#include "autopause/inventory.h"
 
 #define ORDERS "default/orders"
 #define NOW_MS INT64_C(1800000000000)
 #define NO_TABLES NOW_MS
 
-static struct td_census_capture captures[] = {{.pod = "ticdc-0"}, {.pod = "ticdc-1"}};
+static struct td_inventory_capture captures[] = {{.pod = "ticdc-0"}, {.pod = "ticdc-1"}};
 
 /* A lag of NO_TABLES stands for a checkpoint of 0, or for none. */
-static struct td_pause_hazards find_hazards(struct td_census census, int64_t listed_lag_ms, const int64_t own_lags_ms[2])
+static struct td_pause_hazards find_hazards(struct td_inventory inventory, int64_t listed_lag_ms,
+					    const int64_t own_lags_ms[2])
 {
 	struct td_pause_hazards hazards;
 
-	census.began_wall_ms = NOW_MS;
-	census.listed = json_pack("{s:I}", ORDERS, (json_int_t)(NOW_MS - listed_lag_ms));
-	census.captures = captures;
-	census.count = COUNT(captures);
-	for (size_t i = 0; i < census.count; i++)
+	inventory.began_wall_ms = NOW_MS;
+	inventory.listed = json_pack("{s:I}", ORDERS, (json_int_t)(NOW_MS - listed_lag_ms));
+	inventory.captures = captures;
+	inventory.count = COUNT(captures);
+	for (size_t i = 0; i < inventory.count; i++)
 		captures[i].checkpoints = json_pack("{s:I}", ORDERS, (json_int_t)(NOW_MS - own_lags_ms[i]));
-	hazards = td_census_find_hazards(&census, ORDERS);
-	for (size_t i = 0; i < census.count; i++)
+	hazards = td_inventory_find_hazards(&inventory, ORDERS);
+	for (size_t i = 0; i < inventory.count; i++)
 		json_decref(captures[i].checkpoints);
-	json_decref(census.listed);
+	json_decref(inventory.listed);
 	return hazards;
 }
 
@@ -48,7 +49,7 @@ static void a_jump_is_an_old_checkpoint_below_the_listed_checkpoint(void **state
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		const struct td_pause_hazards hazards = find_hazards((struct td_census){.has_all_checkpoints = true},
+		const struct td_pause_hazards hazards = find_hazards((struct td_inventory){.has_all_checkpoints = true},
 								     cases[i].listed_lag_ms, cases[i].own_lags_ms);
 		int jumped = cases[i].jumped;
 
@@ -60,18 +61,18 @@ static void a_jump_is_an_old_checkpoint_below_the_listed_checkpoint(void **state
 	}
 }
 
-static void an_incomplete_census_shows_the_jumps_that_it_has_read_and_rules_none_out(void **state)
+static void an_incomplete_inventory_shows_the_jumps_that_it_has_read_and_rules_none_out(void **state)
 {
 	static const int64_t own_lags_ms[] = {1000, 90000};
-	const struct td_census incomplete = {0};
-	const struct td_census complete = {.has_all_checkpoints = true};
+	const struct td_inventory incomplete = {0};
+	const struct td_inventory complete = {.has_all_checkpoints = true};
 
 	(void)state;
 	assert_non_null(find_hazards(incomplete, 40000, own_lags_ms).jump_pod);
 	assert_true(find_hazards(incomplete, 90000, own_lags_ms).may_hide_jump);
 	/* The list has failed. */
-	assert_true(td_census_find_hazards(&complete, ORDERS).may_hide_jump);
-	assert_false(td_census_find_hazards(&(struct td_census){.is_classic = true}, ORDERS).may_hide_jump);
+	assert_true(td_inventory_find_hazards(&complete, ORDERS).may_hide_jump);
+	assert_false(td_inventory_find_hazards(&(struct td_inventory){.is_classic = true}, ORDERS).may_hide_jump);
 }
 
 static void a_checkpoint_that_is_no_longer_updated_is_no_jump(void **state)
@@ -85,7 +86,8 @@ static void a_checkpoint_that_is_no_longer_updated_is_no_jump(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		captures[1].lags = json_pack("{s:I}", ORDERS, (json_int_t)cases[i].exported_lag_ms);
-		assert_int_equal(find_hazards((struct td_census){0}, 40000, own_lags_ms).jump_pod != NULL, cases[i].is_jump);
+		assert_int_equal(find_hazards((struct td_inventory){0}, 40000, own_lags_ms).jump_pod != NULL,
+				 cases[i].is_jump);
 		json_decref(captures[1].lags);
 		captures[1].lags = NULL;
 	}
@@ -96,7 +98,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_jump_is_an_old_checkpoint_below_the_listed_checkpoint),
 		cmocka_unit_test(a_checkpoint_that_is_no_longer_updated_is_no_jump),
-		cmocka_unit_test(an_incomplete_census_shows_the_jumps_that_it_has_read_and_rules_none_out),
+		cmocka_unit_test(an_incomplete_inventory_shows_the_jumps_that_it_has_read_and_rules_none_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,268 @@
+/* Implements inventory.h. */
+#include "autopause/inventory.h"
+
+#include "base/memory.h"
+#include "health/checkpoints.h"
+#include "ticdc/captures.h"
+
+#include <stdlib.h>
+
+/* With many tables, the first byte of the metrics can take 11 s. */
+#define METRICS_MS 30000
+/* A checkpoint can jump at any moment, so an inventory is fresh only for this long. */
+#define FRESH_MS 2000
+
+void td_inventory_done(struct td_inventory *inventory)
+{
+	inventory->list_call = td_ticdc_cancel(inventory->list_call);
+	inventory->probe = td_captures_probe_cancel(inventory->probe);
+	json_decref(inventory->listed);
+	inventory->listed = NULL;
+	inventory->has_list = false;
+	inventory->has_all_checkpoints = false;
+	for (size_t i = 0; i < inventory->count; i++) {
+		td_strv_done(&inventory->captures[i].maintainers);
+		td_strv_done(&inventory->captures[i].managers);
+		td_strv_done(&inventory->captures[i].ddls);
+		json_decref(inventory->captures[i].checkpoints);
+		json_decref(inventory->captures[i].lags);
+	}
+	free(inventory->captures);
+	inventory->captures = NULL;
+	inventory->count = 0;
+	inventory->silent_pod[0] = '\0';
+	inventory->joined_pods = 0;
+	inventory->is_classic = false;
+	inventory->coordinator_id[0] = '\0';
+	json_decref(inventory->slowest_tables);
+	inventory->slowest_tables = NULL;
+}
+
+static void add_checkpoints(struct td_inventory_capture *capture,
+			    const struct td_capture_load *load)
+{
+	capture->checkpoints = json_object();
+	capture->lags = json_object();
+	capture->lacks_checkpoints = load->gaps.missing & TD_METRIC_CHECKPOINTS;
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++) {
+		const char *name = load->changefeeds[TD_WORK_DISPATCHERS][i];
+
+		(void)json_object_set_new(capture->checkpoints, name,
+					  json_integer(load->dispatchers[i].checkpoint_wall_ms));
+		(void)json_object_set_new(capture->lags, name,
+					  json_integer(load->dispatchers[i].lag_ms));
+	}
+}
+
+static json_t *new_slowest_tables(const struct td_capture_load *load)
+{
+	json_t *tables = json_object();
+
+	for (size_t i = 0; i < load->slowest_table_count; i++)
+		(void)json_object_set_new(tables, load->slowest_tables[i].changefeed,
+					  json_integer(load->slowest_tables[i].id));
+	return tables;
+}
+
+static void on_load(const struct td_capture_load *load, void *userdata)
+{
+	struct td_inventory *inventory = userdata;
+	struct td_inventory_capture capture = {0};
+	bool lacks_tables = load->gaps.missing & TD_METRIC_TABLES;
+
+	memcpy(capture.id, load->status.id, sizeof(capture.id));
+	(void)td_strlcpy_utf8(capture.pod, sizeof(capture.pod), capture.id);
+	add_checkpoints(&capture, load);
+	td_strv_add(&capture.ddls, load->ddl_changefeeds, load->ddl_count);
+	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
+		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
+	if (load->is_classic && !lacks_tables)
+		td_strv_add(&capture.managers, load->changefeeds[TD_WORK_DISPATCHERS],
+			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
+	else
+		td_strv_add(&capture.managers, load->manager_changefeeds, load->manager_count);
+	inventory->is_classic |= load->is_classic;
+	if (load->status.is_coordinator && !inventory->slowest_tables) {
+		memcpy(inventory->coordinator_id, capture.id, sizeof(capture.id));
+		inventory->slowest_tables = new_slowest_tables(load);
+	}
+	inventory->captures =
+		td_realloc(inventory->captures, (inventory->count + 1) * sizeof(capture));
+	inventory->captures[inventory->count++] = capture;
+}
+
+static void add_pod(struct td_inventory *inventory, const struct td_probed_capture *probed)
+{
+	const struct td_kube_object *pod =
+		td_pod_for_address(inventory->context->pods, probed->capture.address, "");
+	const char *name = pod ? pod->name : probed->capture.address;
+
+	/* A capture that is down has lost its rows already. */
+	inventory->has_all_checkpoints &= probed->reachability != TD_PROBED_SILENT;
+	if (probed->reachability != TD_PROBED_ALIVE)
+		(void)td_strlcpy_utf8(inventory->silent_pod, TD_ADDRESS_MAX, name);
+	else if (pod && probed->status.liveness == TD_ALIVE)
+		inventory->joined_pods++;
+	for (size_t i = 0; i < inventory->count; i++)
+		if (strcmp(inventory->captures[i].id, probed->capture.id) == 0)
+			(void)td_strlcpy_utf8(inventory->captures[i].pod, TD_ADDRESS_MAX, name);
+}
+
+static int compare_pods(const void *a, const void *b)
+{
+	return strcmp(((const struct td_inventory_capture *)a)->pod,
+		      ((const struct td_inventory_capture *)b)->pod);
+}
+
+static void on_probed(struct td_probed_capture *probed, size_t count,
+		      const struct td_strv *maintained, const struct td_error *err, void *userdata)
+{
+	struct td_inventory *inventory = userdata;
+
+	(void)maintained;
+	inventory->probe = NULL;
+	inventory->ended_ms = td_loop_now_ms(inventory->context->loop);
+	inventory->err = *err;
+	td_relay_observe(&inventory->relay, err);
+	inventory->has_all_checkpoints = err->code == TD_OK;
+	for (size_t i = 0; i < count; i++)
+		add_pod(inventory, &probed[i]);
+	for (size_t i = 0; i < inventory->count; i++)
+		inventory->has_all_checkpoints &= !inventory->captures[i].lacks_checkpoints;
+	/* The captures respond in any order, and each change of a message costs a write. */
+	if (inventory->count)
+		qsort(inventory->captures, inventory->count, sizeof(*inventory->captures),
+		      compare_pods);
+	inventory->done(inventory->userdata);
+}
+
+static void probe_captures(struct td_inventory *inventory)
+{
+	const struct td_captures_probe_options options = {
+		.ticdc = inventory->context->ticdc,
+		.loop = inventory->context->loop,
+		.through = td_relay_pick(&inventory->relay, inventory->context),
+		.except = "",
+		.loads = true,
+		.observed = on_load,
+		.timeout_ms = METRICS_MS};
+
+	inventory->probe = td_captures_probe_start(&options, on_probed, inventory);
+}
+
+/* Without the list, the inventory still shows all but the jumps. */
+static void on_list(const struct td_changefeed *changefeeds, size_t count,
+		    const struct td_error *err, void *userdata)
+{
+	struct td_inventory *inventory = userdata;
+
+	inventory->list_call = NULL;
+	inventory->listed = json_object();
+	inventory->has_list = err->code == TD_OK;
+	for (size_t i = 0; i < count && inventory->has_list; i++)
+		(void)json_object_set_new(inventory->listed, changefeeds[i].name,
+					  json_integer(changefeeds[i].checkpoint_wall_ms));
+	probe_captures(inventory);
+}
+
+void td_inventory_start(struct td_inventory *inventory)
+{
+	const struct td_context *context = inventory->context;
+
+	td_inventory_done(inventory);
+	inventory->began_wall_ms = td_loop_wall_ms(context->loop);
+	inventory->list_call = td_ticdc_list_checkpoints(
+		context->ticdc, td_relay_pick(&inventory->relay, context), on_list, inventory);
+}
+
+bool td_inventory_is_under_way(const struct td_inventory *inventory)
+{
+	return inventory->list_call || inventory->probe;
+}
+
+/* ---- questions ---- */
+
+bool td_inventory_is_fresh(const struct td_inventory *inventory)
+{
+	if (td_inventory_is_under_way(inventory) || !inventory->has_list ||
+	    inventory->err.code != TD_OK)
+		return false;
+	return td_loop_now_ms(inventory->context->loop) - inventory->ended_ms < FRESH_MS;
+}
+
+static bool contains(const struct td_strv *names, const char *name)
+{
+	return td_strv_contains((const char *const *)names->at, names->count, name);
+}
+
+/* Returns 0 if the changefeed has no such time. */
+static int64_t time_in(const json_t *times, const char *changefeed)
+{
+	return json_integer_value(json_object_get(times, changefeed));
+}
+
+/* True if the capture last updated its checkpoint well before the time that the changefeed has
+ * reached. A dispatcher manager that hangs while it closes keeps its metrics in that way, with its
+ * count of tables (stopWritePath in TiCDC's dispatcher_manager.go). */
+static bool is_leftover(const struct td_inventory_capture *capture, const char *changefeed,
+			int64_t listed_wall_ms)
+{
+	int64_t lag_ms = time_in(capture->lags, changefeed);
+	int64_t updated_wall_ms = time_in(capture->checkpoints, changefeed) + lag_ms;
+
+	return lag_ms && listed_wall_ms - updated_wall_ms > TD_LAG_MS;
+}
+
+struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
+						  const char *changefeed)
+{
+	int64_t listed_wall_ms = time_in(inventory->listed, changefeed);
+	/* A checkpoint in the future shows that this node's clock is behind. */
+	int64_t wall_ms = td_max_ms(inventory->began_wall_ms, listed_wall_ms);
+	/* A false jump would withhold the pause, so only a table that clearly lags counts. */
+	int64_t jump_wall_ms = td_min_ms(listed_wall_ms, wall_ms - TD_LAG_MS);
+	bool has_compared_all = listed_wall_ms && inventory->has_all_checkpoints;
+	struct td_pause_hazards hazards = {.may_hide_jump =
+						   !inventory->is_classic && !has_compared_all};
+
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_inventory_capture *capture = &inventory->captures[i];
+		int64_t own_wall_ms = time_in(capture->checkpoints, changefeed);
+
+		hazards.has_ddl |= contains(&capture->ddls, changefeed);
+		if (!own_wall_ms || own_wall_ms >= jump_wall_ms)
+			continue;
+		if (is_leftover(capture, changefeed, listed_wall_ms))
+			continue;
+		jump_wall_ms = own_wall_ms;
+		hazards.jump_pod = capture->pod;
+		hazards.true_tso = td_tso_before(own_wall_ms);
+	}
+	return hazards;
+}
+
+bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed)
+{
+	for (size_t i = 0; i < inventory->count; i++)
+		if (json_object_get(inventory->captures[i].checkpoints, changefeed))
+			return true;
+	return false;
+}
+
+void td_inventory_describe(const struct td_inventory *inventory, const char *changefeed,
+			   struct td_pause_view *view)
+{
+	view->hazards = td_inventory_find_hazards(inventory, changefeed);
+	if (inventory->err.code != TD_OK)
+		view->error = inventory->err.text;
+	if (inventory->silent_pod[0])
+		view->silent_pod = inventory->silent_pod;
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_inventory_capture *capture = &inventory->captures[i];
+
+		if (contains(&capture->maintainers, changefeed))
+			view->maintainer_pod = capture->pod;
+		if (contains(&capture->managers, changefeed))
+			view->manager_pod = capture->pod;
+	}
+}
