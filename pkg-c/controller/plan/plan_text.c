@@ -447,8 +447,6 @@ static void append_awaited(const struct td_snapshot *snapshot, const char *lead_
 	const struct td_name_list *holding = &snapshot->holding_changefeeds;
 	size_t len = strlen(text);
 
-	if (!holding->count)
-		return;
 	td_snprintf_utf8(text + len, size - len,
 			 ". %s: a DrainRequest or a rollout would wait for changefeed%s %s. If "
 			 "that lasts, repair or pause %s before any pod restarts "
@@ -476,9 +474,19 @@ static void append_high_lag(const struct td_worst_lag *high_lag, const char *lea
 void td_plan_append_holding(const struct td_snapshot *snapshot, const char *lead_in, char *text,
 			    size_t size)
 {
+	const struct td_worst_lag *high_lag = &snapshot->high_lag;
+	size_t len;
+
+	if (!snapshot->holding_changefeeds.count) {
+		append_high_lag(high_lag, lead_in, text, size);
+		return;
+	}
 	append_awaited(snapshot, lead_in, text, size);
-	append_high_lag(&snapshot->high_lag, snapshot->holding_changefeeds.count ? "Also" : lead_in,
-			text, size);
+	len = strlen(text);
+	/* The advice has just been given. */
+	if (high_lag->lag_ms)
+		td_snprintf_utf8(text + len, size - len, ". Also: changefeed %s lags by %lld s",
+				 high_lag->changefeed, (long long)high_lag->lag_ms / 1000);
 }
 
 static void append_rollout_advice(const struct td_snapshot *snapshot, char *message)
