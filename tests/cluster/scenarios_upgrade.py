@@ -21,7 +21,7 @@ def helm(*args):
     return done.stdout
 
 
-def install_release(world, tag):
+def install_release(world, tag, *options):
     """Pushes an earlier release's charts beside today's, and installs them. The nodes have its image, with that tag."""
     tree = CACHE / tag
     charts, version = f"oci://{registry.published()}/charts", guide.version_of(tree)
@@ -31,7 +31,7 @@ def install_release(world, tag):
     helm("install", SYSTEM, f"{charts}/{SYSTEM}", f"--version={version}", "-n", SYSTEM_NAMESPACE,
          "--create-namespace", "--wait")
     helm("install", "ticdc-drain", f"{charts}/ticdc-drain", f"--version={version}", "-n", world.namespace,
-         "--skip-crds", "--set=sidecarTemplate.rollout=AllPods")
+         "--skip-crds", "--set=sidecarTemplate.rollout=AllPods", *options)
     wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
 
 
@@ -92,6 +92,64 @@ def scenario_upgrade_and_go_back(name):
         assert all("exit-within=" in hook_of(pod)[2] for pod in world.pods())
         change_version(world, "tasks.md", "Go back", "last")
         delete_a_pod(world, "after the way back")
+        return world.finish()
+
+
+def set_sink_faults(world, enabled):
+    for fault, arguments in ("sink_hangs", {"ago_ms": 120000}), ("sink_is_unreachable", {}):
+        world.sim("POST", "/sim/fault",
+                  {"name": fault, "enabled": enabled, "changefeeds": ["changefeed-000"], **arguments})
+
+
+def run_command(world, *words):
+    return world.kubectl("exec", "ticdc-0", "-c", "ticdc-drain", "--", "/usr/local/bin/ticdc-drain-sidecar", *words)
+
+
+def row_of(world, changefeed):
+    header, *rows = (line.split() for line in run_command(world, "changefeeds").splitlines())
+    return next(dict(zip(header, row)) for row in rows if row[0] == f"default/{changefeed}")
+
+
+def leave_notes(world, changefeed):
+    """Leaves the notes of a replay and of a pause in the Lease."""
+    run_command(world, "pause", changefeed)
+    minute_earlier = int(row_of(world, changefeed)["CHECKPOINT"]) - (60000 << 18)
+    run_command(world, "replay", changefeed, f"--from={minute_earlier}", "--yes")
+    run_command(world, "pause", changefeed)
+
+
+def stored_pauses(world, pod):
+    """Returns the notes and the open pause, without what each attempt to resume it rewrites."""
+    pause, = world.report(pod)["pause"]["changefeeds"]
+    assert pause["state"] in ("Paused", "Resuming"), pause
+    lease = world.kubectl("get", "lease", "ticdc-drain-ticdc", "-o", "jsonpath={.metadata.annotations}")
+    return [pause[field] for field in ("changefeed", "createTime", "checkpointTs", "pauseTime")], lease
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=200)
+def scenario_upgrade_keeps_pauses_and_notes(name):
+    """A pause that the last release has opened outlasts the upgrade and the way back, and then ends by itself."""
+    with Rollout(name, rollout=None, deploy=False, pods=2, changefeeds=3, tables=18) as world:
+        install_release(world, "last", "--set=pauseLaggingSeconds=30")
+        world.deploy_bare()
+        world.wait_ready()
+        apply(world, "before", podName="ticdc-1", dryRun=True)
+        wait_phase(world, "before", "DryRun")
+        set_sink_faults(world, True)
+        pod = world.pod("ticdc-1")
+        expect_drained(world, "beside a hang", pod, delete(world, pod))
+        world.wait_settled()
+
+        for heading, tag, changefeed in ("Upgrade", guide.VERSION, "001"), ("Go back", "last", "002"):
+            leave_notes(world, f"changefeed-{changefeed}")
+            stored = stored_pauses(world, pod)
+            assert f"changefeed-{changefeed}" in stored[1], stored
+            change_version(world, "tasks.md", heading, tag)
+            assert stored_pauses(world, pod) == stored
+
+        set_sink_faults(world, False)
+        run_command(world, "resume", "changefeed-001", "changefeed-002", "--yes")
+        wait_for("the automatic pause has ended", lambda: row_of(world, "changefeed-000")["STATE"] == "normal", 120)
         return world.finish()
 
 
