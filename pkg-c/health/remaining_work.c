@@ -31,10 +31,10 @@ static bool may_be_loading(const struct td_checkpoints *checkpoints, struct td_a
 	return drain.leaves_still_work ? empty_ms < TD_LEAVE_MS : checkpoints->empty_lists == 1;
 }
 
-/* The work of a paused or failed changefeed stays until its sink has closed, which a hung sink does
- * not do. */
-static bool is_stalled_or_stopped(const struct td_checkpoints *checkpoints, const char *name,
-				  struct td_assessed_drain drain)
+/* True if waiting for the changefeed's work is of no use. The work of a paused or failed changefeed
+ * stays until its sink has closed, which a hung sink does not do. */
+static bool is_hopeless(const struct td_checkpoints *checkpoints, const char *name,
+			struct td_assessed_drain drain)
 {
 	const struct td_checkpoint *checkpoint = td_checkpoints_find(checkpoints, name);
 
@@ -58,7 +58,7 @@ static void add_changefeed(struct td_remaining_work *remaining, const char *name
 		checkpoint && td_checkpoint_is_still_for(checkpoints, checkpoint, TD_STILL_MS);
 
 	td_name_list_add(&remaining->left, name);
-	if (!checkpoints || !is_stalled_or_stopped(checkpoints, name, drain))
+	if (!checkpoints || !is_hopeless(checkpoints, name, drain))
 		remaining->is_all_stalled = false;
 	if (!is_still)
 		return;

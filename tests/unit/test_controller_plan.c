@@ -219,8 +219,8 @@ static void make_surroundings(const char *words, struct world *world)
 			     .is_overdue = has(words, "for-long"),
 			     .still.text = "default/orders"},
 		.remaining = {.blocked_ms = has(words, "blocked") ? TD_NO_PROGRESS_MS : TD_NO_PROGRESS_MS - 1,
-			       .since_wall_ms = has(words, "no-work-leaves"),
-			       .left = {.count = 1, .text = "default/orders"}},
+			      .since_wall_ms = has(words, "no-work-leaves"),
+			      .left = {.count = 1, .text = "default/orders"}},
 		.error = "",
 		.captures_error = has(words, "doubt") ? "HTTP 500" : "",
 	};

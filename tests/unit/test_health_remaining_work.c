@@ -36,7 +36,8 @@ static void the_core_counts_from_when_work_last_left(void **state)
 }
 
 /* Assesses a first read of the metrics, with tables of up to four changefeeds. */
-static void assess(struct td_remaining_work *remaining, struct td_capture_load load, const struct td_checkpoints *checkpoints)
+static void assess(struct td_remaining_work *remaining, struct td_capture_load load,
+		   const struct td_checkpoints *checkpoints)
 {
 	static const struct td_dispatcher_counts dispatchers[4];
 

@@ -68,7 +68,8 @@ static void who_catches_up_is_waited_for_until_it_is_near(void **state)
 	(void)state;
 	begin();
 	assert_false(is_over(5, -20, -15));
-	assert_string_equal(test.text, "2 changefeeds have not caught up. The slowest is default/orders, with a lag of 25 s");
+	assert_string_equal(test.text,
+			    "2 changefeeds have not caught up. The slowest is default/orders, with a lag of 25 s");
 	assert_false(is_over(40, -20, 39));
 	for (int64_t now_s = 42; now_s < 90; now_s += 2) /* twice as fast as time */
 		assert_false(is_over(now_s, -20 + 2 * (now_s - 40), now_s - 1));
@@ -86,7 +87,8 @@ static void who_follows_at_a_distance_is_waited_for_twice_that_long(void **state
 	while (!is_over(now_s, now_s - 25, now_s - 24))
 		now_s += 2;
 	assert_in_range(now_s, 50, 54);
-	assert_string_equal(test.text, "2 changefeeds have not caught up. The slowest is default/orders, with a lag of 25 s");
+	assert_string_equal(test.text,
+			    "2 changefeeds have not caught up. The slowest is default/orders, with a lag of 25 s");
 }
 
 static void a_clock_that_is_ahead_delays_nobody(void **state)

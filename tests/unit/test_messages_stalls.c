@@ -102,8 +102,7 @@ static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(v
 	} cases[] = {
 		{{.own = {LONG_NAME, true}}, LONG_NAME " has stalled in this pod"},
 		{{.moving = LONG_NAME, .listed = {LONG_NAME, true}}, LONG_NAME " has stalled, so a drain"},
-		{{.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true},
-		 LONG_NAME " grew by 70 s"},
+		{{.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true}, LONG_NAME " grew by 70 s"},
 	};
 	struct script s;
 
