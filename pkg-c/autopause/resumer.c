@@ -1,5 +1,5 @@
 /* The resumer works in rounds. A round loads one report's record, takes an inventory, and then
- *takes one step of pause/steps.h for each open pause:
+ * takes one step of pause/steps.h for each open pause:
  *
  *	read --> step -+--------------------------------------------+-> save --> next pause
  *	               +-> save the claim --> request --> read, step -+

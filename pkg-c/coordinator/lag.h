@@ -1,10 +1,10 @@
 /* The three words for a changefeed that does not keep up, in the code, the messages and the manual.
  * health/checkpoints.h applies them to TiCDC's lists.
  *
- *	lag	The age of a checkpoint. A changefeed "lags" above a limit, and has "caught up"
- *below it. It may well advance meanwhile.
- *	still	A checkpoint "stands still" while it does not advance, whatever its lag.
- *	stalled	A checkpoint has stood still for TD_STALL_MS.
+ * - The "lag" is the age of a checkpoint. A changefeed "lags" above a limit, and has "caught up"
+ *   below it. It may well advance meanwhile.
+ * - A checkpoint "stands still" while it does not advance, whatever its lag.
+ * - It is "stalled" once it has stood still for TD_STALL_MS.
  *
  * Other subjects have other words. A drain from which no work leaves "makes no progress". A
  * maintainer, a move, a resume or a pod that does not finish is "stuck". The SidecarTemplate's

@@ -139,8 +139,7 @@ static void print_jumps(const struct changefeed_table *table)
 		may_hide_jump |= hazards.may_hide_jump && !changefeed->lacks_sink;
 		if (hazards.jump_pod)
 			td_say("%s: its checkpoint has jumped past a table in %s, so do not pause "
-			       "it. The "
-			       "true checkpoint is %" PRIu64 ". See " TD_JUMP_CURES,
+			       "it. The true checkpoint is %" PRIu64 ". See " TD_JUMP_CURES,
 			       changefeed->name, hazards.jump_pod, hazards.true_tso);
 	}
 	if (may_hide_jump)

@@ -73,8 +73,7 @@ static void check_changefeed(const struct td_job *job)
 
 	if (job->info.state == TD_CHANGEFEED_RUNNING)
 		refuse("%s is not paused. Unless the command changefeeds shows that its checkpoint "
-		       "has "
-		       "jumped, first run: kubectl ticdc-drain pause %s",
+		       "has jumped, first run: kubectl ticdc-drain pause %s",
 		       name, name);
 	if (job->info.checkpoint_tso <= 1)
 		refuse("TiCDC shows no valid checkpoint of %s. See " TD_PAUSE_CURES, name);
@@ -150,9 +149,8 @@ static void describe_replay(const struct effects *effects)
 		       effects->with_consumers.text);
 	if (effects->bidirectional.count)
 		td_say("WARNING: the replication of %s is bidirectional (bdr_mode). A replay "
-		       "leaves "
-		       "out the peer's own writes, so it can overwrite the peer's newer rows for "
-		       "good. Compare the two sides, and repair the rows instead.",
+		       "leaves out the peer's own writes, so it can overwrite the peer's newer "
+		       "rows for good. Compare the two sides, and repair the rows instead.",
 		       effects->bidirectional.text);
 }
 

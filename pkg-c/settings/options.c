@@ -87,9 +87,7 @@ const struct td_option td_options[] = {
 	       "--tls-cert unless --listen is a loopback address"),
 	TEXT(DAEMON, "on-timeout", on_timeout, TD_OPTION_REQUIRED, "Release", NULL,
 	     "what to do if a drain times out or meets a stall: Release lets the pod stop, Hold "
-	     "keeps it "
-	     "until its "
-	     "grace period ends"),
+	     "keeps it until its grace period ends"),
 	NUMBER(DAEMON, "shutdown-reserve-seconds", shutdown_reserve_seconds, 0, "30", 0, 3600,
 	       "seconds of the grace period that are reserved for TiCDC's own shutdown (at most a "
 	       "quarter of that period)"),

@@ -299,9 +299,8 @@ static void describe_futile(const struct facts *facts, char *message)
 static void describe_no_progress(const struct facts *facts, char *message)
 {
 	append(message,
-	       "these changefeeds advanced when the rollout began, and now stand still: %s. To let "
-	       "it "
-	       "continue, repair them, or pause those that may stay stopped",
+	       "these changefeeds advanced when the rollout began, and now stand still: %s. "
+	       "To let it continue, repair them, or pause those that may stay stopped",
 	       facts->snapshot->ticdc.progress.still.text);
 }
 
@@ -340,10 +339,8 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 	else
 		append(message, "Check the sink of each stalled changefeed. ");
 	append(message,
-	       TD_SAFE_ORDER
-	       ". "
-	       "Only if you cannot wait, replace the pod undrained: kubectl delete pod %s "
-	       "--grace-period=5",
+	       TD_SAFE_ORDER ". Only if you cannot wait, replace the pod undrained: "
+			     "kubectl delete pod %s --grace-period=5",
 	       facts->pod->name);
 }
 
