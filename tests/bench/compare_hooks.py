@@ -118,7 +118,7 @@ def cells_of(results):
 
 
 def print_table(played):
-    print("| | hook | longest stall, s | worst lag, s | tables left | last SIGTERM, s |")
+    print("| | hook | longest interruption, s | worst lag, s | tables left | last SIGTERM, s |")
     print("|---" * 6 + "|")
     for trouble, rounds in played.items():
         for way in WAYS:
@@ -133,7 +133,7 @@ def bars_of(way, rounds):
 
 
 def write_picture(path, played):
-    panels = [("Longest stall of a table", "its rows wait this long"),
+    panels = [("Longest interruption", "its rows wait this long"),
               ("Worst checkpoint lag", "TiCDC's dashboards show this"),
               ("Time until the last pod stops", "the price of a drain")]
     groups = {trouble.title.capitalize(): [bars_of(way, played[trouble]) for way in WAYS]
