@@ -36,8 +36,9 @@ def blocks(page, heading):
 
 
 def paste(block, **variables):
-    env = {"PATH": "/usr/bin:/bin", "NS": "ns", "CHART": "chart", "VERSION": "1", **variables}
-    return subprocess.run(["sh", "-uc", TOOLS + block], env=env, capture_output=True, text=True, check=False)
+    env = {"PATH": "/usr/bin:/bin", "NS": "ns", "CHART": "chart", "VALUES": "values", "VERSION": "1", **variables}
+    script = TOOLS + blocks(PLAIN, "Check for open pauses")[0] + block
+    return subprocess.run(["sh", "-uc", script], env=env, capture_output=True, text=True, check=False)
 
 
 class WaitingBlocks(unittest.TestCase):
@@ -45,10 +46,20 @@ class WaitingBlocks(unittest.TestCase):
 
     MODE_AFTER_OFF = {"AllPods": "NewPods", "Remove": "Look"}
 
+    @staticmethod
+    def mode_set_by(text):
+        """Returns the mode of the first Helm command. The manual's values file has AllPods."""
+        command = re.search(r"upgrade .*", text.replace("\\\n", ""))[0]
+        named = re.search(r"rollout=(\w+)", command)
+        if named:
+            return named[1]
+        return "AllPods" if " -f " in command else None
+
     def cases(self):
         """Each documented block that starts a rollout and waits for it, with the mode that it sets."""
-        found = [(block, mode) for page in pages(TREE) for block in re.findall(r"(?s)```sh\n(.*?)```", page.read_text())
-                 for mode in self.MODE_AFTER_OFF if f"rollout={mode}" in block and "kubectl wait" in block]
+        waiting = [block for page in pages(TREE) for block in re.findall(r"(?s)```sh\n(.*?)```", page.read_text())
+                   if "helm upgrade" in block and "kubectl wait" in block]
+        found = [(block, mode) for block in waiting if (mode := self.mode_set_by(block)) in self.MODE_AFTER_OFF]
         self.assertEqual({mode for _, mode in found}, set(self.MODE_AFTER_OFF))
         return found
 
@@ -57,7 +68,7 @@ class WaitingBlocks(unittest.TestCase):
             done = paste(block, REGISTRY="registry", LIVE_MODE=self.MODE_AFTER_OFF[mode])
             self.assertNotEqual(done.returncode, 0, block)
             commands = done.stdout.removeprefix("Open pauses: none\n").splitlines()
-            self.assertEqual([f"rollout={mode}" in line for line in commands], [True], block)
+            self.assertEqual([self.mode_set_by(line) for line in commands], [mode], block)
 
     def test_a_block_succeeds_without_off(self):
         for block, mode in self.cases():
