@@ -29,7 +29,7 @@ def scenario_stall_behind_a_blocked_queue():
         stop = Stop(cluster)
         changefeed = changefeed_of(stop)
         cluster.fault("queue_blocks", capture=stop.id, changefeeds=[changefeed])
-        is_let_go(stop.delete(), f"changefeed default/{changefeed} fell ", 95)
+        is_let_go(stop.delete(), f"the lag of changefeed default/{changefeed} grew by ", 95)
 
 
 def scenario_stall_in_a_ddl_is_named():
