@@ -133,9 +133,10 @@ def scenario_upgrade_keeps_pauses_and_notes(name):
         install_release(world, "last", "--set=pauseLaggingSeconds=30")
         world.deploy_bare()
         world.wait_ready()
+        # The hang sets the checkpoint back, so it must come before the dry run shows the sidecar a later checkpoint.
+        set_sink_faults(world, True)
         apply(world, "before", podName="ticdc-1", dryRun=True)
         wait_phase(world, "before", "DryRun")
-        set_sink_faults(world, True)
         pod = world.pod("ticdc-1")
         expect_drained(world, "beside a hang", pod, delete(world, pod))
         world.wait_settled()
