@@ -18,6 +18,20 @@ static void a_lost_right_is_lost_protection(void **state)
 	assert_string_equal(protection.message, "the cure");
 }
 
+static void a_new_pod_without_a_sidecar_is_lost_protection(void **state)
+{
+	const struct td_condition admitted = {
+		.status = TD_STATUS_FALSE, .reason = "NoSidecar", .cause = TD_CAUSE_NO_SIDECAR};
+	struct td_snapshot snapshot = {.mode = TD_ROLLOUT_ALL_PODS, .checks.strays_are_known = true};
+	struct td_condition protection = {0};
+
+	(void)state;
+	snapshot.checks.conditions[TD_CONDITION_POD_ADMITTED] = &admitted;
+	assert_true(td_protection_assess(&(struct td_protection_input){.snapshot = &snapshot}, &protection));
+	assert_int_equal(protection.status, TD_STATUS_FALSE);
+	assert_int_equal(protection.cause, TD_CAUSE_NO_SIDECAR);
+}
+
 static void only_a_bad_result_outlasts_a_check_that_keeps_failing(void **state)
 {
 	struct td_snapshot snapshot = {.mode = TD_ROLLOUT_ALL_PODS};
@@ -57,6 +71,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_lost_right_is_lost_protection),
+		cmocka_unit_test(a_new_pod_without_a_sidecar_is_lost_protection),
 		cmocka_unit_test(only_a_bad_result_outlasts_a_check_that_keeps_failing),
 		cmocka_unit_test(a_result_does_not_pass_to_a_recreated_template),
 	};
