@@ -317,9 +317,11 @@ controller-tests: $(CONTROLLER_UNIT) $(BUILD)/simulate-controller $(BUILD)/simul
 
 cover: ## branches that the tests take: fails below 95 % in the core, or 80 % in the controller or health/
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=cover run-cover
-run-cover: core-tests controller-tests
+# The test of missing metrics scripts the core too. It is not in CORE_UNIT, because it also reads the messages.
+COVER_UNIT := $(CORE_UNIT) $(CONTROLLER_UNIT) $(BUILD)/unit/test_drain_missing_metrics
+run-cover: core-tests controller-tests $(COVER_UNIT)
 	@find $(BUILD) -name '*.gcda' -delete
-	@for t in $(CORE_UNIT) $(CONTROLLER_UNIT); do $$t >$$t.log 2>&1 || { cat $$t.log; exit 1; }; done
+	@for t in $(COVER_UNIT); do $$t >$$t.log 2>&1 || { cat $$t.log; exit 1; }; done
 	@for t in "$(SIMULATE) --seeds $(COVER_SEEDS)" "$(BUILD)/simulate-controller --seeds $(COVER_LIVES)" $(BUILD)/simulate-named; do \
 	  $$t >$(BUILD)/seeds.log 2>&1 || { cat $(BUILD)/seeds.log; exit 1; }; done
 	@/usr/bin/python3 tests/lint/cover.py --least 95 $(BUILD)/pkg-c/coordinator
