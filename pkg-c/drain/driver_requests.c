@@ -1,6 +1,5 @@
 /* Requests normally go to the TiCDC in the drained pod, which forwards them to TiCDC's coordinator.
- * The core may ask to send a request through another capture instead. The driver then picks from
- * TiCDC's list of captures, in round robin. If none of those is available, it tries another pod. */
+ * The core may ask to send a request through another capture instead (forwarder.h). */
 #include "drain/driver_requests.h"
 
 #include "coordinator/core.h"
@@ -8,56 +7,20 @@
 #include "drain/driver_responses.h"
 #include "drain/live_pods.h"
 
-#include <string.h>
-
 /* The timeout for the status request that is sent to each capture in TiCDC's list. */
 #define PEER_STATUS_MS 1000
 /* The timeout for the GET to the API server that tests whether this pod's network works. */
 #define NETWORK_MS 3000
 
-/* Returns the next listed capture that can take work, in round robin, or NULL. */
-static const struct td_node *next_available_node(struct td_driver *driver)
+static struct td_ticdc_endpoint choose_endpoint(struct td_driver *driver, enum td_request_kind kind,
+						bool via_peer)
 {
-	for (size_t i = 0; i < driver->nodes.count; i++) {
-		const struct td_node *node =
-			&driver->nodes.at[++driver->node_cursor % driver->nodes.count];
-
-		if (node->liveness == TD_ALIVE &&
-		    strcmp(node->id, td_driver_capture_id(driver)) != 0)
-			return node;
-	}
-	return NULL;
-}
-
-/* True if the TiCDC in `pod` can be used to forward a request to the coordinator. The pod that is
- * being drained is excluded. */
-static bool can_forward(const struct td_driver *driver, const struct td_kube_object *pod)
-{
-	return td_pod_of(pod)->ip[0] && !td_pod_of(pod)->is_meant_to_end &&
-	       strcmp(pod->uid, driver->context->pod_uid) != 0;
-}
-
-/* Chooses the TiCDC that is to forward a request to the coordinator: a capture from TiCDC's list,
- * else the TiCDC of any other pod in the cache, else the drained pod's own TiCDC. */
-static struct td_ticdc_endpoint pick_peer(struct td_driver *driver)
-{
-	const struct td_ticdc_endpoint *local = &driver->context->process;
-	const struct td_node *node = next_available_node(driver);
-	const struct td_kube_object *pod;
-
-	if (node) {
-		(void)td_strlcpy_utf8(driver->peer_address, sizeof(driver->peer_address),
-				      node->address);
-		return (struct td_ticdc_endpoint){.name = driver->peer_address};
-	}
-	do {
-		pod = td_informer_at(driver->context->pods, driver->pod_cursor++);
-	} while (pod && !can_forward(driver, pod));
-	if (!pod) {
-		driver->pod_cursor = 0;
-		return *local;
-	}
-	return td_remote_endpoint(driver->context->config, pod, &driver->peer_endpoint);
+	/* If the last request of this kind still has no response, the core has given it up. */
+	td_forwarder_note_end(&driver->forwarder, kind, true);
+	if (!via_peer)
+		return driver->context->process;
+	return td_forwarder_choose(&driver->forwarder, driver->context, &driver->nodes,
+				   td_driver_capture_id(driver), kind);
 }
 
 static void list_captures(struct td_driver *driver, const struct td_ticdc_endpoint *through,
@@ -107,16 +70,19 @@ void td_driver_on_probe_requested(int64_t timeout_ms, void *userdata)
 {
 	struct td_driver *driver = userdata;
 	bool via_peer = td_core_status(&driver->core).via_peer;
-	struct td_ticdc_endpoint endpoint = via_peer ? pick_peer(driver) : driver->context->process;
+	struct td_ticdc_endpoint endpoint;
 
-	if (!driver->listing)
-		list_captures(driver, &endpoint, via_peer, timeout_ms);
+	if (driver->listing)
+		return;
+	endpoint = choose_endpoint(driver, TD_REQUEST_CAPTURES, via_peer);
+	list_captures(driver, &endpoint, via_peer, timeout_ms);
 }
 
 static void drain_managed(struct td_driver *driver, const struct td_ticdc_endpoint *through)
 {
 	const struct td_response response = td_managed_mode_drain(&driver->managed, through);
 
+	td_forwarder_note_end(&driver->forwarder, response.kind, response.error != NULL);
 	td_core_handle_response(&driver->core, &response, td_loop_now_ms(driver->context->loop));
 }
 
@@ -124,7 +90,7 @@ void td_driver_send_request(struct td_driver *driver, const struct td_request *r
 {
 	struct td_ticdc_client *ticdc = driver->context->ticdc;
 	struct td_ticdc_endpoint endpoint =
-		request->via_peer ? pick_peer(driver) : driver->context->process;
+		choose_endpoint(driver, request->kind, request->via_peer);
 	struct td_ticdc_call **call = &driver->calls[request->kind];
 
 	td_driver_cancel(driver, request->kind);

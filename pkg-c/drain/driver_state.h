@@ -10,8 +10,8 @@
 #ifndef TD_DRAIN_DRIVER_STATE_H
 #define TD_DRAIN_DRIVER_STATE_H
 
-#include "api/pod_endpoint.h"
 #include "coordinator/status.h"
+#include "drain/forwarder.h"
 #include "drain/managed_mode.h"
 #include "drain/peer_probe.h"
 #include "drain/wave_probe.h"
@@ -57,14 +57,7 @@ struct td_driver {
 	struct td_nodes nodes;
 	/* The TiCDC processes that have completed their start. */
 	struct td_strv started;
-	/* Some requests are sent through another capture, which is chosen in round robin. These are
-	 * the current positions in `nodes` and in the pod cache. */
-	size_t node_cursor;
-	unsigned pod_cursor;
-	/* pick_peer() stores its result here: in peer_address for a capture from TiCDC's list, and
-	 * in peer_endpoint for a pod from the cache. */
-	char peer_address[TD_ADDRESS_MAX];
-	struct td_pod_endpoint peer_endpoint;
+	struct td_forwarder forwarder;
 	/* The changefeeds with maintainers and with tables on this capture, by its latest metrics.
 	 */
 	struct td_strv changefeeds[TD_WORK_COUNT];
