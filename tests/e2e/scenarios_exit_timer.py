@@ -5,6 +5,7 @@ kube-sim keeps the timer in the script's place. tests/cluster runs the real scri
 
 from claims import Stop, cluster_of
 from harness import PODS, Cluster, wait_for
+from scenarios_autopause import gauge
 from scenarios_drain_limit import set_for_all
 from scenarios_outages import SMALL, lag_seconds, warning_about
 
@@ -17,6 +18,15 @@ class Timed(Cluster):
     def containers(self, *args, **kwargs):
         ticdc, sidecar = super().containers(*args, **kwargs)
         ticdc["lifecycle"]["preStop"]["exec"]["command"][:0] = WRAPPER
+        return ticdc, sidecar
+
+
+class LateTimed(Timed):
+    """TiCDC's hook reaches the gate well after the sidecar's hook, as on a busy node."""
+
+    def containers(self, *args, **kwargs):
+        ticdc, sidecar = super().containers(*args, **kwargs)
+        ticdc["lifecycle"]["preStop"]["exec"]["command"][:0] = ["sh", "-c", 'sleep 7; exec "$@"', "late"]
         return ticdc, sidecar
 
 
@@ -52,3 +62,16 @@ def scenario_exit_timer_is_named_in_the_report():
         set_for_all(cluster, "max-drain-seconds: 0\n")
         stop = with_raised_grace(Stop(cluster)).delete()
         stop.undrained("TimedOut", f"exit timer will abort TiCDC unless it has exited {FORMER_GRACE_S} s", timeout=10)
+
+
+def scenario_exit_timers_curl_outlives_the_kubelet():
+    """The drain ends while the kubelet is away, and releases that curl. The next kubelet's hook still needs the gate."""
+    with cluster_of("N1", kind=LateTimed, pods=2, changefeeds=2, tables=4, grace=300) as cluster:
+        cluster.fault("freeze")
+        stop = Stop(cluster).delete()
+        wait_for("TiCDC's hook waits", lambda: gauge(cluster, stop.pod, "hook_waiting") == 1, 60)
+        cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/kubelet-restart", {"awaySeconds": 20})
+        cluster.fault("freeze", enabled=False)
+        stop.drained(120)
+        removed = wait_for("the pod is gone", lambda: stop.event("removed", ""), 60)
+        assert removed["t"] - stop.event("exited")["t"] < 10000, "the sidecar has stayed long after TiCDC"

@@ -836,6 +836,23 @@ class ExitTimerTest(PodCase):
         self.assert_comes_after(30, "exit-timer")
         self.first("removed")
 
+    def test_wrapped_command_outlives_the_kubelet_but_not_its_container(self):
+        def runs(pid):
+            try:
+                with open(f"/proc/{pid}/cmdline", encoding="utf-8") as command:
+                    return bool(command.read())
+            except OSError:
+                return False
+
+        self.pod_with_hook([*self.WRAPPER, "sh", "-c", "echo $$$$ >&2; exec sleep infinity"])
+        self.delete()
+        pid = self.eventually(lambda: self.log("cdc.prestop").strip(), "the command runs")
+        self.kube.sim("POST", f"pods/{self.ns}/{self.ns}/kubelet-restart", {"awaySeconds": 5})
+        self.assertEqual(self.first("prestop-end")["code"], 137)
+        self.assertTrue(runs(pid))
+        self.control("cdc", "kill")
+        self.eventually(lambda: not runs(pid), "the command ends with its container")
+
     def test_timer_needs_the_wrapper(self):
         self.assert_has_no_timer(self.ARMS)
 

@@ -5,7 +5,8 @@ Claims (kubelet kuberuntime_container.go, lifecycle/handlers.go):
   before the hook; after it at least 2 s are left. A hook that outlives the clock is abandoned and goes with its container. No grace,
   no hook.
 - a failed hook is an event FailedPreStopHook, and SIGTERM follows as if it had not failed.
-- a hook runs in its container: the container's end kills it. The end of the kubelet kills it as well, and the next kubelet runs it again.
+- a hook runs in its container: the container's end kills it. The end of the kubelet kills only its first process, so a shell's curl
+  stays. The next kubelet runs the hook again.
 - a container that ends is restarted after a back-off, unless its pod is terminating.
 
 - a container that gets another image is stopped as ever, and started again.
@@ -220,7 +221,7 @@ class Container:
         """The kubelet that runs the hook ends; another one runs it from the start, at that time. Call with pod.changed held."""
         if self.hook:
             self._hook_again_at = again_at
-            self.pod.processes.kill_group(self.hook)
+            self.pod.processes.signal(self.hook, signal.SIGKILL)
 
     def _run_hook(self, deadline):
         self._run_hook_once(deadline)
@@ -261,7 +262,11 @@ class Container:
 
         copier = threading.Thread(target=copy_output, daemon=True)
         copier.start()
-        code = self.pod.processes.wait(hook)
+        code = self.pod.processes.wait_for_leader(hook)
+        if self._hook_again_at:
+            threading.Thread(target=self._end_with_container, args=(hook, self.process), daemon=True).start()
+        else:
+            self.pod.processes.wait(hook)
         copier.join(1)  # a process that left the hook's group may hold the pipe open for ever
         text = output.decode("utf-8", "replace")
         if has_timer and code == 0:
@@ -273,6 +278,10 @@ class Container:
             self.hook = None
             done.set()
             self.pod.changed.notify_all()
+
+    def _end_with_container(self, hook, process):
+        self.pod.wait(lambda: process is None or self.process is not process, lambda: float("inf"))
+        self.pod.processes.wait(hook)
 
     def _arm_timer(self, seconds):
         """The timer ends with its container, so it spares a successor."""

@@ -57,15 +57,21 @@ class Processes:
             self._running[process.pid] = process
             return process
 
+    def wait_for_leader(self, process):
+        """Wait for the end of a process, and spare the rest of its group until `wait` is called.
+        Returns the exit code the way Kubernetes reports it: 128 + n for signal n."""
+        ended = os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        return ended.si_status if ended.si_code == os.CLD_EXITED else 128 + ended.si_status
+
     def wait(self, process):
         """Wait for the end of a process and take the rest of its group with it, as the end of a container's first process does.
-        Returns the exit code the way Kubernetes reports it: 128 + n for signal n."""
-        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        Returns its exit code."""
+        code = self.wait_for_leader(process)
         with self._lock:  # still unreaped, so that its process id and group id cannot have been used anew
             _kill_group(process)
-            code = process.wait()
+            process.wait()
             del self._running[process.pid]
-        return code if code >= 0 else 128 - code
+        return code
 
     def signal(self, process, number):
         """Signal one process, if it still runs."""
