@@ -91,6 +91,37 @@ static void a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahea
 	}
 }
 
+static void a_fall_by_over_10_s_begins_a_new_history(void **state)
+{
+	(void)state;
+	begin(0);
+	observe(3, 1000);
+	observe(1, -10001);
+	assert_int_equal(test.watch.listed.at[0].value_wall_ms, test.orders.checkpoint_wall_ms);
+	observe(80, 100);
+	assert_string_equal(test.health.listed.changefeed, "");
+}
+
+static void the_return_from_a_smaller_fall_is_no_advance(void **state)
+{
+	(void)state;
+	begin(0);
+	observe(71, 0);
+	observe(1, -10000);
+	observe(1, 10000);
+	assert_true(test.health.listed.is_stalled);
+}
+
+static void a_failed_changefeed_without_a_checkpoint_has_not_fallen(void **state)
+{
+	(void)state;
+	begin(0);
+	observe(1, 0);
+	test.orders = (struct td_changefeed){.name = ORDERS, .lacks_sink = true};
+	assert_true(list(1, &no_error));
+	assert_int_equal(test.watch.listed.at[0].value_wall_ms, 1000000);
+}
+
 static void a_checkpoint_in_the_future_is_still_until_it_advances(void **state)
 {
 	(void)state;
@@ -387,6 +418,9 @@ int main(void)
 		cmocka_unit_test(an_old_checkpoint_is_watched_for_10_s_and_a_long_step_counts_for_70_s),
 		cmocka_unit_test(a_hang_that_begins_during_the_watch_is_still_after_10_s),
 		cmocka_unit_test(a_lagging_table_that_arrives_and_catches_up_is_no_stall),
+		cmocka_unit_test(a_fall_by_over_10_s_begins_a_new_history),
+		cmocka_unit_test(the_return_from_a_smaller_fall_is_no_advance),
+		cmocka_unit_test(a_failed_changefeed_without_a_checkpoint_has_not_fallen),
 		cmocka_unit_test(a_gap_in_the_observation_is_no_stall),
 		cmocka_unit_test(the_clock_counts_from_the_lowest_lag_of_this_drain),
 		cmocka_unit_test(a_paused_or_failed_changefeed_holds_nothing_up),
