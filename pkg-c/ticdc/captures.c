@@ -66,6 +66,13 @@ static void finish_successfully(void *userdata)
 	finish(userdata, &no_error);
 }
 
+/* True if the error shows that the capture's port is closed, or that its replacement responds
+ * there. A name that does not resolve shows nothing, because a DNS outage looks the same. */
+static bool shows_capture_down(const struct td_error *err)
+{
+	return err->sys_errno == ECONNREFUSED || err->cause == TD_ERROR_CAUSE_ID_CHANGED;
+}
+
 static void handle_status(struct capture_request *request, const struct td_capture_status *status,
 			  const struct td_error *err)
 {
@@ -76,9 +83,7 @@ static void handle_status(struct capture_request *request, const struct td_captu
 	if (status && strcmp(status->id, probed->capture.id) == 0) {
 		probed->reachability = TD_PROBED_ALIVE;
 		probed->status = *status;
-	} else if (status || err->sys_errno == ECONNREFUSED) {
-		/* The capture is gone: its port is closed, or a process with another capture ID now
-		 * listens at its address. */
+	} else if (status || shows_capture_down(err)) {
 		probed->reachability = TD_PROBED_DOWN;
 	}
 	probe->pending--;

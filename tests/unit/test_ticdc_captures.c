@@ -64,7 +64,7 @@ static void all_are_asked_at_once(void **state)
 	static const char status[] = "{'id':'" ID "','is_owner':false,'liveness':1}";
 
 	assert_string_equal(look(*state, "", false, status), "1f0b down 0 0, 6bbc alive 1 0, 8a20 down 0 0, ");
-	assert_string_equal(look(*state, "", true, status), "1f0b down 0 0, 6bbc alive 1 2, 8a20 silent 0 0, ");
+	assert_string_equal(look(*state, "", true, status), "1f0b down 0 0, 6bbc alive 1 2, 8a20 down 0 0, ");
 	assert_string_equal(look(*state, ID, false, status), "1f0b down 0 0, 6bbc silent 0 0, 8a20 down 0 0, ");
 	assert_string_equal(look(*state, "", false, NULL), "1f0b down 0 0, 6bbc silent 0 0, 8a20 silent 0 0, ");
 }
