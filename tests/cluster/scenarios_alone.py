@@ -59,7 +59,7 @@ def scenario_kubelet_restarted(name):
         assert world.stop_of(pod)["t"] / 1000 < began + world.grace / 2, "burnt its grace period"
         wait_for("the node is ready", node.node_is_ready, 60)
         world.wait_settled()
-        return world.finish()
+        return world.finish_healthy()
 
 
 @runs(when=ALONE)
@@ -78,7 +78,7 @@ def scenario_drain_node(name):
             expect_drained(world, "kubectl drain, budget 1", pod, began)
             began = world.stop_of(pod)["t"] / 1000
         world.wait_settled()
-        return world.finish()
+        return world.finish_healthy()
 
 
 @runs(when=ALONE)

@@ -152,7 +152,7 @@ def scenario_rollout_by_apply(name):
         world.wait_settled()
         world.kubectl("delete", "--ignore-not-found", "-f", "-", stdin=world.text())  # the token goes with its account
         assert seen.end() == world.count - 1
-        return world.finish()
+        return world.finish_healthy()
 
 
 @runs(seconds=150)
@@ -301,7 +301,7 @@ def scenario_rollout_of_operator_v1(name):
     with Rollout(name, None, labels=labels, port=8301, ticdc={"ports": [{"name": "ticdc", "containerPort": 8301}]}) as world:
         world.kubectl("patch", "statefulset", "ticdc", "-p", '{"spec": {"updateStrategy": {"rollingUpdate": {"partition": 3}}}}')
         look_and_roll_out(world, "Operator v1", world.pods())
-        return world.finish()
+        return world.finish_healthy()
 
 
 @runs(seconds=150)
@@ -317,4 +317,4 @@ def scenario_rollout_of_operator_v2(name):
             assert not maker.refused, set(maker.refused)
         finally:
             maker.close()
-        return world.finish()
+        return world.finish_healthy()

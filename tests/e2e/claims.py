@@ -6,6 +6,7 @@ import os
 import signal
 import time
 
+import alarms
 import lost_rows
 from harness import Cluster, wait_for
 
@@ -15,9 +16,14 @@ ALL_AT_ONCE = ("--all-at-once",)  # also allows the hand-off, which no undrainab
 QUICK_BALANCE = ("--balance-ms", "2000")  # classic: a restarted capture gets tables soon, not within a minute
 
 
+def assert_no_false_alarm(cluster):
+    alarms.assert_are_expected(cluster.kube_sim("GET", "/sim/events"), cluster.kube_sim("GET", "/sim/drainrequests"))
+
+
 @contextlib.contextmanager
 def cluster_of(family, early_allowed=False, kind=Cluster, **options):
-    """A Cluster; at its end nothing may have been released early, no rows may have been put at risk, and no sanitizer may have complained."""
+    """A Cluster; at its end nothing may have been released early, no rows may have been put at risk, and no sanitizer may have complained.
+    Unless pods may stop with work, each alarm must be expected (alarms.py)."""
     cluster = kind(family, **options)
     try:
         yield cluster
@@ -25,6 +31,8 @@ def cluster_of(family, early_allowed=False, kind=Cluster, **options):
         assert early_allowed or not early, f"early release: {early}"
         provoked = lost_rows.provoked(cluster)
         assert not provoked, f"ticdc-drain restarted a maintainer beside a table that cannot close: {provoked}"
+        if not early_allowed:
+            assert_no_false_alarm(cluster)
     except BaseException:
         cluster.keep = True
         raise

@@ -9,13 +9,15 @@ or with a message and exit status 1.
 
 import calendar
 import collections
+import contextlib
 import os
 import re
 import sys
 import textwrap
 import time
 
-from claims import Stop, cluster_of, followers, holds
+import alarms
+from claims import Stop, assert_no_false_alarm, cluster_of, followers, holds
 from harness import FINAL, PODS, ROOT, wait_for
 from scenarios_autopause import FIRST, LAG_MS, LIMIT_S, PAUSE_ON, accepted, assert_are_resumed, let_lag
 
@@ -239,16 +241,22 @@ def undrained_stop(cluster):
 
 USES = [drain_request, rolling_restart, node_drain]
 SCENES = {NATIVE: [*USES, lagging_changefeed], CLASSIC: USES, MANAGED: USES, UNDRAINABLE: [undrained_stop]}
+# Any other Warning, and any changefeed at risk, fails its scene.
+WARNINGS = {lagging_changefeed: ["ChangefeedsPaused"], undrained_stop: ["Undrained"]}
 DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drain, lagging_changefeed])]
 
 
 def play(family, scenes):
     print(f"\n#### {TITLES[family]}: 3 pods, {CHANGEFEEDS} changefeeds, {TABLES} tables")
-    with cluster_of(family, early_allowed=family == UNDRAINABLE, changefeeds=CHANGEFEEDS, tables=TABLES, grace=GRACE_S,
-                    sim_args=("--move-ms", "250"),
-                    sidecar_args=PAUSE_ON if lagging_changefeed in scenes else ()) as cluster:
+    new_cluster = cluster_of(family, early_allowed=family == UNDRAINABLE, changefeeds=CHANGEFEEDS, tables=TABLES,
+                             grace=GRACE_S, sim_args=("--move-ms", "250"),
+                             sidecar_args=PAUSE_ON if lagging_changefeed in scenes else ())
+    # A scene's Warnings stay in the cluster, so they are expected until its end.
+    with contextlib.ExitStack() as expectations, new_cluster as cluster:
         for scene in scenes:
+            expectations.enter_context(alarms.expect(*WARNINGS.get(scene, ())))
             scene(cluster)
+            assert_no_false_alarm(cluster)
 
 
 def main():

@@ -7,6 +7,7 @@ import contextlib
 import re
 from pathlib import Path
 
+import alarms
 from claims import Stop, cluster_of, daemon_of, followers
 from harness import DRAINS, call, wait_for
 from rollout import Rollout
@@ -30,8 +31,11 @@ MEMORY_LIMIT_MIB = 64
 RESUME_S = 100
 
 
+@contextlib.contextmanager
 def pausing_cluster(**options):
-    return cluster_of("N1", **{**SMALL, "sidecar_args": PAUSE_ON, **options})
+    options = {**SMALL, "sidecar_args": PAUSE_ON, **options}
+    with alarms.expect("ChangefeedsPaused"), cluster_of("N1", **options) as cluster:
+        yield cluster
 
 
 def let_lag(cluster, *changefeeds):
@@ -99,6 +103,17 @@ def scenario_autopause_repeats_a_pause_that_has_missed():
         assert_are_resumed(stop, FIRST)
 
 
+def scenario_autopause_beside_a_replaced_capture_is_no_risk():
+    """TiCDC lists a stopped capture for some seconds, while its replacement responds at the same address."""
+    with pausing_cluster(pods=3) as cluster:
+        replaced, stopping = followers(cluster)
+        cluster.fault("duplicate_address", capture=cluster.capture_of(replaced)["address"])
+        let_lag(cluster, FIRST)
+        stop = Stop(cluster, stopping).delete()
+        stop.drained()
+        assert [entry["atRisk"] for entry in final_report(stop)["laggingChangefeeds"]] == [False], final_report(stop)
+
+
 def scenario_autopause_from_the_pause_to_the_resume():
     """The coordinator's pod stops beside a hung changefeed, a healthy one, and one that a user has paused."""
     with pausing_cluster() as cluster:
@@ -132,6 +147,7 @@ def scenario_autopause_from_the_pause_to_the_resume():
         wait_for_paused_gauge(cluster, cluster.pods, 0)
 
 
+@alarms.expect("WaitingForPod")
 def scenario_autopause_is_resumed_by_the_controller_with_tls_and_a_password():
     """No sidecar runs when the resume is due."""
     with pausing_cluster(kind=Rollout, first={"rollout": "NewPods"}, tls=True, password="right") as cluster:
@@ -192,18 +208,21 @@ def assert_drains_without_a_pause(cluster, cause):
     assert not accepted(cluster), accepted(cluster)
 
 
+@alarms.expect("PauseSkipped", *alarms.RISK)
 def scenario_autopause_with_an_older_crd():
     with pausing_cluster(pods=3, tables=18) as cluster:
         cluster.kube_sim("POST", "/sim/prune", {"status": ["pause"]})
         assert_drains_without_a_pause(cluster, "Upgrade the CRD")
 
 
+@alarms.expect("PauseSkipped", *alarms.RISK)
 def scenario_autopause_with_a_refused_write():
     with pausing_cluster(pods=3, tables=18) as cluster:
         cluster.kube_sim("POST", "/sim/fault", {"subresource": "status", "action": "status", "status": 403})
         assert_drains_without_a_pause(cluster, "cannot record")
 
 
+@alarms.expect("WrongSettings")
 def scenario_autopause_beside_a_sidecar_without_pauses():
     """The older sidecar refuses the setting. It drains its pod beside the open pause, and keeps the record."""
     with pausing_cluster(sidecar_args=(), builds={"ticdc-0": released_build(COMMIT_WITHOUT_PAUSES)}) as cluster:

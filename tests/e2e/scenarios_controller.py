@@ -3,6 +3,7 @@
 The controller's simulation covers the breadth. These scenarios show that its rules also hold between real processes.
 """
 
+import alarms
 from claims import Stop
 from harness import PODS, wait_for
 from rollout import PINGCAP, TEMPLATES, condition
@@ -33,6 +34,7 @@ def warnings(cluster, reason):
             if (event["type"], event["reason"]) == ("Warning", reason)}
 
 
+@alarms.expect("ProtectionLost")
 def scenario_controller_reports_lost_protection():
     """The pods have sidecars. First the release falls back to Look, later an upgrade deletes the SidecarTemplate."""
     with rollout_of(first={"rollout": "AllPods"}) as cluster:
@@ -51,6 +53,7 @@ def scenario_controller_reports_lost_protection():
         wait_for("there is an Event", lambda: "Pod" in warnings(cluster, "ProtectionLost"))
 
 
+@alarms.expect("ProtectionLost")
 def scenario_controller_reports_sidecars_outside_its_selector():
     """A pod has the release's sidecar, and no longer its labels."""
     with rollout_of(pods=3, first={"rollout": "AllPods"}) as cluster:
@@ -74,6 +77,7 @@ def scenario_controller_sees_a_pod_orphaned_and_adopted():
                      lambda wanted=expected: condition(cluster.template()["status"], "PodRecreated")[0] == wanted, 30)
 
 
+@alarms.expect("Undrained")
 def scenario_controller_beside_a_suspended_cluster():
     """TiDB Operator v2 keeps the TiCDCGroup and its replicas, and runs no pod."""
     with rollout_of(first={"rollout": "AllPods"}, group=True, changefeeds=0, tables=0) as cluster:

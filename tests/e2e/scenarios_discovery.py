@@ -3,6 +3,7 @@
 import contextlib
 import socket
 
+import alarms
 from certificates import make_authority, sign
 from claims import Stop, cluster_of
 from harness import NAMESPACE, PEERS, PODS, Cluster, wait_for
@@ -73,6 +74,7 @@ def scenario_port_option_wins_over_the_pod():
         Stop(cluster).delete().drained()
 
 
+@alarms.expect("NotReady")
 def scenario_certificate_of_another_name_is_refused():
     with declaring(hosts=["127.0.0.1"]) as cluster:
         sign(cluster.dir, "server", ["*.other-peer.tidb.svc", "*.ticdc-peer.other.svc"])
@@ -82,6 +84,7 @@ def scenario_certificate_of_another_name_is_refused():
         assert not cluster.is_ready("ticdc-3")
 
 
+@alarms.expect("NotReady")
 def scenario_hook_comes_before_the_port_is_known():
     """A restarted sidecar cannot read its pod. The default port refuses it for longer than a TiCDC may be silent."""
     with declaring(grace=120) as cluster:

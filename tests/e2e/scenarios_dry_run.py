@@ -2,6 +2,7 @@
 
 import os
 
+import alarms
 from certificates import make_authority, sign
 from harness import DRAINS, wait_for
 from rollout import condition
@@ -61,6 +62,7 @@ def scenario_dry_run_names_a_stalled_changefeed_after_the_rollout():
         assert condition(is_complete(cluster), "Drainable")[0] == "True"
 
 
+@alarms.expect("NoSidecar")
 def scenario_dry_run_of_a_look_names_a_backlog_for_which_the_rollout_then_waits():
     with rollout_of(changefeeds=4, tables=24, sidecar_args=("--pause-lagging-seconds", "30")) as cluster:
         def await_message(words):
@@ -75,12 +77,14 @@ def scenario_dry_run_of_a_look_names_a_backlog_for_which_the_rollout_then_waits(
         is_complete(cluster)
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_dry_run_lacks_a_certificate():
     with protected_cluster(tls=True) as cluster:
         cluster.tls["client"] = (os.path.join(cluster.dir, "misspelt.crt"), os.path.join(cluster.dir, "misspelt.key"))
         assert_upgrade_is_held(cluster, "WrongValues", "ticdc.tls.secretName exists")
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_dry_run_is_refused_the_handshake():
     with protected_cluster(tls=True) as cluster:
         make_authority(cluster.dir, "stranger")
@@ -88,12 +92,14 @@ def scenario_dry_run_is_refused_the_handshake():
         assert_upgrade_is_held(cluster, "WrongValues", "that TiCDC accepts")
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_dry_run_finds_forgotten_tls():
     with protected_cluster(tls=True) as cluster:
         cluster.tls = None
         assert_upgrade_is_held(cluster, "WrongValues", "Set the Helm value ticdc.tls.secretName")
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_dry_run_finds_needless_tls():
     with protected_cluster() as cluster:
         authority = make_authority(cluster.dir)
@@ -101,6 +107,7 @@ def scenario_dry_run_finds_needless_tls():
         assert_upgrade_is_held(cluster, "WrongValues", "Clear the Helm value ticdc.tls.secretName")
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_dry_run_finds_expired_certificates():
     """A changed Secret is tested at once, although the controller still has connections with the old certificate."""
     with protected_cluster("C", tls=True) as cluster:
@@ -112,6 +119,7 @@ def scenario_dry_run_finds_expired_certificates():
         wait_for("it is named", lambda: "or its CA has expired" in cluster.template()["status"]["message"])
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_dry_run_lacks_the_login_secret():
     with protected_cluster() as cluster:
         cluster.sidecar_args += ["--ticdc-user=drainer", "--ticdc-password-file", os.path.join(cluster.dir, "password")]
@@ -121,6 +129,7 @@ def scenario_dry_run_lacks_the_login_secret():
         wait_for("it is found", lambda: condition(cluster.template()["status"], "NewPodsProtected")[0] == "True", 10)
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_dry_run_is_refused_the_login():
     """A classic TiCDC checks the password only for a move."""
     with protected_cluster("C", password="right") as cluster:
@@ -130,6 +139,7 @@ def scenario_dry_run_is_refused_the_login():
         assert_upgrade_is_held(cluster, "WrongValues", "ticdc.basicAuth.secretName")
 
 
+@alarms.expect("WrongSettings", *alarms.FAILED_CHECK)
 def scenario_dry_run_hears_of_wrong_settings():
     """The controller finds only a closed port. The sidecars know that the port is wrong."""
     with protected_cluster() as cluster:

@@ -3,6 +3,7 @@
 kube-sim keeps the timer in the script's place. tests/cluster runs the real script.
 """
 
+import alarms
 from claims import Stop, cluster_of
 from harness import PODS, Cluster, wait_for
 from scenarios_autopause import gauge
@@ -41,6 +42,7 @@ def assert_is_drained_without_timer(stop):
     assert "exit-within" not in stop.event("prestop-end")["output"], stop.event("prestop-end")
 
 
+@alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
 def scenario_exit_timer_ends_a_deadlocked_ticdc():
     with cluster_of("N1", kind=Timed, **SMALL) as cluster:
         stop = with_raised_grace(Stop(cluster))
@@ -65,7 +67,7 @@ def scenario_exit_timer_is_named_in_the_report():
 
 
 def scenario_exit_timers_curl_outlives_the_kubelet():
-    """The drain ends while the kubelet is away, and releases that curl. The next kubelet's hook still needs the gate."""
+    """The drain ends while the kubelet is away, and releases that curl. The next kubelet's hook needs the gate."""
     with cluster_of("N1", kind=LateTimed, pods=2, changefeeds=2, tables=4, grace=300) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()

@@ -7,6 +7,7 @@ import socket
 import ssl
 import tempfile
 
+import alarms
 from certificates import make_authority, sign
 from claims import Stop, cluster_of, daemon_of, holds, is_moving
 from harness import call, wait_for
@@ -54,6 +55,7 @@ def without_account(cluster):
         os.rename(cluster.service_account + ".gone", cluster.service_account)
 
 
+@alarms.expect("NotReady")
 def scenario_metrics_port_is_taken_in_the_middle():
     """Metrics are missing, and the drain goes on. The hook is not disturbed when the port is free again."""
     with cluster_of("N1", grace=120, sim_args=SLOW) as cluster:
@@ -75,6 +77,7 @@ def answers(url, trust):
     return False
 
 
+@alarms.expect("NotReady")
 def scenario_certificate_comes_while_a_hook_waits():
     """The one of port 8320 is missing when the container starts. The pod is not Ready, and is drained all the same."""
     with tempfile.TemporaryDirectory() as folder:
@@ -94,6 +97,7 @@ def scenario_certificate_comes_while_a_hook_waits():
             stop.drained(100)
 
 
+@alarms.expect("NotReady")
 def scenario_gate_port_is_taken_before_a_drain():
     """The same sidecar drains the pod, and the hook finds its gate when the port is free again."""
     with cluster_of("N1", grace=120) as cluster:

@@ -3,6 +3,7 @@
 tests/world/mixes has the rules. These scenarios add TiCDC's metrics and lists as text, and the readiness probe.
 """
 
+import alarms
 from claims import Stop, cluster_of, followers
 from harness import call, wait_for
 from lost_rows import unsafe_restarts
@@ -96,6 +97,7 @@ def scenario_guard_lets_the_sick_pod_stop_first():
         assert_cured_safely(cluster)
 
 
+@alarms.expect(*alarms.RISK)
 def scenario_guard_lets_a_rolling_restart_reach_the_sick_pod():
     """A second changefeed stalls when the healthy pod stops, as if its tables had landed in the sick pod."""
     with cluster_of("N1", **SMALL) as cluster:

@@ -6,6 +6,7 @@ import signal
 import tempfile
 import time
 
+import alarms
 from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, followers, holds
 from harness import wait_for
 
@@ -30,10 +31,12 @@ def helped(*odd, family="N1", **options):
         assert stop.status()["phase"] == "Drained", stop.status()
 
 
+@alarms.expect("NotReady")
 def scenario_helped_with_a_wrong_port():
     helped("--ticdc-address", "127.0.0.1:1")
 
 
+@alarms.expect("NotReady")
 def scenario_helped_by_one_that_dies():
     """Half way. The one that is started in its place, or the next pod's, goes on."""
     with cluster_of("N1", grace=120, odd=("--ticdc-address", "127.0.0.1:1"), sim_args=("--move-ms", "1500")) as cluster:
@@ -45,6 +48,7 @@ def scenario_helped_by_one_that_dies():
         emptied(stop, 10)
 
 
+@alarms.expect("NotReady")
 def scenario_helped_with_the_address_of_another_pod():
     """Which keeps its work: nothing was asked of it."""
     with cluster_of("N1", grace=120, odd=("--ticdc-address", "$(NET)2:8300")) as cluster:

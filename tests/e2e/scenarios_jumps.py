@@ -6,6 +6,7 @@ simulate-pauses has the automatic pause beside a jump. These scenarios add TiCDC
 import re
 import time
 
+import alarms
 from claims import Stop, cluster_of, followers
 from harness import wait_for
 from scenarios_autopause import FIRST, LAG_MS, SECOND, SMALL, accepted, backdate_pause, pausing_cluster, wait_for_reason
@@ -29,6 +30,7 @@ def marks_of(status):
             for entry in entries if entry.get("atRisk")}
 
 
+@alarms.expect("PauseSkipped", *alarms.RISK)
 def scenario_jump_is_marked_and_spared_by_the_automatic_pause():
     """The other changefeed hangs in the same pod, and runs a DDL."""
     with pausing_cluster(**THREE_PODS) as cluster:
@@ -47,6 +49,7 @@ def scenario_jump_is_marked_and_spared_by_the_automatic_pause():
         assert ("pause", FIRST) not in accepted(cluster), accepted(cluster)
 
 
+@alarms.expect(*alarms.RISK)
 def scenario_jump_may_hide_in_unreadable_metrics():
     with pausing_cluster(**THREE_PODS) as cluster:
         stop, unreadable = (Stop(cluster, pod) for pod in followers(cluster))
@@ -57,6 +60,7 @@ def scenario_jump_may_hide_in_unreadable_metrics():
         assert accepted(cluster) == [("pause", FIRST)], accepted(cluster)
 
 
+@alarms.expect("PauseSkipped", *alarms.RISK)
 def scenario_jump_is_found_although_a_list_fails_at_first():
     with pausing_cluster(**THREE_PODS) as cluster:
         stop, sick = (Stop(cluster, pod) for pod in followers(cluster))
@@ -98,6 +102,7 @@ def scenario_jump_that_hides_the_lag_is_named_by_pause():
         commands.refuses("pause", "--lagging", says=f"{FIRST}: NOT paused")
 
 
+@alarms.expect("ChangefeedResumed", *alarms.RISK)
 def scenario_jump_keeps_a_resume_from_its_second_pause():
     with pausing_cluster(**THREE_PODS) as cluster:
         stop, sick = (Stop(cluster, pod) for pod in followers(cluster))

@@ -4,6 +4,7 @@ import os
 import signal
 import time
 
+import alarms
 from claims import Stop, cluster_of, daemon_of, followers, is_moving
 from harness import wait_for
 from rollout import condition
@@ -72,6 +73,7 @@ def scenario_login_waits_for_tidb():
         stop.drained(30)
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_login_of_the_dry_run_has_three_failures():
     with protected_cluster("C", password="first") as cluster:
         is_complete(cluster)

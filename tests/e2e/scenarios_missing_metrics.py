@@ -2,6 +2,7 @@
 
 import functools
 
+import alarms
 from claims import Stop, cluster_of
 from harness import wait_for
 from scenarios_autopause import FIRST, SMALL
@@ -13,6 +14,7 @@ MAINTAINERS = "ticdc_changefeed_maintainer_counter"
 MANAGERS = "ticdc_dispatchermanagermanager_event_dispatcher_manager_count"
 
 
+@alarms.expect(*alarms.RISK)  # without the metric, no lag can be called harmless
 def drain_goes_by_the_count(family):
     """The drain takes longer than the 15 s after which empty metrics are a proof."""
     with cluster_of(family, changefeeds=1, tables=210, grace=300, sim_args=("--move-ms", "3000")) as cluster:

@@ -9,6 +9,7 @@ import pathlib
 import signal
 import time
 
+import alarms
 from claims import Stop, cluster_of, followers, is_moving
 from harness import DRAINS, NAMESPACE, PODS, wait_for
 from rollout import BUDGETS, OPTIONAL, RIGHTS
@@ -114,6 +115,7 @@ def scenario_long_ddl_is_not_a_stuck_maintainer():
         stop.drained()
 
 
+@alarms.expect("BudgetBypassed", "Refused")
 def scenario_budget_does_not_keep_a_pod_that_a_drain_needs():
     """The budget counts the kept pod as healthy, and so lets the other pod go. The role is at first that of 0.8.0."""
     with rollout_of(first={"rollout": "NewPods"}, **SMALL) as cluster:
@@ -170,6 +172,7 @@ def scenario_classic_owner_beside_a_blocked_kafka_sink():
         assert secret not in all_output(cluster, stop.report)
 
 
+@alarms.expect("DrainedPodStillRuns")
 def scenario_edited_request_stays_with_its_pod():
     """The edit asks for the restart of another pod. Neither pod may be evicted for it."""
     with rollout_of(pods=3, first={"rollout": "NewPods"}, **SMALL) as cluster:

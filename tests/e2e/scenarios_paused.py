@@ -1,5 +1,6 @@
 """A TiCDC that cannot be drained, whose changefeeds are paused, as PingCAP advises for upgrades."""
 
+import alarms
 from claims import Stop, cluster_of, followers, holds
 from harness import wait_for
 from scenarios_rollout import is_complete, rollout_of
@@ -28,6 +29,7 @@ def scenario_paused_undrainable_pods_stop_without_a_warning():
             assert stop.status()["phase"] == "Drained" and stop.said("paused"), stop.status()
 
 
+@alarms.expect("Undrained")
 def scenario_paused_but_the_list_cannot_be_read():
     with cluster_of("N0", grace=120, **SMALL) as cluster:
         pause_all(cluster)
@@ -35,6 +37,7 @@ def scenario_paused_but_the_list_cannot_be_read():
         Stop(cluster).delete().undrained("Undrainable", "looked empty", timeout=30)
 
 
+@alarms.expect("Undrained")
 def scenario_paused_is_not_concluded_from_an_empty_list():
     """The list is also empty if the changefeeds run in another namespace of TiCDC."""
     with cluster_of("N0", grace=120, changefeeds=0, tables=0) as cluster:

@@ -8,6 +8,7 @@ import socket
 import subprocess
 import time
 
+import alarms
 from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, holds, is_moving
 from harness import call, wait_for
 
@@ -74,6 +75,7 @@ def scenario_330000_tables():
         assert requests < 1000, f"{requests} requests: somebody asks about changefeeds that have nothing here"
 
 
+@alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
 def scenario_process_hangs():
     """Nobody can prove that it is empty, but TiCDC moves its work, and says so: it is let go, long before the end of its grace period."""
     with cluster_of("N1", grace=300) as cluster:
@@ -83,6 +85,7 @@ def scenario_process_hangs():
         assert not holds(wait_for("the judge has its stop", stop.stop, 10)["truth"]), stop.stop()
 
 
+@alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
 def scenario_process_hangs_and_the_sidecar_restarts():
     """What the sidecar knew of it is enough to go on, through another capture."""
     with cluster_of("N1", grace=300, sim_args=("--move-ms", "20000")) as cluster:

@@ -2,6 +2,7 @@
 
 import time
 
+import alarms
 from claims import Stop, cluster_of
 from harness import wait_for
 from rollout import condition
@@ -27,6 +28,7 @@ def scenario_progress_timeout_beside_a_blocked_sink_advises_no_more_time():
         assert "longer" not in opened["message"], opened
 
 
+@alarms.expect("Draining")
 def scenario_progress_rollout_is_stalled_until_work_moves_again():
     """Only in classic TiCDC does a rollout begin a drain beside a blocked sink."""
     with rollout_of("C", changefeeds=3, tables=60, grace=600) as cluster:

@@ -6,6 +6,7 @@ import os
 import subprocess
 import threading
 
+import alarms
 from claims import QUICK_BALANCE, Stop, cluster_of, holds
 from harness import NAMESPACE, PODS, ROOT, wait_for
 
@@ -162,17 +163,21 @@ def refused_sidecar_gets_help(released_pods, commit=RELEASED_COMMIT):
         assert writers(stop) == [stop.pod], writers(stop)
 
 
+@alarms.expect("NotReady")
 def scenario_released_sidecar_helps_a_current_sidecar():
     refused_sidecar_gets_help(released_pods=["ticdc-0"])
 
 
+@alarms.expect("NotReady")
 def scenario_current_sidecar_helps_a_released_sidecar():
     refused_sidecar_gets_help(released_pods=["ticdc-1", "ticdc-2"])
 
 
+@alarms.expect("NotReady")
 def scenario_sidecar_of_the_last_release_helps_a_current_sidecar():
     refused_sidecar_gets_help(released_pods=["ticdc-0"], commit=LAST_COMMIT)
 
 
+@alarms.expect("NotReady")
 def scenario_current_sidecar_helps_a_sidecar_of_the_last_release():
     refused_sidecar_gets_help(released_pods=["ticdc-1", "ticdc-2"], commit=LAST_COMMIT)

@@ -3,6 +3,7 @@
 import contextlib
 import time
 
+import alarms
 from claims import cluster_of
 from harness import DRAINS, wait_for
 from rollout import BUDGETS, QUOTAS, RIGHTS, TEMPLATES, Rollout, condition
@@ -74,6 +75,7 @@ def scenario_rollout_out_of_all_pods():
         assert not cluster.with_sidecar()
 
 
+@alarms.expect("Refused")
 def scenario_rollout_is_forbidden_by_a_budget():
     """The budget's name is in the status, and no pod is drained. It goes on when the budget allows it, and does not need the optional rights."""
     with rollout_of() as cluster:
@@ -126,6 +128,7 @@ def scenario_rollout_of_an_undrainable_ticdc():
         is_complete(cluster)
 
 
+@alarms.expect("NotDrained")
 def scenario_rollout_tries_a_failed_drain_again_after_a_restart():
     """New settings restart the controller's daemon, and may have fixed the cause."""
     with rollout_of("N0") as cluster:
@@ -136,6 +139,7 @@ def scenario_rollout_tries_a_failed_drain_again_after_a_restart():
         wait_for("there is another request", lambda: any(drain["metadata"]["uid"] != failed for drain in own_drains(cluster)), 60)
 
 
+@alarms.expect("NoPods")
 def scenario_rollout_to_the_pods_of_one_owner():
     """A name with a typing error is no success. A pod that people have drained themselves is the next one. It may have got
     work again, so it is drained once more."""
@@ -151,6 +155,7 @@ def scenario_rollout_to_the_pods_of_one_owner():
         assert cluster.with_sidecar() == ["ticdc-0"] and len(own_drains(cluster)) == 1
 
 
+@alarms.expect("Conflict")
 def scenario_rollout_of_two_templates():
     """Each would replace what the other one has made."""
     with rollout_of() as cluster:
@@ -176,6 +181,7 @@ def scenario_rollout_removes_one_release_of_two():
         assert cluster.with_sidecar() == cluster.pods and all(cluster.uids()[pod] == before[pod] for pod in cluster.pods)
 
 
+@alarms.expect("TooOld")
 def scenario_rollout_with_an_old_cluster_part():
     """Its policies would put sidecars into pods whatever spec.rollout says. That is seen before a pod is touched, and over when they are new."""
     with rollout_of() as cluster:
@@ -200,6 +206,7 @@ def scenario_rollout_with_an_old_definition():
         cluster.wait_reason("OnlyNewPods")
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_rollout_within_a_quota():
     """It counts the old pod, too: a new one of the same size fits. One that needs more than is left does not, and that is said."""
     with rollout_of() as cluster:
@@ -212,6 +219,7 @@ def scenario_rollout_within_a_quota():
         wait_for("the other one is drained, too", lambda: len(own_drains(cluster)) == 2, 60)
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_rollout_within_two_quotas():
     """The API server names only the first one, which has room when the old pod is gone. The second one has none for a sidecar."""
     with rollout_of() as cluster:

@@ -5,6 +5,7 @@ The unit tests have the rules. These scenarios follow a TSO from TiCDC's list to
 
 import json
 
+import alarms
 from claims import Stop, cluster_of, followers
 from harness import call, wait_for
 from rollout import condition
@@ -59,6 +60,7 @@ def status_writes(cluster):
     return sum(request["count"] for request in requests if request["subresource"] == "status")
 
 
+@alarms.expect(*alarms.RISK)
 def scenario_rows_at_risk_beside_a_drained_pod():
     """The hang is in another pod."""
     with cluster_of("N1", **SMALL) as cluster:
@@ -93,6 +95,7 @@ def scenario_rows_at_risk_with_the_drains_off():
         assert_is_reported(sick, entry)
 
 
+@alarms.expect(*alarms.RISK)
 def scenario_rows_at_risk_outlast_the_sidecar():
     """The sidecar breaks in the drain, and the hang ends. A helper closes the report."""
     with cluster_of("N1", sim_args=("--move-ms", "3000"), **SMALL) as cluster:
@@ -121,6 +124,7 @@ def scenario_rows_at_risk_beside_failing_events():
         assert_is_reported(sick, entry)
 
 
+@alarms.expect(*alarms.RISK)
 def scenario_rows_at_risk_with_an_older_crd():
     """The CRD of 0.11.0 prunes the list. The sidecar must not keep writing it."""
     with cluster_of("N1", **SMALL) as cluster:

@@ -9,6 +9,7 @@ import socketserver
 import tempfile
 import threading
 
+import alarms
 from claims import Stop, cluster_of, daemon_of, is_moving
 from harness import wait_for
 from ports import reserve_port
@@ -81,6 +82,7 @@ def scenario_unknown_key_in_the_settings_blocks_no_known_key():
         stop.delete().undrained("TimedOut", "maxDrainSeconds is 0", timeout=10)
 
 
+@alarms.expect("WrongSettings")
 def scenario_settings_that_lead_to_no_ticdc():
     """Nothing is wrong with their form. What has led to TiCDC still does, also for a daemon that starts again, and a drain goes on."""
     with cluster_of("N1", grace=120, tls=True, password="\ufeffright", sim_args=("--move-ms", "3000")) as cluster:
@@ -129,6 +131,7 @@ class Relay(socketserver.ThreadingTCPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
+@alarms.expect("WrongSettings")
 def scenario_settings_that_lead_to_ticdc_later():
     """TiCDC answers there only when its drain is on already: then the sidecar goes over."""
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
@@ -148,6 +151,7 @@ def scenario_settings_that_lead_to_ticdc_later():
                 relay.shutdown()
 
 
+@alarms.expect("NotReady")
 def scenario_pod_whose_options_and_settings_lead_to_no_ticdc():
     """Nothing has ever led there. The pod says so, which stops a rollout, and is ready once the settings are right."""
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:

@@ -1,5 +1,6 @@
 """Pods whose sidecar does not run, or that have none yet: another one stands in."""
 
+import alarms
 from claims import QUICK_BALANCE, Stop, cluster_of, followers, holds
 from harness import DRAINS, wait_for
 
@@ -20,6 +21,7 @@ def scenario_preflight_of_a_pod_that_starts():
         cluster.wait_phase("preflight-ticdc-3", "DryRun", timeout=30)
 
 
+@alarms.expect("NoSidecar")
 def scenario_pod_without_sidecar_beside_others():
     """Somebody has taken it out, or a pod came without one: its event says so. Before the first rollout that is no news."""
     with cluster_of("N1", installed=False) as cluster:

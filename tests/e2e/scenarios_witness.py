@@ -1,5 +1,6 @@
 """A controller that cannot keep its status true says so: by its readiness, and by the alert's metric."""
 
+import alarms
 from harness import wait_for
 from rollout import OPTIONAL, RIGHTS, condition
 from scenarios_rollout import rollout_of
@@ -10,6 +11,7 @@ def wait_gauge(cluster, value):
     wait_for(f"the gauge is {value}", lambda: line in cluster.ask_sidecar("preflight", "/metrics"), 90)
 
 
+@alarms.expect("NotReady", "RolloutNotPossible")
 def scenario_witness_is_ready_only_while_it_can_write_the_status():
     with rollout_of(first={"rollout": "AllPods"}) as cluster:
         cluster.wait_reason("Complete")
@@ -24,6 +26,7 @@ def scenario_witness_is_ready_only_while_it_can_write_the_status():
         wait_gauge(cluster, 0)
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_witness_without_the_cluster_role_reports_lost_protection():
     """The system chart is gone. The release's own Roles remain."""
     with rollout_of(first={"rollout": "AllPods"}) as cluster:

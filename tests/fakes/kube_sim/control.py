@@ -16,6 +16,7 @@
     POST   /sim/policies       {"are": "of-today"|"old"|"missing", "spoilt": true, "lagSeconds": 3}: see policies.py
     POST   /sim/prune          {"status": [FIELD, ...]}: writes of a status succeed, but lose these fields, as with an older CRD
     GET    /sim/reviews        the reviews asked for lately
+    GET    /sim/events, /sim/drainrequests   the stored objects, whatever the faults and the rights
     GET    /sim/timeline       [{"t": unix ms, "pod", "uid", "container", "event", "code"?, "output"?, "grace"?, "signal"?}]
     GET    /sim/pods/NS/POD    {"uid", "ip", "terminating", "containers": {NAME: {"pid", "hookPid", "restartCount"}}}
     POST   /sim/pods/NS/POD/kubelet-restart           {"awaySeconds": 2}: it ends, and after that time begins again
@@ -33,6 +34,7 @@ import threading
 
 from .api import decode
 from .errors import ApiError
+from .resources import DRAINREQUESTS, EVENTS
 
 
 def answer(sim, method, path, body):
@@ -143,6 +145,8 @@ _HANDLERS = {
     ("POST", "policies"): _set_policies,
     ("POST", "prune"): _prune,
     ("GET", "reviews"): lambda sim, _: sim.reviews.asked(),
+    ("GET", "events"): lambda sim, _: sim.store.list(EVENTS)[0],
+    ("GET", "drainrequests"): lambda sim, _: sim.store.list(DRAINREQUESTS)[0],
     ("GET", "timeline"): lambda sim, _: sim.timeline.entries(),
 }
 

@@ -307,6 +307,15 @@ static void add_to_controller(const struct cell *cell)
 	faults_add(plan);
 }
 
+static bool is_healthy(const struct cell *cell)
+{
+	const struct traits *traits = &cell->fault->traits;
+	/* One pod's drain holds the checkpoints for over 10 s before the next drain, which cannot tell that from a hang. */
+	bool drains_amid_scans = cell->scenario == SCENARIO_DELETE_ALL && traits->scan_ms;
+
+	return cell->fault->target == TARGET_TRAIT && !traits->stuck_maintainers && !drains_amid_scans;
+}
+
 void cell_set_up(const struct cell *cell, bool has_ticdc_drain)
 {
 	enum target target = cell->fault->target;
@@ -320,4 +329,6 @@ void cell_set_up(const struct cell *cell, bool has_ticdc_drain)
 	if (target == TARGET_CONTROLLER && has_ticdc_drain)
 		add_to_controller(cell);
 	story_set_up(has_ticdc_drain);
+	if (is_healthy(cell))
+		world.traits.expected_warnings = "";
 }

@@ -36,6 +36,7 @@ bool is_kafka_visibly_stalled(void);
 
 void judge_reports_tick(void);
 void judge_write(const json_t *before, const json_t *after, const struct api_request *cause); /* of a DrainRequest */
+void judge_alarms(const char *plural, const json_t *object);
 void judge_gate_opened(struct pod *pod, const char *line);
 void judge_drain_call(const struct daemon *caller, int capture);
 /* When the reader last read the pod's metrics, or should have. */

@@ -11,6 +11,7 @@
 #define VALUE_S 30
 #define LONG_MS SECONDS(600)
 #define ALERT_MS SECONDS(300)
+#define SLOW_START "NotReady" /* the Warning for a TiCDC that needs over 10 s to start, as some of these do */
 
 static void add(enum incident_kind kind, int ordinal, int64_t at_ms, int64_t span_ms)
 {
@@ -285,17 +286,18 @@ static const struct scenario {
 	const char *name;
 	void (*plan)(void);
 	bool pauses_nothing;
-	bool is_healthy; /* it pauses nothing either, and is compared with a twin without the value */
+	bool is_protected; /* a pause before the first drain leaves no risk, although hung tables may stay */
+	bool is_healthy;   /* it pauses nothing either, and is compared with a twin without the value */
 } scenarios[] = {
-	{"one pod", .plan = delete_one},
-	{"the coordinator's pod", .plan = delete_coordinator},
+	{"one pod", delete_one, .is_protected = true},
+	{"the coordinator's pod", delete_coordinator, .is_protected = true},
 	{"two pods together", .plan = delete_two},
 	{"all pods", .plan = delete_all},
 	{"seconds between pods", .plan = roll_at_once},
 	{"20 s between pods", .plan = roll},
 	{"150 s between pods", .plan = roll_slowly},
 	{"a cluster of two pods", .plan = roll_two_pods},
-	{"a scale-in", .plan = scale_in},
+	{"a scale-in", scale_in, .is_protected = true},
 	{"a scale-in that leaves a dispatcher manager", .plan = scale_in_and_leave_manager},
 	{"a late replacement", .plan = replace_late},
 	{"a new sandbox", .plan = replace_sandbox},
@@ -547,7 +549,10 @@ static void add_sickness(void)
 	int64_t at_ms = STOP_MS - (sim_chance(700) ? SECONDS(40) : sim_range(SECONDS(2), SECONDS(VALUE_S)));
 	int64_t span_ms = sim_range(SECONDS(100), SECONDS(500));
 	bool is_backlog = world.traits.arch != CLASSIC && sim_chance(250);
+	bool is_paused_in_time = STOP_MS - at_ms > SECONDS(VALUE_S);
 
+	if (scenario->is_protected && is_paused_in_time && !is_backlog && !fault)
+		world.traits.expected_warnings = SLOW_START " ChangefeedsPaused Undrained";
 	if (sim_chance(200))
 		add(INCIDENT_SINK_BLOCKED, 0, at_ms, span_ms);
 	else if (sim_chance(600))
@@ -573,7 +578,9 @@ static void play(int value_s)
 	world.traits.has_idle_controller = sim_chance(500) || (fault && fault->strike == kill_controller);
 	world.owners[world.owner_count++] = (struct owner){.name = "ticdc", .replicas = (int)sim_range(3, 4)};
 	scenario->plan();
-	if (!scenario->is_healthy)
+	if (scenario->is_healthy)
+		world.traits.expected_warnings = SLOW_START;
+	else
 		add_sickness();
 	sim_after(ALERT_MS, cure_lost_checkpoints, NULL);
 	world_live();
