@@ -25,8 +25,7 @@ test-seeds: deps ## more seeds of the simulations than make test has, and some w
 	+$(SUITES) simulate 'simulate-reports LIVES_reports=200' \
 	  'simulate-controller LIVES_controller=200' 'simulate-moves ASAN_LIVES=10' 'simulate-restarts ASAN_LIVES=10' \
 	  'simulate-stalls ASAN_LIVES=10' 'simulate-rows ASAN_LIVES=3' 'simulate-named LIVES_named=$(shell expr 3 \* $(SCRIPT_COUNT))' \
-	  'simulate-twins ASAN_LIVES=2' 'simulate-grid FIRST=31 LIVES_grid=120 ASAN_LIVES=5' 'simulate-pauses ASAN_LIVES=10' \
-	  'simulate-commands ASAN_LIVES=10'
+	  'simulate-twins ASAN_LIVES=2' 'simulate-pauses ASAN_LIVES=10' 'simulate-commands ASAN_LIVES=10'
 
 UNIT := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(filter tests/unit/test_%,$(wildcard tests/unit/*$(TEST)*.c)))
 

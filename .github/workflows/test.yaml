@@ -19,6 +19,8 @@ jobs:
         target:
           - test
           - test-more
+          - plugin
+          - simulate-grid
           - test-seeds
           - lint
           - e2e

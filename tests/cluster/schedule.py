@@ -22,7 +22,7 @@ OWN_CLUSTER = "own cluster"  # in a new cluster that has nothing of ticdc-drain 
 # One scenario for each mechanism: `make test-cluster-smoke`, in .ci/run. `make nightly` runs a slice of all.
 SMOKE = (
     "delete_pod", "evict", "delete_short_grace", "delete_force", "scale_in_by_two", "liveness_probe_kills_ticdc",
-    "drain_node",
+    "drain_node", "kubelet_restarted",
     "sidecar_killed", "sidecar_is_refused", "pods_image_is_missing", "api_server_away",  # what fails
     "rollout_by_apply", "rollout_of_operator_v1",
     "apply_watch_delete", "bad_requests", "on_call_guide", "upgrade_and_go_back",  # the manual

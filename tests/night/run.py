@@ -26,8 +26,8 @@ PASSED = pathlib.Path("build/passed")  # a file for each commit, with a line for
 SIMULATIONS = {"simulate": 1, "simulate-controller": 1, "simulate-reports": 1, "simulate-restarts": 1,
                "simulate-stalls": 1, "simulate-moves": 10, "simulate-rows": 10, "simulate-twins": 2,
                "simulate-large-twins": 20, "simulate-pauses": 4, "simulate-commands": 4}
-# Each night runs these steps whole. The grid gets all its cells, whatever make has inherited.
-DAILY = ("simulate-grid FIRST=1 SEEDS=", "simulate-named", "exhaustive", "test-webhook", "plugin")
+# Each night runs these steps whole.
+DAILY = ("simulate-named", "exhaustive", "test-webhook")
 # These steps take SLICE, and each night runs a slice of each.
 SLICED = ("test-cluster CLUSTERS=2", "mutate", "mutate-rows")
 # These steps cannot be sliced, so they take turns.
