@@ -36,6 +36,18 @@ die() {
 
 # ---- The input ----
 
+# read_options OPTION_FILE: prints it with Unix line ends, and without UTF-8's byte-order marks,
+# which mysql does not skip. It also leaves out the line verbose, which no option overrules.
+read_options() {
+  awk -v mark='\357\273\277' '{
+    sub("^" mark, "")
+    sub(/\r$/, "")
+    gsub(/\r/, "\n")
+    gsub(/(^|\n)[ \t]*verbose[^\n]*/, "")
+    print
+  }' <"$1"
+}
+
 # require_option_file NAME VALUE: without a usable file, mysql would choose a local server.
 require_option_file() {
   form='the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
@@ -46,8 +58,17 @@ require_option_file() {
     esac
     die "$1: $shown is not a readable file. Name a file with $form."
   fi
-  awk '/^[ \t]*\[/ { is_read = /\[(client|mysql)]/ } is_read && /^[ \t]*(host|socket)[ \t]*=/' \
-    <"$2" | grep -q '=[^#]*[[:alnum:]]' || die "$1: \"$2\" names no host. It needs $form."
+  if [ "$(tr -cd '\000' <"$2" | wc -c)" -gt 0 ]; then
+    die "$1: \"$2\" has NUL bytes, as UTF-16 and UTF-32 do. Save it as UTF-8."
+  fi
+  # mysql would read an included file without these checks, and could take another host from it.
+  if read_options "$2" | grep -q '^[[:space:]]*![[:space:]]*include'; then
+    die "$1: \"$2\" has an !include or !includedir, which this command does not follow." \
+      "Replace that line with the options that it includes."
+  fi
+  read_options "$2" |
+    awk '/^[ \t]*\[/ { is_read = /\[(client|mysql)]/ } is_read && /^[ \t]*(host|socket)[ \t]*=/' |
+    grep -q '=[^#]*[[:alnum:]]' || die "$1: \"$2\" names no host. It needs $form."
   case $(ls -lL -- "$2") in
     ????????w*) die "$1: all users may write to \"$2\", which is unsafe. Run chmod 600 on it." ;;
   esac
@@ -84,8 +105,7 @@ PLAIN_OUTPUT='--skip-table --skip-vertical --skip-auto-vertical-output --skip-ht
 
 # sql OPTION_FILE STATEMENTS: prints the result. After a failure, last_error says why.
 sql() (
-  # No option overrules verbose, so mysql gets the file without that line.
-  options=$(sed 's/^[[:blank:]]*verbose.*//' 2>"$work/error" <"$1") || exit
+  options=$(read_options "$1" 2>"$work/error") || exit
   # The login file, ~/.mylogin.cnf, would override the option file's host.
   # shellcheck disable=SC2086 # PLAIN_OUTPUT is a list
   MYSQL_TEST_LOGIN_FILE=$work/none mysql --defaults-file=/dev/stdin --batch $PLAIN_OUTPUT \

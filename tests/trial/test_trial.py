@@ -253,6 +253,36 @@ def test_bad_option_file(trial):
         trial.expect(2, "UPSTREAM: ", message)
 
 
+def test_bom_and_line_ends(trial):
+    files = {}
+    for name, server, line_end in ("UPSTREAM", trial.upstream, "\r\n"), ("DOWNSTREAM", trial.downstream, "\r"):
+        files[name] = trial.options_with(server, "# !include other.cnf\nverbose\n")
+        files[name].write_text(files[name].read_text(), "utf-8-sig", newline=line_end)
+    trial.start(DURATION=3, **files)
+    trial.expect(0, "rows lost: 0", "PASSED")
+
+
+def test_utf16(trial):
+    options = trial.options_with(trial.downstream, "")
+    good = options.read_text()
+    for encoding in "utf-16-le", "utf-16-be":
+        for bom in "\ufeff", "":
+            options.write_text(bom + good, encoding)
+            trial.start(DOWNSTREAM=options)
+            trial.expect(2, "DOWNSTREAM: ", "UTF-16", "Save it as UTF-8")
+
+
+def test_includes(trial):
+    options = trial.options_with(trial.upstream, "")
+    good = options.read_text()
+    for text in (f"\ufeff!include {trial.upstream.options}\r\n", f"{good}!include {options}\n",
+                 f"{good} \t! include {options}.absent", f"{good}[mysqld]\n!includedir {options.parent}\n"):
+        options.write_text(text, "utf-8")
+        for shell in "sh", "busybox sh":
+            trial.start(shell, UPSTREAM=options)
+            trial.expect(2, "UPSTREAM: ", "has an !include or !includedir", "Replace")
+
+
 def passes(test, trial):
     try:
         test(trial)

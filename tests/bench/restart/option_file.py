@@ -9,6 +9,7 @@ from targets import Unusable
 _FORM = 'the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
 _SIZE_MAX = 65536
 _GROUPS = ("client", "mysql")
+_INCLUDE = re.compile(r"\s*!\s*include")
 _ESCAPES = {"b": "\b", "t": "\t", "n": "\n", "r": "\r", "s": " ", "\\": "\\", '"': '"', "'": "'"}
 # A comment begins at the first "#" outside quotes. A quote that is not closed lasts until the line ends.
 _BEFORE_COMMENT = re.compile(r"""(?:(["'])(?:\\.|(?!\1).)*\1?|[^#])*""")
@@ -51,6 +52,15 @@ def _unquote(text: str) -> str:
     return re.sub(r"\\(.)", lambda escape: _ESCAPES.get(escape[1], escape[0]), bare)
 
 
+def _decode(content: bytes) -> str:
+    if content[:2] in (b"\xff\xfe", b"\xfe\xff"):
+        text = content.decode("utf-16", errors="replace")
+    else:
+        text = content.decode("utf-8", errors="surrogateescape")
+    # Where files were joined, a byte-order mark can begin any line.
+    return re.sub("(?m)^\ufeff", "", text)
+
+
 def _read_text(name: str, path: str) -> str:
     try:
         with pathlib.Path(path).open("rb") as file:
@@ -61,9 +71,10 @@ def _read_text(name: str, path: str) -> str:
         raise Unusable(f"{name}: {shown} is not a readable file. Name a file with {_FORM}.") from None
     if len(content) > _SIZE_MAX:
         raise Unusable(f'{name}: "{path}" has over {_SIZE_MAX} bytes. Name a file with {_FORM}.')
-    if content[:2] in (b"\xff\xfe", b"\xfe\xff"):
-        return content.decode("utf-16", errors="replace")
-    return content.decode("utf-8-sig", errors="surrogateescape")
+    text = _decode(content)
+    if "\0" in text:
+        raise Unusable(f'{name}: "{path}" has NUL bytes, as UTF-16 and UTF-32 do. Save it as UTF-8.')
+    return text
 
 
 def _parse(text: str) -> dict[str, str | None]:
@@ -80,7 +91,11 @@ def _parse(text: str) -> dict[str, str | None]:
 
 def read_login(name: str, path: str) -> Login:
     """Raises Unusable with the fix. No message has a line of the file, which could hold the password."""
-    options = _parse(_read_text(name, path))
+    text = _read_text(name, path)
+    if any(_INCLUDE.match(line) for line in text.splitlines()):
+        raise Unusable(f'{name}: "{path}" has an !include or !includedir, which this command does not follow. '
+                       "Replace that line with the options that it includes.")
+    options = _parse(text)
     host, user, port = options.get("host"), options.get("user"), options.get("port") or "3306"
     if not host or not user:
         raise Unusable(f'{name}: "{path}" names no {"user" if host else "host"}. It needs {_FORM}.')

@@ -45,6 +45,26 @@ def test_utf16_that_was_cut_is_still_read(folder):
     expect("the login", read_login("UPSTREAM", str(folder / "up.cnf")), LOGIN)
 
 
+def test_a_bom_between_two_joined_files_changes_nothing(folder):
+    expect("the login", read(folder, f"\ufeff[mysqld]\nport=1\n\ufeff{GOOD}"), LOGIN)
+
+
+def test_an_encoding_that_cannot_be_read_is_named(folder):
+    for encoding in ("utf-16-le", "utf-16-be", "utf-32"):
+        expect_refusal("Save it as UTF-8", read, folder, GOOD, encoding)
+
+
+def test_an_include_is_named_wherever_it_stands(folder):
+    for line in (f"!include {folder}/up.cnf", f"!includedir {folder}", f" \t! include {folder}/absent.cnf\r"):
+        for text in (line, f"\ufeff{line}\n{GOOD}", f"{GOOD}{line}", f"{GOOD}[mysqld]\n{line}\n"):
+            for encoding in ("utf-8", "utf-16"):
+                expect_refusal("has an !include or !includedir", read, folder, text, encoding)
+
+
+def test_a_comment_or_a_value_is_no_include(folder):
+    expect("the password", read(folder, f"{GOOD}# !include a.cnf\npassword=!include\n").password, "!include")
+
+
 def test_other_groups_and_comments_are_ignored(folder):
     text = f"user=none\n{GOOD}# user=a\n; user=b\n[mysqld]\nport=1\n[mysqldump]\nuser=c\n"
     expect("the login", read(folder, text), LOGIN)
