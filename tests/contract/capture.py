@@ -39,6 +39,14 @@ class Response:
         return self.status, self.json().get("error_code")
 
 
+def _describe(error: Exception) -> str:
+    """The text of a bad status line is the server's raw bytes. A closed connection also counts as such a line."""
+    has_bad_line = isinstance(error, (http.client.BadStatusLine, http.client.UnknownProtocol))
+    if has_bad_line and not isinstance(error, http.client.RemoteDisconnected):
+        return "the response is not HTTP"
+    return str(error)
+
+
 def request(address, method, path, body=None, seconds=_REQUEST_S):
     """Sends one request, never through a proxy."""
     connection = http.client.HTTPConnection(address, timeout=seconds)
@@ -48,7 +56,7 @@ def request(address, method, path, body=None, seconds=_REQUEST_S):
         response = connection.getresponse()
         return Response(response.status, response.headers.get_content_type(), response.read().decode(errors="replace"))
     except (OSError, http.client.HTTPException) as error:
-        raise BadResponse(f"{method} {address}{path}: {error}") from None
+        raise BadResponse(f"{method} {address}{path}: {_describe(error)}") from None
     finally:
         connection.close()
 

@@ -60,7 +60,8 @@ class Program:
         try:
             request(self.pd, "GET", "/pd/api/v1/version", seconds=_PD_S)
         except BadResponse as error:
-            raise Unusable(f"PD={pd} does not respond: {error}. Start the test PD, or correct the address.") from None
+            raise Unusable(f"PD={pd} does not respond: {error}. Start the test PD, or correct the address. "
+                           "PD's usual client port is 2379.") from None
 
     def prepare(self, ticdc, balance_s, lease_s):
         """Writes a cluster's configuration. Returns a function that makes a capture's command."""

@@ -79,9 +79,10 @@ def _check_architecture(program: Program, capture: Capture) -> None:
 
 
 def _check_rights(database: Database) -> None:
+    """A table's comment tests the right ALTER, because TiDB can refuse to build an index on a nearly full disk."""
     table = database.table(0)
     for login in (database.upstream, database.downstream):
-        run_sql(login, f"ALTER TABLE {table} ADD INDEX (mark); INSERT INTO {table} VALUES (0, 'old'); "
+        run_sql(login, f"ALTER TABLE {table} COMMENT 'checked'; INSERT INTO {table} VALUES (0, 'old'); "
                        f"UPDATE {table} SET mark = 'new' WHERE id = 0; DELETE FROM {table} WHERE id = 0")
 
 

@@ -12,7 +12,8 @@ import tempfile
 from fake_pd import HERE, FakePd
 from ports import reserve_port
 from results import read_runs
-from servers import DDL_NOTES, RIGHTS, SECRET, databases, databases_created_by, new_user, write_option_file
+from servers import (DDL_NOTES, RIGHTS, SECRET, databases, databases_created_by, new_user, statements_of,
+                     write_option_file)
 from sql import find_client, run_sql
 from waiting import expect, until
 
@@ -160,6 +161,9 @@ class Command:
 
     def created_databases(self, name):
         return databases_created_by(self._servers[name], self.logins[name].user)
+
+    def statements(self, name):
+        return statements_of(self._servers[name], self.logins[name].user)
 
     def _expect_nothing_left(self):
         expect("the processes", [text[:200] for text in self._processes().values()], [])

@@ -45,6 +45,12 @@ def as_ticdc(server, port, password):
     return dataclasses.replace(server, port=port, password=password, security=("skip-ssl",))
 
 
+def statements_of(server, user):
+    rows = run_sql(server, f"SELECT argument FROM mysql.general_log WHERE user_host LIKE '{user}[%' "
+                           "AND command_type = 'Query'")
+    return [statement for statement, in rows]
+
+
 def databases_created_by(server, user):
     """Returns the names in the user's CREATE DATABASE statements, whether they succeeded or not."""
     statements = run_sql(server, f"SELECT argument FROM mysql.general_log WHERE user_host LIKE '{user}[%' "

@@ -87,6 +87,13 @@ def test_a_wrong_pd_port_is_named(command):
     command.expect_message(f"PD={address} does not respond")
 
 
+def test_a_sql_port_as_pd_is_named_without_its_bytes(command):
+    address = f"127.0.0.1:{command.logins['UPSTREAM'].port}"
+    command.start(PD=address)
+    command.expect_message(f"PD={address} ", "the response is not HTTP", "2379")
+    assert command.said().replace("\n", "").isprintable()
+
+
 def test_a_pd_that_could_not_remove_keys_is_refused(command):
     command.pd.has_gateway = False
     command.start()
@@ -111,6 +118,23 @@ def test_a_missing_right_is_named(command):
     command.start()
     command.expect_message("UPSTREAM: ", "UPDATE command denied", "The user needs")
     assert command.created_databases("UPSTREAM")
+
+
+def test_the_first_checks_name_a_missing_right_to_alter(command):
+    command.use_new_user("UPSTREAM", without="ALTER")
+    command.start()
+    command.expect_message("UPSTREAM: ", "ALTER command denied", "The user needs")
+
+
+def test_the_first_checks_build_no_index(command):
+    command.start()
+    command.wait_until_it_says("Run 1 of 1")
+    command.press_ctrl_c()
+    command.expect_end(130, "Interrupted.", seconds=60)
+    for name in ("UPSTREAM", "DOWNSTREAM"):
+        statements = "\n".join(command.statements(name))
+        assert "ALTER TABLE" in statements, statements
+        assert not re.search(r"(?i)(ADD|CREATE) (INDEX|KEY|UNIQUE)", statements), statements
 
 
 def test_a_database_is_dropped_when_the_other_side_refuses_its_own(command):
