@@ -1,6 +1,6 @@
 # The image of the sidecar: its program, the shared objects that it loads, and their package records and licences.
 # It has no shell and no package manager. The user is a number, so that runAsNonRoot can be checked; any other one will do.
-#   docker build --build-arg VERSION=$(git describe --always) -t ticdc-drain .
+#   docker build -t ticdc-drain .
 #
 # Every command runs on the builder's own architecture, so another one needs no emulation. Older builders (Docker without
 # BuildKit, buildah 1.28) do not set BUILDPLATFORM. On an arm64 machine, give them --build-arg BUILDPLATFORM=linux/arm64.
@@ -28,12 +28,12 @@ RUN make -j"$(nproc)" all CC=gcc
 # A stage of its own: for a new version, only one file is compiled again.
 FROM objects AS build
 COPY LICENSE ./
-ARG VERSION=built-without-version
+ARG VERSION=0.14.0
 RUN make all CC=gcc VERSION="$VERSION" && sh cmd/release/image-root.sh /image build/release/ticdc-drain-sidecar "$VERSION"
 
 FROM scratch
 COPY --from=build /image /
-ARG VERSION=built-without-version
+ARG VERSION=0.14.0
 LABEL org.opencontainers.image.title="ticdc-drain" \
       org.opencontainers.image.description="Drains a TiCDC capture before its pod stops. All licences are in /usr/share/doc" \
       org.opencontainers.image.licenses="Apache-2.0" \

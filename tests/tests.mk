@@ -180,7 +180,7 @@ run-fuzz: $(FUZZ)
 	  $$f -seed=1 -runs=$(FUZZ_RUNS) -max_len=4096 -artifact_prefix=$$f. $$f.found tests/fuzz/seeds/$${f##*/} >$$f.log 2>&1 || \
 	  { cat $$f.log; exit 1; }; printf '%s: ' $${f##*/}; tail -1 $$f.log; done
 
-fakes: deps ## tests of the simulators themselves, of make's paths, make deps, make same and make nightly
+fakes: deps ## tests of the simulators themselves, of make's paths and version, make deps, make same and make nightly
 	@$(MAKE) --no-print-directory $(ALL_CORES) MODE=release build/release/simulate build/release/simulate-controller
 	@printf '%s\n' $(FAKES) | xargs -P2 -n1 /usr/bin/python3 # they mostly wait
 
