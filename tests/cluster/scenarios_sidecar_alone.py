@@ -21,6 +21,8 @@ EXAMPLE = ROOT / "manifests" / "statefulset.yaml"
 STEPS = guide.blocks("sidecar-alone.md")
 SWITCH_OFF = guide.blocks(guide.PLAIN)["Switch it off"][0]
 SWITCH_ON, = STEPS["Switch the drains off"]
+# Helm reports a conflict only on a CRD that differs from today's, and that of the last release need not.
+TREE_WITH_OLDER_CRD = CACHE / "0.13.0"
 
 
 def example(world, path=EXAMPLE):
@@ -160,9 +162,9 @@ def scenario_example_becomes_parallel(name):
         return world.finish()
 
 
-def apply_as_the_last_release(world):
+def apply_an_older_release(world):
     """Without the page's options, and with a CRD that differs from today's."""
-    world.kubectl("apply", "-k", str(CACHE / "last" / "manifests"))
+    world.kubectl("apply", "-k", str(TREE_WITH_OLDER_CRD / "manifests"))
 
 
 def change_the_crd():
@@ -205,9 +207,9 @@ def scenario_sidecar_alone_to_the_charts(name):
 
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=150)
-def scenario_sidecar_alone_of_the_last_release_to_the_charts(name):
+def scenario_sidecar_alone_of_an_older_release_to_the_charts(name):
     with Alone(name) as world:
-        apply_as_the_last_release(world)
+        apply_an_older_release(world)
         return move_to_the_charts(world)
 
 
@@ -215,8 +217,8 @@ def scenario_sidecar_alone_of_the_last_release_to_the_charts(name):
 def scenario_sidecar_alone_conflict_is_repaired(name):
     """After the repair, the CRD can change again without it."""
     with Alone(name) as world:
-        apply_as_the_last_release(world)
-        kubectl("install", SYSTEM, str(CACHE / "last" / "charts" / SYSTEM), "-n", SYSTEM_NAMESPACE,
+        apply_an_older_release(world)
+        kubectl("install", SYSTEM, str(TREE_WITH_OLDER_CRD / "charts" / SYSTEM), "-n", SYSTEM_NAMESPACE,
                 "--create-namespace", program="helm")
         apply(world, "before", podName="ticdc-1")
         try:

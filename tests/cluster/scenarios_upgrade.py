@@ -161,6 +161,11 @@ def skip_releases(name, tag):
 
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
+def scenario_upgrade_from_0_13_0(name):
+    return skip_releases(name, "0.13.0")
+
+
+@runs(on=("1.34",), when=OWN_CLUSTER, seconds=160)
 def scenario_upgrade_from_0_12_0(name):
     """The way back to it checks for open pauses."""
     with Rollout(name, rollout=None, deploy=False, pods=2) as world:

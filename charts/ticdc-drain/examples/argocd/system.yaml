@@ -11,7 +11,7 @@ spec:
   source:
     repoURL: ${REGISTRY}/charts
     chart: ticdc-drain-system
-    targetRevision: 0.14.0
+    targetRevision: 0.15.0
     helm:
       releaseName: ticdc-drain-system
       valuesObject:
