@@ -48,6 +48,12 @@ read_options() {
   }' <"$1"
 }
 
+names_host() {
+  read_options "$1" |
+    awk '/^[ \t]*\[/ { is_read = /\[(client|mysql)]/ } is_read && /^[ \t]*(host|socket)[ \t]*=/' |
+    grep -q '=[^#]*[[:alnum:]]'
+}
+
 # require_option_file NAME VALUE: without a usable file, mysql would choose a local server.
 require_option_file() {
   form='the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
@@ -61,14 +67,14 @@ require_option_file() {
   if [ "$(tr -cd '\000' <"$2" | wc -c)" -gt 0 ]; then
     die "$1: \"$2\" has NUL bytes, as UTF-16 and UTF-32 do. Save it as UTF-8."
   fi
-  # mysql would read an included file without these checks, and could take another host from it.
-  if read_options "$2" | grep -q '^[[:space:]]*![[:space:]]*include'; then
-    die "$1: \"$2\" has an !include or !includedir, which this command does not follow." \
-      "Replace that line with the options that it includes."
+  if ! names_host "$2"; then
+    # mysql skips an included file that it cannot use, so a host in that file does not count.
+    if read_options "$2" | grep -q '^[[:space:]]*![[:space:]]*include'; then
+      die "$1: \"$2\" names no host, and a host behind !include or !includedir does not count." \
+        "Add the lines [client] and host=HOST to this file."
+    fi
+    die "$1: \"$2\" names no host. It needs $form."
   fi
-  read_options "$2" |
-    awk '/^[ \t]*\[/ { is_read = /\[(client|mysql)]/ } is_read && /^[ \t]*(host|socket)[ \t]*=/' |
-    grep -q '=[^#]*[[:alnum:]]' || die "$1: \"$2\" names no host. It needs $form."
   case $(ls -lL -- "$2") in
     ????????w*) die "$1: all users may write to \"$2\", which is unsafe. Run chmod 600 on it." ;;
   esac

@@ -274,13 +274,14 @@ def test_utf16(trial):
 
 def test_includes(trial):
     options = trial.options_with(trial.upstream, "")
-    good = options.read_text()
-    for text in (f"\ufeff!include {trial.upstream.options}\r\n", f"{good}!include {options}\n",
-                 f"{good} \t! include {options}.absent", f"{good}[mysqld]\n!includedir {options.parent}\n"):
-        options.write_text(text, "utf-8")
-        for shell in "sh", "busybox sh":
-            trial.start(shell, UPSTREAM=options)
-            trial.expect(2, "UPSTREAM: ", "has an !include or !includedir", "Replace")
+    include = f"\ufeff!include {trial.upstream.options}\r\n"
+    options.write_text(include, "utf-8")
+    for shell in "sh", "busybox sh":
+        trial.start(shell, UPSTREAM=options)
+        trial.expect(2, "UPSTREAM: ", "behind !include", "Add the lines")
+    options.write_text(f"{include}[client]\nhost=127.0.0.1\n", "utf-8")
+    trial.start(DURATION=3, UPSTREAM=options)
+    trial.expect(0, "rows lost: 0", "PASSED")
 
 
 def passes(test, trial):

@@ -9,7 +9,8 @@ from targets import Unusable
 _FORM = 'the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
 _SIZE_MAX = 65536
 _GROUPS = ("client", "mysql")
-_INCLUDE = re.compile(r"\s*!\s*include")
+_FILES_MAX = 100
+_INCLUDE = re.compile(r"!\s*include(dir)?\s+(.+)")
 _ESCAPES = {"b": "\b", "t": "\t", "n": "\n", "r": "\r", "s": " ", "\\": "\\", '"': '"', "'": "'"}
 # A comment begins at the first "#" outside quotes. A quote that is not closed lasts until the line ends.
 _BEFORE_COMMENT = re.compile(r"""(?:(["'])(?:\\.|(?!\1).)*\1?|[^#])*""")
@@ -77,12 +78,26 @@ def _read_text(name: str, path: str) -> str:
     return text
 
 
-def _parse(text: str) -> dict[str, str | None]:
-    """Returns the client's options. An option without "=" has the value None."""
+def _files_in(name: str, folder: str) -> list[str]:
+    try:
+        return sorted(str(path) for path in pathlib.Path(folder).iterdir() if path.suffix == ".cnf")
+    except OSError:
+        raise Unusable(f'{name}: "{folder}" is not a readable folder. Correct that line, or remove it.') from None
+
+
+def _read_options(name: str, path: str, opened: list[str], source: str = "") -> dict[str, str | None]:
+    """Returns the client's options, and adds each file to `opened`. An option without "=" has the value None."""
     options: dict[str, str | None] = {}
     group = ""
-    for line in map(str.strip, text.splitlines()):
-        if header := re.match(r"\[\s*(.*?)\s*]", line):
+    opened.append(path)
+    if len(opened) > _FILES_MAX:
+        raise Unusable(f'{source}: the includes lead to over {_FILES_MAX} files. Check that no file includes itself.')
+    for line in map(str.strip, _read_text(source or name, path).splitlines()):
+        if include := _INCLUDE.match(line):
+            origin = f'{name}: !include{include[1] or ""} in "{path}"'
+            for included in _files_in(origin, include[2]) if include[1] else [include[2]]:
+                options |= _read_options(name, included, opened, origin)
+        elif header := re.match(r"\[\s*(.*?)\s*]", line):
             group = header[1].lower()
         elif group in _GROUPS and (option := re.match(r"([\w-]+)\s*(?:=\s*(.*))?", line)):
             options[option[1].replace("_", "-")] = None if option[2] is None else _unquote(option[2])
@@ -91,11 +106,7 @@ def _parse(text: str) -> dict[str, str | None]:
 
 def read_login(name: str, path: str) -> Login:
     """Raises Unusable with the fix. No message has a line of the file, which could hold the password."""
-    text = _read_text(name, path)
-    if any(_INCLUDE.match(line) for line in text.splitlines()):
-        raise Unusable(f'{name}: "{path}" has an !include or !includedir, which this command does not follow. '
-                       "Replace that line with the options that it includes.")
-    options = _parse(text)
+    options = _read_options(name, path, [])
     host, user, port = options.get("host"), options.get("user"), options.get("port") or "3306"
     if not host or not user:
         raise Unusable(f'{name}: "{path}" names no {"user" if host else "host"}. It needs {_FORM}.')

@@ -54,11 +54,18 @@ def test_an_encoding_that_cannot_be_read_is_named(folder):
         expect_refusal("Save it as UTF-8", read, folder, GOOD, encoding)
 
 
-def test_an_include_is_named_wherever_it_stands(folder):
-    for line in (f"!include {folder}/up.cnf", f"!includedir {folder}", f" \t! include {folder}/absent.cnf\r"):
-        for text in (line, f"\ufeff{line}\n{GOOD}", f"{GOOD}{line}", f"{GOOD}[mysqld]\n{line}\n"):
-            for encoding in ("utf-8", "utf-16"):
-                expect_refusal("has an !include or !includedir", read, folder, text, encoding)
+def test_an_include_is_followed_in_its_place(folder):
+    (folder / "more").mkdir()
+    (folder / "more/login.cnf").write_text(GOOD.replace("4001", "1") + "[mysqld]\n", "utf-8-sig")
+    (folder / "more/notes.txt").write_text("[client]\nuser=other\n")
+    for line in (f"!include {folder}/more/login.cnf", f" \t! includedir {folder}/more\r"):
+        expect("the login", read(folder, f"[client]\nuser=other\n{line}\nport=4001\n"), LOGIN)
+
+
+def test_an_include_that_fails_is_named(folder):
+    expect_refusal("!include in", read, folder, f"{GOOD}!include {folder}/absent.cnf")
+    expect_refusal("not a readable folder", read, folder, f"{GOOD}!includedir {folder}/absent")
+    expect_refusal("includes itself", read, folder, f"{GOOD}!includedir {folder}")
 
 
 def test_a_comment_or_a_value_is_no_include(folder):
