@@ -225,6 +225,21 @@ static void a_quick_drain_gets_batches_unless_it_is_nearly_over_or_they_are_off(
 	}
 }
 
+static void a_quick_drain_measures_a_whole_batch_of_ticdc(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE, 500, 0);
+	s.goal.is_quick = true;
+	script_want(&s);
+	move(&s, 1, 10);
+	move(&s, 1, 6);
+	assert_false(td_pace_wants_batches(&s.core));
+	move(&s, 1, 4);
+	assert_true(td_pace_wants_batches(&s.core));
+}
+
 static void a_standstill_causes_no_moves(void **state)
 {
 	struct script s;
@@ -320,6 +335,7 @@ int main(void)
 		cmocka_unit_test(a_classic_drain_that_does_not_fit_names_the_setting),
 		cmocka_unit_test(help_is_claimed_only_while_ticdc_accepts_moves),
 		cmocka_unit_test(a_quick_drain_gets_batches_unless_it_is_nearly_over_or_they_are_off),
+		cmocka_unit_test(a_quick_drain_measures_a_whole_batch_of_ticdc),
 		cmocka_unit_test(a_standstill_causes_no_moves),
 		cmocka_unit_test(uncounted_tables_get_moves_until_the_last_has_left),
 		cmocka_unit_test(a_standstill_after_quick_moves_causes_no_moves),
