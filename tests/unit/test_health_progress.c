@@ -38,7 +38,7 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 		const char *claim;
 		int64_t now_s;
 		enum drain_verdict verdict;
-		int64_t first_list_s, created_s, lag_s, stops_s, resumes_s, flush_s;
+		int64_t first_list_s, created_s, lag_s, stops_s, resumes_s, flush_s, falls_by_s;
 	} examples[] = {
 		{"it replicates", 195, GOES_ON, .lag_s = 2},
 		{"an advance before the new pod was available does not count", 190, WAITS, .lag_s = 2},
@@ -49,6 +49,7 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 		{"it stops with an earlier replacement", 210, STALLS, .stops_s = 120},
 		{"which is no stall as soon as the pod is Ready", 205, WAITS, .stops_s = 120},
 		{"so does a lagging changefeed", 210, STALLS, .lag_s = 3600, .stops_s = 120},
+		{"so does a checkpoint that falls, and then stays", 210, STALLS, .stops_s = 170, .falls_by_s = 100},
 		{"a new controller sees that, too", 230, STALLS, .first_list_s = 200, .stops_s = 120},
 		{"and waits for its first list", 195, WAITS, .first_list_s = 200},
 		{"and for its second", 200, WAITS, .first_list_s = 200},
@@ -70,7 +71,7 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 
 		for (int64_t at_s = it->first_list_s; at_s <= it->now_s; at_s += PERIOD_S) {
 			bool has_stopped = it->stops_s && at_s > it->stops_s && (!it->resumes_s || at_s < it->resumes_s);
-			int64_t done_s = has_stopped ? it->stops_s : at_s;
+			int64_t done_s = has_stopped ? it->stops_s - it->falls_by_s : at_s;
 			int64_t flushed_s = it->flush_s ? done_s - done_s % it->flush_s : done_s;
 			const struct td_changefeed feeds[] = {
 				{.name = "healthy", .checkpoint_wall_ms = at_s * 1000},
