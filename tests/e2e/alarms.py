@@ -11,7 +11,7 @@ RISK = ("RowsAtRisk", "atRisk")
 # A failed check of the controller raises these, depending on how far the rollout has come.
 FAILED_CHECK = ("Refused", "ProtectionLost", "NotReady")
 # On a busy machine, a simulated TiCDC can take over 10 s to start. The Warning NotReady then has some of these words.
-_SLOW_START = ("no TiCDC gives a valid status", "No action is needed yet")
+_SLOW_START = ("no TiCDC gives a valid status", "TiCDC has not started in this pod yet", "No action is needed yet")
 
 _expected: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar("expected", default=())
 
