@@ -27,6 +27,8 @@ database=${6:-ticdc_drain_trial_$(date +%s)}
 QUERY_LIMIT_S=20
 FIRST_ROW_LIMIT_S=15
 WARNING_S=10
+INCLUDE_DEPTH_MAX=10
+FORM='the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
 export LC_ALL=C
 
 die() {
@@ -36,48 +38,75 @@ die() {
 
 # ---- The input ----
 
-# read_options OPTION_FILE: prints it with Unix line ends, and without UTF-8's byte-order marks,
-# which mysql does not skip. It also leaves out the line verbose, which no option overrules.
-read_options() {
-  awk -v mark='\357\273\277' '{
-    sub("^" mark, "")
-    sub(/\r$/, "")
-    gsub(/\r/, "\n")
-    gsub(/(^|\n)[ \t]*verbose[^\n]*/, "")
-    print
-  }' <"$1"
-}
-
-names_host() {
-  read_options "$1" |
-    awk '/^[ \t]*\[/ { is_read = /\[(client|mysql)]/ } is_read && /^[ \t]*(host|socket)[ \t]*=/' |
-    grep -q '=[^#]*[[:alnum:]]'
-}
-
-# require_option_file NAME VALUE: without a usable file, mysql would choose a local server.
-require_option_file() {
-  form='the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
+# require_usable_file SOURCE FILE: SOURCE is the variable or the line that names the file.
+require_usable_file() {
   if [ ! -f "$2" ] || [ ! -r "$2" ]; then
     case $2 in
       *[:@=]* | -* | *' -'*) shown='its value, which may hold a password,' ;;
       *) shown="\"$2\"" ;;
     esac
-    die "$1: $shown is not a readable file. Name a file with $form."
+    die "$1: $shown is not a readable file. Give the full path of a file with $FORM."
   fi
   if [ "$(tr -cd '\000' <"$2" | wc -c)" -gt 0 ]; then
     die "$1: \"$2\" has NUL bytes, as UTF-16 and UTF-32 do. Save it as UTF-8."
   fi
-  if ! names_host "$2"; then
-    # mysql skips an included file that it cannot use, so a host in that file does not count.
-    if read_options "$2" | grep -q '^[[:space:]]*![[:space:]]*include'; then
-      die "$1: \"$2\" names no host, and a host behind !include or !includedir does not count." \
-        "Add the lines [client] and host=HOST to this file."
-    fi
-    die "$1: \"$2\" names no host. It needs $form."
-  fi
   case $(ls -lL -- "$2") in
     ????????w*) die "$1: all users may write to \"$2\", which is unsafe. Run chmod 600 on it." ;;
   esac
+}
+
+# plain_lines FILE: prints it with Unix line ends, and without UTF-8's byte-order marks, which mysql
+# does not skip. It also leaves out the line verbose, which no option overrules.
+plain_lines() {
+  tr '\r' '\n' <"$1" | awk -v mark='\357\273\277' '
+    { sub("^" mark, "") }
+    sub(/^[ \t]*![ \t]*/, "!") { sub(/[ \t]+/, " ") }
+    !/^[ \t]*verbose/'
+}
+
+# expand_options NAME SOURCE FILE DEPTH: prints the file, with each include replaced by its options.
+# mysql would skip an included file that it cannot use, and log in with its defaults.
+expand_options() (
+  require_usable_file "$2" "$3"
+  if [ "$4" -gt "$INCLUDE_DEPTH_MAX" ]; then
+    die "$2: the includes are over $INCLUDE_DEPTH_MAX deep. Check that no file includes itself."
+  fi
+  group=
+  plain_lines "$3" | while read -r line; do
+    case $line in
+      '!include '* | '!includedir '*)
+        expand_include "$1" "$1: ${line%% *} in \"$3\"" "$line" $(($4 + 1)) || exit
+        line=$group
+        ;;
+      '['*) group=$line ;;
+      '' | [#\;]*) ;;
+      *) [ -n "$group" ] || die "$2: \"$3\" begins with an option. Put [client] above it." ;;
+    esac
+    printf '%s\n' "$line"
+  done
+)
+
+# expand_include NAME SOURCE LINE DEPTH
+expand_include() {
+  target=${3#* }
+  if [ "${3%% *}" = '!include' ]; then
+    expand_options "$1" "$2" "$target" "$4"
+    return
+  fi
+  if [ ! -d "$target" ] || [ ! -r "$target" ]; then
+    die "$2: \"$target\" is not a readable folder. Correct that line, or remove it."
+  fi
+  for file in "$target"/*.cnf; do
+    [ ! -e "$file" ] || expand_options "$1" "$2" "$file" "$4" || return
+  done
+}
+
+# require_option_file NAME FILE: without a host, mysql would choose a local server.
+require_option_file() {
+  options=$(expand_options "$1" "$1" "$2" 0) || exit
+  printf '%s\n' "$options" |
+    awk '/^\[/ { is_read = /\[(client|mysql)]/ } is_read && /^(host|socket)[ \t]*=/' |
+    grep -q '=[^#]*[[:alnum:]]' || die "$1: \"$2\" names no host. It needs $FORM."
 }
 
 # require_number NAME VALUE MAXIMUM
@@ -111,7 +140,7 @@ PLAIN_OUTPUT='--skip-table --skip-vertical --skip-auto-vertical-output --skip-ht
 
 # sql OPTION_FILE STATEMENTS: prints the result. After a failure, last_error says why.
 sql() (
-  options=$(read_options "$1" 2>"$work/error") || exit
+  options=$(expand_options "option file" "option file" "$1" 0 2>"$work/error") || exit
   # The login file, ~/.mylogin.cnf, would override the option file's host.
   # shellcheck disable=SC2086 # PLAIN_OUTPUT is a list
   MYSQL_TEST_LOGIN_FILE=$work/none mysql --defaults-file=/dev/stdin --batch $PLAIN_OUTPUT \

@@ -273,15 +273,27 @@ def test_utf16(trial):
 
 
 def test_includes(trial):
-    options = trial.options_with(trial.upstream, "")
-    include = f"\ufeff!include {trial.upstream.options}\r\n"
-    options.write_text(include, "utf-8")
-    for shell in "sh", "busybox sh":
-        trial.start(shell, UPSTREAM=options)
-        trial.expect(2, "UPSTREAM: ", "behind !include", "Add the lines")
-    options.write_text(f"{include}[client]\nhost=127.0.0.1\n", "utf-8")
-    trial.start(DURATION=3, UPSTREAM=options)
+    folder = trial.log.with_suffix(".d")
+    folder.mkdir()
+    inner, outer = folder / "a login.cnf", folder / "outer"
+    inner.write_text(trial.upstream.options.read_text() + "verbose\nport=1\n[mysqld]\n", "utf-8-sig")
+    outer.write_text(f"[client]\n ! includedir\t{folder}\r\nport={trial.upstream.port}\n")
+    trial.start(DURATION=3, UPSTREAM=outer)
     trial.expect(0, "rows lost: 0", "PASSED")
+
+
+def test_bad_includes(trial):
+    inner = trial.log.with_suffix(".inner")
+    outer = trial.options_with(trial.upstream, f"!include {inner}\n")
+    for text, encoding, message in ((f"!include {inner}.absent", "utf-8", "not a readable file"),
+                                    (f"!includedir {inner}.absent", "utf-8", "not a readable folder"),
+                                    (f"!include {outer}", "utf-8", "includes itself"),
+                                    ("user=other", "utf-8", "Put [client]"),
+                                    ("[client]", "utf-16", "Save it as UTF-8")):
+        inner.write_text(text, encoding)
+        for shell in "sh", "busybox sh":
+            trial.start(shell, UPSTREAM=outer)
+            trial.expect(2, "UPSTREAM: !include", message)
 
 
 def passes(test, trial):

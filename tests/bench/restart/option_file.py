@@ -69,7 +69,7 @@ def _read_text(name: str, path: str) -> str:
     except OSError:
         looks_like_a_login = re.search(r"[:@=]|(^| )-", path)
         shown = "its value, which may hold a password," if looks_like_a_login else f'"{path}"'
-        raise Unusable(f"{name}: {shown} is not a readable file. Name a file with {_FORM}.") from None
+        raise Unusable(f"{name}: {shown} is not a readable file. Give the full path of a file with {_FORM}.") from None
     if len(content) > _SIZE_MAX:
         raise Unusable(f'{name}: "{path}" has over {_SIZE_MAX} bytes. Name a file with {_FORM}.')
     text = _decode(content)
