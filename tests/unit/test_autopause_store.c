@@ -1,5 +1,6 @@
 /* Saving a record of pauses while the API server, or another writer, interferes. */
 #include "base_test.h"
+#include "json_text.h"
 #include "kube_peer.h"
 
 #include "api/pause_field.h"
@@ -97,10 +98,37 @@ static void a_save_succeeds_exactly_if_this_daemon_has_stored_the_record(void **
 	}
 }
 
+static void a_save_names_its_version_and_adds_to_the_stored_risks(void **state)
+{
+	static const struct interference none = {.status = 200, .is_stored = true};
+	struct test test = {.interference = &none};
+	struct td_context context = {0};
+	const char *requests;
+
+	(void)state;
+	test.report = parse("{'metadata': {'resourceVersion': '7'}, 'status': {'laggingChangefeeds': "
+			    "[{'changefeed': 'default/stored', 'checkpointTs': '5', 'atRisk': true}]}}");
+	peer_start(&test.peer, on_request, &test);
+	context.kube = test.peer.client;
+	test.store = (struct td_pause_store){.context = &context, .userdata = &test};
+	td_lagging_list_add_risk(&test.store.risks, "default/found", 6);
+	td_pause_store_load(&test.store, "report", on_loaded);
+	peer_run_for(&test.peer, 1000);
+	assert_true(test.is_saved);
+	requests = td_buf_str(&test.peer.log);
+	assert_non_null(strstr(requests, "\"resourceVersion\":\"7\""));
+	assert_non_null(strstr(requests, "default/found"));
+	assert_non_null(strstr(requests, "default/stored"));
+	td_pause_store_done(&test.store);
+	json_decref(test.report);
+	peer_stop(&test.peer);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_save_succeeds_exactly_if_this_daemon_has_stored_the_record),
+		cmocka_unit_test(a_save_names_its_version_and_adds_to_the_stored_risks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
