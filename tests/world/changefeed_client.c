@@ -66,6 +66,7 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 	info->is_assigned = is_shown_assigned(call->feed);
 	info->checkpoint_tso = changefeed->has_lost_checkpoint ? 1 : to_tso(world.checkpoint_ms[call->feed]);
 	info->has_consumers = writes_to_kafka(call->feed);
+	info->is_bidirectional = changefeed->is_bidirectional;
 	info->has_error = starts[call->feed].has_warning && !changefeed->is_shown_stopped;
 	if (info->has_error)
 		(void)snprintf(info->error, sizeof(info->error), "the server is running with the --read-only option");
@@ -98,6 +99,13 @@ static bool refuse_unless_found(struct td_ticdc_call *call)
 	return call->err.code != TD_OK;
 }
 
+static void store_late_pause(void *userdata)
+{
+	const struct changefeed *changefeed = userdata;
+
+	(void)changefeed_pause((int)(changefeed - changefeeds));
+}
+
 static void serve_pause(struct td_ticdc_call *call, int capture)
 {
 	(void)capture;
@@ -105,6 +113,11 @@ static void serve_pause(struct td_ticdc_call *call, int capture)
 		return;
 	sim_trace("TiCDC", "* %s pauses %s", call->daemon->pod->name, changefeed_names[call->feed]);
 	judge_pause_served(call->daemon, call->feed);
+	if (pause_faults.pause_delay_ms) {
+		sim_after(pause_faults.pause_delay_ms, store_late_pause, &changefeeds[call->feed]);
+		call->wait_ms = pause_faults.pause_delay_ms;
+		return;
+	}
 	call->wait_ms = changefeed_pause(call->feed);
 }
 

@@ -16,6 +16,7 @@
 
 struct changefeed {
 	bool is_removed;
+	bool is_bidirectional;
 	int generation; /* counts the changefeeds that have had this name */
 	/* The state in etcd, and that in the coordinator's memory, which the API shows. */
 	bool is_stored_stopped, is_shown_stopped;
@@ -45,6 +46,9 @@ struct pause_faults {
 	int64_t next_bootstrap_ms; /* the next coordinator refuses requests for so long. 0: as usual */
 	/* From the first read by a pod that stays, TiCDC denies a stopped changefeed for so long. */
 	int64_t denial_ms;
+	int64_t pause_delay_ms;	      /* TiCDC takes so long to store a pause */
+	bool hides_captures;	      /* TiCDC fails to list its captures */
+	bool lacks_checkpoint_metric; /* no capture exports its own checkpoints */
 };
 
 extern struct changefeed changefeeds[FEEDS];

@@ -18,6 +18,7 @@
 #define OUTPUT_MAX 65536
 
 json_t *(*command_refusal)(const struct api_request *request);
+json_t *(*daemon_refusal)(const struct api_request *request);
 
 static struct command commands[COMMANDS_MAX];
 static int command_count;

@@ -33,6 +33,8 @@ struct command {
 
 /* If a mix sets this, the API server responds with the Status that it returns to a command, unless that is NULL. */
 extern json_t *(*command_refusal)(const struct api_request *request);
+/* The same for the requests of sidecars and controllers. */
+extern json_t *(*daemon_refusal)(const struct api_request *request);
 
 /* Starts a command in a later step. Spaces separate the words of the line. */
 struct command *command_start(struct pod *pod, const char *line);

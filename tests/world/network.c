@@ -73,5 +73,7 @@ json_t *network_refuse(const struct api_request *request)
 				  request->plural, request->plural, API_NAMESPACE);
 	if (sim_now_ms() < served_ms && (needs_cache || world.api_refuses_all_verbs))
 		return api_status(429, "TooManyRequests", "storage is (re)initializing");
+	if (daemon_refusal && !command_of(request))
+		return daemon_refusal(request);
 	return command_refusal && command_of(request) ? command_refusal(request) : NULL;
 }

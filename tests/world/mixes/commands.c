@@ -1,10 +1,13 @@
 /* simulate-commands [--first S] [--seeds N] [--all-failures] | --seed S
  *
  * Users run the commands changefeeds, pause, resume and replay. Every second seed takes the next story. In the other
- * lives, a user runs drawn commands beside a drawn incident, and one fault strikes during one of those commands. */
+ * lives, a user runs drawn commands beside a drawn incident, and one fault strikes during one of those commands.
+ * With the environment variable STORY, all seeds take the first story whose name contains that text. */
 #include "../stories/stories.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 #define DRAWN_COMMANDS 6
@@ -235,22 +238,35 @@ static void cure_lost_checkpoints(void *userdata)
 
 static const struct story *story;
 
+/* Returns NULL past the last story. */
+static const struct story *story_at(size_t index)
+{
+	static const struct story *const lists[] = {pause_stories, replay_stories, automatic_stories};
+
+	for (size_t i = 0; i < LENGTH(lists); i++)
+		for (const struct story *each = lists[i]; each->name; each++)
+			if (index-- == 0)
+				return each;
+	return NULL;
+}
+
 /* No list is empty. */
-static size_t count_stories(const struct story *list)
+static size_t count_stories(void)
 {
 	size_t count = 1;
 
-	while (list[count].name)
+	while (story_at(count))
 		count++;
 	return count;
 }
 
-static const struct story *story_at(uint64_t turn)
+static const struct story *find_story(const char *text)
 {
-	size_t pauses = count_stories(pause_stories);
-	size_t index = turn % (pauses + count_stories(replay_stories));
-
-	return index < pauses ? &pause_stories[index] : &replay_stories[index - pauses];
+	for (size_t index = 0; story_at(index); index++)
+		if (strstr(story_at(index)->name, text))
+			return story_at(index);
+	(void)fprintf(stderr, "STORY is \"%s\", but must be a part of a name in tests/world/stories\n", text);
+	exit(2);
 }
 
 static void be_user(void *userdata)
@@ -284,8 +300,9 @@ static void live(void)
 				       .latency_ms = 20,
 				       .grace_s = 600};
 	world.owners[world.owner_count++] = (struct owner){.name = "ticdc", .replicas = 3};
-	if (sim_seed() % 2 == 0) {
-		story = story_at(sim_seed() / 2);
+	if (!story && sim_seed() % 2 == 0)
+		story = story_at(sim_seed() / 2 % count_stories());
+	if (story) {
 		sim_follow_script(story->name);
 		world.traits.pause_lagging_s = story->pauses_automatically ? PAUSE_VALUE_S : 0;
 	} else {
@@ -302,8 +319,16 @@ int main(int argc, char **argv)
 	static const char *const required_counts[] = {PAUSE_SUCCEEDED, RESUME_SUCCEEDED, REPLAY_SUCCEEDED,
 						      TRUE_START,      LATE_START,	 FAILED_START,
 						      CUT_OFF_RESUME,  MISSED_PAUSE,	 NULL};
-	const struct simulation simulation = {
-		.make_target = "simulate-commands", .live = live, .usual_lives = 216, .required_counts = required_counts};
+	static const char *const no_counts[] = {NULL};
+	static char target[200] = "simulate-commands";
+	const char *text = getenv("STORY");
+	struct simulation simulation = {
+		.make_target = target, .live = live, .usual_lives = 216, .required_counts = required_counts};
 
+	if (text && text[0]) {
+		story = find_story(text);
+		simulation.required_counts = no_counts;
+		(void)snprintf(target, sizeof(target), "simulate-commands STORY=\"%s\"", story->name);
+	}
 	return sim_main(argc, argv, &simulation);
 }

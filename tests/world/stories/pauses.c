@@ -6,23 +6,11 @@
 
 #define PAUSED "paused until you resume it"
 #define ADVANCES "runs, and its checkpoint advances"
-#define TAKEN_OVER "no longer ends by itself"
 #define OVERRULED "a user has paused it again"
 #define HOLD_GC "Hold TiDB's garbage collection first"
-#define LONG_MS SECONDS(300)
+#define HIDDEN_JUMP "a jump may be hidden"
+#define BLIND_PAUSE "this pause may discard rows"
 #define USERS_FEED 3
-
-/* Lets the tables of "stock" hang in the second pod, until the changefeed lags by more than the sidecars' value. */
-static void hang_sink(void)
-{
-	strike_now(INCIDENT_SINK_HUNG, 1, LONG_MS);
-	wait_for_span(SECONDS(PAUSE_VALUE_S + 10));
-}
-
-static void heal_sink(void)
-{
-	pod_of(1)->trouble_until_ms[TROUBLE_SINK_HUNG] = 0;
-}
 
 /* Expects a row of the table, without its lag and its checkpoint. */
 static void expect_row(const char *name, const char *columns)
@@ -70,6 +58,88 @@ static void pause_beside_jump(void)
 	fails("NOT paused, because the checkpoint has jumped", "pause --lagging");
 	expect(!is_paused(SICK_FEED), "the changefeed runs");
 	succeeds("whose rows this pause discards", "pause stock");
+}
+
+static void pause_just_after_jump(void)
+{
+	hang_sink();
+	changefeed_jump(SICK_FEED, pod_of(1)->capture);
+	fails("NOT paused, because the checkpoint has jumped", "pause --lagging");
+}
+
+static void pause_after_failed_list(void)
+{
+	struct command *pause;
+
+	hang_sink();
+	changefeed_jump(SICK_FEED, pod_of(1)->capture);
+	world.traits.hides_checkpoints = true;
+	pause = start_in(0, "pause stock");
+	wait_for_span(SECONDS(3));
+	world.traits.hides_checkpoints = false;
+	expect_exit(pause, 0, "whose rows this pause discards");
+}
+
+static void run_without_checkpoint_metric(void)
+{
+	pause_faults.lacks_checkpoint_metric = true;
+	succeeds(HIDDEN_JUMP, "changefeeds");
+	succeeds(BLIND_PAUSE, "pause stock");
+}
+
+static void run_beside_silent_captures(void)
+{
+	struct command *table;
+
+	strike_now(INCIDENT_METRICS_LOST, 0, LONG_MS);
+	table = start_in(0, "changefeeds");
+	wait_for_output(table, HIDDEN_JUMP);
+	fails("does not respond, and may still run it", "pause stock");
+	fails("does not respond, and may still run default/stock", "replay stock --yes --from %" PRIu64,
+	      to_tso(SECONDS(60)));
+}
+
+static void run_without_list_of_captures(void)
+{
+	pause_faults.hides_captures = true;
+	expect_output(fails("the pods could not be checked", "pause stock"), BLIND_PAUSE);
+	fails("ErrPDEtcdAPIError", "resume stock");
+	expect(is_paused(SICK_FEED), "the changefeed is still paused");
+	pause_faults.hides_captures = false;
+}
+
+static void pause_without_own_ticdc(void)
+{
+	strike_now(INCIDENT_TICDC_HUNG, THE_NEXT_POD, SECONDS(100));
+	wait_for_span(SECOND);
+	FOR_EACH_REPLICA (pod)
+		if (has_trouble(pod, TROUBLE_TICDC_HUNG))
+			wait_for_exit(start_in(pod->ordinal, "pause stock"));
+	expect(is_paused(SICK_FEED), "another pod has forwarded the pause");
+}
+
+static void pause_after_resignation(void)
+{
+	struct command *pause;
+
+	show_resignation();
+	pause = start_in(0, "pause stock");
+	wait_for_span(SECONDS(5));
+	expect(!is_paused(SICK_FEED), "the pause waits for the resignation");
+	remove_older_report();
+	expect_exit(pause, 0, PAUSED);
+}
+
+static void miss_two_pauses(void)
+{
+	struct command *pause;
+
+	pause_faults.resigns_at_next_pause = true;
+	pause = start_in(0, "pause stock");
+	wait_for_output(pause, "TiCDC has accepted the pause");
+	pause_faults.resigns_at_next_pause = true;
+	expect_exit(pause, 1, "still has its maintainer");
+	succeeds(PAUSED, "pause stock");
 }
 
 static void pause_during_resignation(void)
@@ -120,11 +190,6 @@ static void overrule_waiting_resumes(void)
 	succeeds(PAUSED, "pause stock");
 }
 
-static void leave_manager(void)
-{
-	changefeeds[SICK_FEED].has_stray_manager[pod_of(1)->capture] = true;
-}
-
 /* The wait for the manager counts from each pause, and not from the last command. */
 static void resume_beside_lasting_manager(void)
 {
@@ -142,6 +207,19 @@ static void resume_beside_lasting_manager(void)
 	command_kill(interrupted);
 	wait_for_span(SECONDS(150));
 	expect(!command_has_said(succeeds("through two pauses", "resume stock"), "both are repeated"), "no pause follows");
+}
+
+static void repeat_pause_beside_silent_captures(void)
+{
+	struct command *resume;
+
+	succeeds(PAUSED, "pause stock");
+	leave_manager();
+	wait_for_span(SECONDS(150));
+	resume = start_in(0, "resume stock");
+	wait_until(is_resumed, "the command resumes");
+	strike_now(INCIDENT_METRICS_LOST, 0, SECONDS(20));
+	expect_exit(resume, 0, "That may discard rows");
 }
 
 static void run_beside_hung_ticdc(void)
@@ -223,6 +301,54 @@ static void resume_after_risky_stop(void)
 	fails("has an earlier checkpoint", "replay stock --from %" PRIu64, to_tso(world.checkpoint_ms[SICK_FEED]));
 }
 
+static void resume_after_lag_without_verdict(void)
+{
+	succeeds(PAUSED, "pause stock users");
+	add_older_report(json_pack("{s:s, s:[{s:s, s:s}], s:i}", "phase", "Undrained", "laggingChangefeeds", "changefeed",
+				   "default/stock", "checkpointTs", "471546789012345678", "laggingChangefeedsOmitted", 1));
+	fails(HOLD_GC, "resume stock");
+	fails(HOLD_GC, "resume users");
+	remove_older_report();
+}
+
+static bool has_third_pod_successor(void)
+{
+	return pod_of(2)->created_ms > 0;
+}
+
+static void resume_before_replacement(void)
+{
+	struct command *resume;
+
+	succeeds(PAUSED, "pause stock");
+	/* An election just after the pause can lose the checkpoint, and a drain waits only for automatic pauses. */
+	wait_for_span(SECONDS(3));
+	world.traits.pod_start_delay_ms = SECONDS(25);
+	world.traits.silent_start_ms = SECOND;
+	strike_now(INCIDENT_DELETION, 2, 0);
+	wait_until(has_third_pod_successor, "the pod has a successor");
+	resume = start_in(0, "resume stock");
+	wait_until(is_resumed, "the command resumes");
+	expect(has_third_pod_rejoined(), "the resume follows the replacement");
+	expect_exit(resume, 0, ADVANCES);
+}
+
+static void take_over_what_lags(void)
+{
+	world.traits.pod_start_delay_ms = SECONDS(60);
+	pause_for_third_pod();
+	command_refusal = refuse_writes_of_pauses;
+	fails("was not taken over", "pause stock");
+	command_refusal = NULL;
+	succeeds(TAKEN_OVER, "pause --lagging");
+}
+
+static void pause_during_daemons_resume(void)
+{
+	hang_resume();
+	expect_output(succeeds(PAUSED, "pause stock"), "TiCDC has accepted the pause");
+}
+
 static bool has_failed_resumes(void)
 {
 	return has_open_pause_with(SICK_FEED, "reason", "ResumeFailed") &&
@@ -249,11 +375,6 @@ static void take_automatic_pause_over(void)
 	wait_until(has_no_open_pause, "the other pauses end");
 	expect_row("default/stock", "stopped user -");
 	expect(is_listed_as_running(USERS_FEED), "a daemon has resumed the other changefeed");
-}
-
-static bool is_paused_automatically(void)
-{
-	return has_open_pause_with(SICK_FEED, "state", "Paused");
 }
 
 /* The pod's moves are slow, so it still stops when the user resumes. */
@@ -302,5 +423,18 @@ const struct story pause_stories[] = {
 	{"a resume after a stop that may have lost rows", .play = resume_after_risky_stop},
 	{"the takeover of an automatic pause", take_automatic_pause_over, .pauses_automatically = true},
 	{"a resume beside a stopping pod", resume_beside_stopping_pod, .pauses_automatically = true},
+	{"a jump that hides the lag", .play = pause_just_after_jump},
+	{"a jump behind a list that fails at first", .play = pause_after_failed_list},
+	{"captures without the metric of checkpoints", .play = run_without_checkpoint_metric},
+	{"commands beside silent captures", .play = run_beside_silent_captures},
+	{"a second pause beside silent captures", .play = repeat_pause_beside_silent_captures},
+	{"commands without a list of captures", .play = run_without_list_of_captures},
+	{"a pause from a pod whose TiCDC hangs", .play = pause_without_own_ticdc},
+	{"a report shows a resignation", .play = pause_after_resignation},
+	{"a pause that misses twice", .play = miss_two_pauses},
+	{"a full report without verdicts", .play = resume_after_lag_without_verdict},
+	{"a user's resume awaits a late replacement", .play = resume_before_replacement},
+	{"a refused takeover, and another by --lagging", take_over_what_lags, .pauses_automatically = true},
+	{"a user pauses during a daemon's resume", pause_during_daemons_resume, .pauses_automatically = true},
 	{0},
 };

@@ -96,6 +96,49 @@ static void take_way_out(void)
 	expect_exit(start_in(1, REPLAY, reached_tso), 0, "skips the rest");
 }
 
+static void recreate_paused(void)
+{
+	changefeed_create(SICK_FEED);
+	(void)changefeed_pause(SICK_FEED);
+	changefeeds[SICK_FEED].is_paused_by_user = true;
+}
+
+static void recreate_before_answer(void)
+{
+	struct command *asking;
+
+	pause_for_replay();
+	asking = ask_slowly(0, from_tso);
+	recreate_paused();
+	expect_exit(asking, 1, "was recreated meanwhile");
+}
+
+static void recreate_during_replay(void)
+{
+	pause_for_replay();
+	succeeds(ADVANCES, REPLAY, from_tso);
+	recreate_paused();
+	wait_for_span(SECONDS(5));
+	fails("would skip rows", REPLAY, reached_tso);
+}
+
+static void replay_bidirectional(void)
+{
+	changefeeds[SICK_FEED].is_bidirectional = true;
+	pause_for_replay();
+	fails("the replication of default/stock is bidirectional", "replay stock --from %" PRIu64, from_tso);
+}
+
+static void replay_automatic_pause(void)
+{
+	pause_for_third_pod();
+	daemon_refusal = refuse_writes_of_pauses;
+	wait_until(has_third_pod_rejoined, "the replacement joins");
+	wait_for_span(SECONDS(15));
+	expect_output(succeeds(ADVANCES, REPLAY, to_tso(SECONDS(60))), TAKEN_OVER);
+	daemon_refusal = NULL;
+}
+
 static void replay_two(void)
 {
 	succeeds("", "pause stock users");
@@ -117,6 +160,30 @@ static void replay_into_read_only_sink(void)
 	expect_tso(failed, "give the repair up: kubectl ticdc-drain replay default/stock --from", reached_tso);
 	fails("NOT replayed", REPLAY, from_tso);
 	pause_and_replay_again(failed);
+}
+
+static void replay_from_earlier_tso(void)
+{
+	pause_for_replay();
+	succeeds(ADVANCES, REPLAY, from_tso);
+	from_tso = to_tso(SECONDS(20));
+	fails("is not paused", REPLAY, from_tso);
+	succeeds("its replay has not finished", "pause stock");
+	replay_faults.read_only_until_ms = NEVER;
+	pause_and_replay_again(fails("NOT replayed", REPLAY, from_tso));
+}
+
+static void delay_start(void)
+{
+	world.ticdc.feeds[SICK_FEED].retry_ms = sim_now_ms() + SECONDS(15);
+}
+
+static void fail_after_slow_start(void)
+{
+	pause_for_replay();
+	replay_faults.on_replay = delay_start;
+	replay_faults.read_only_until_ms = NEVER;
+	pause_and_replay_again(fails("NOT replayed", REPLAY, from_tso));
 }
 
 static void fail_first_start(void)
@@ -251,5 +318,11 @@ const struct story replay_stories[] = {
 	{"a replay with a scan of 90 s", .play = replay_with_long_scan},
 	{"a second user's replay from another pod", .play = replay_as_second_user},
 	{"a failed save of a replay's note", .play = replay_with_failed_save},
+	{"a changefeed is recreated before the answer", .play = recreate_before_answer},
+	{"a changefeed is recreated during its replay", .play = recreate_during_replay},
+	{"a replay of a bidirectional changefeed", .play = replay_bidirectional},
+	{"a replay of an automatic pause", replay_automatic_pause, .pauses_automatically = true},
+	{"a second replay from an earlier TSO fails", .play = replay_from_earlier_tso},
+	{"a start that fails after 15 s", .play = fail_after_slow_start},
 	{0},
 };

@@ -3,7 +3,8 @@
  *
  *	user.c		the steps of a story
  *	pauses.c	the stories of changefeeds, pause and resume
- *	replays.c	the stories of replay */
+ *	replays.c	the stories of replay
+ *	automatic.c	the stories of the automatic pause */
 #ifndef TD_WORLD_STORIES_STORIES_H
 #define TD_WORLD_STORIES_STORIES_H
 
@@ -18,6 +19,8 @@
 /* A story begins at this time, so that a replay can go back by minutes. */
 #define STORY_MS SECONDS(150)
 #define PAUSE_VALUE_S 30
+#define TAKEN_OVER "no longer ends by itself"
+#define LONG_MS SECONDS(300)
 
 /* Most stories are about "stock", which is SICK_FEED. */
 struct story {
@@ -29,6 +32,7 @@ struct story {
 /* Each list ends with an entry without a name. */
 extern const struct story pause_stories[];
 extern const struct story replay_stories[];
+extern const struct story automatic_stories[];
 
 /* Lets time pass, and keeps the life from ending meanwhile. */
 void wait_for_span(int64_t span_ms);
@@ -49,6 +53,24 @@ void expect(bool is_true, const char *what);
 #define succeeds(says, ...) expect_exit(start_in(0, __VA_ARGS__), 0, says)
 #define fails(says, ...) expect_exit(start_in(0, __VA_ARGS__), 1, says)
 
+bool is_paused_automatically(void);
+bool is_resumed(void);
+bool has_third_pod_rejoined(void); /* true if TiCDC lists its replacement */
+
+/* Stores a report with this status, which it takes, as a pod that is gone has left it. */
+void add_older_report(json_t *status);
+void show_resignation(void); /* in such a report */
+void remove_older_report(void);
+
+/* Lets the tables of "stock" hang in the second pod, until the changefeed lags by more than the sidecars' value. */
+void hang_sink(void);
+void heal_sink(void);
+void leave_manager(void); /* in the second pod */
+/* Deletes the third pod beside a hung sink, and heals the sink when the sidecar has paused "stock". */
+void pause_for_third_pod(void);
+/* Does the same, and returns while a daemon's resume waits some seconds for the sink. */
+void hang_resume(void);
+json_t *refuse_writes_of_pauses(const struct api_request *request); /* for command_refusal or daemon_refusal */
 void strike_now(enum incident_kind kind, int ordinal, int64_t span_ms);
 /* Lets the coordinator lose its office and win it back. It then refuses requests for bootstrap_ms. */
 void reelect_coordinator(int64_t bootstrap_ms);

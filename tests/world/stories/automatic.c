@@ -1,0 +1,317 @@
+/* The stories of the automatic pause. Each makes sure of a case that the lives of simulate-pauses reach only by chance, or
+ * expects more than the judges can demand under any faults. */
+#include "stories.h"
+
+#include "../judges/truth.h"
+
+/* The pod whose stop the story follows. */
+static struct pod *stopping;
+
+static void stop_pod(struct pod *pod)
+{
+	stopping = pod;
+	strike_now(INCIDENT_DELETION, pod->ordinal, 0);
+}
+
+static struct pod *coordinators_pod(void)
+{
+	return world.capture_pods[world.ticdc.coordinator];
+}
+
+static struct pod *pod_after(const struct pod *pod)
+{
+	return pod_of((pod->ordinal + 1) % world.owners[0].replicas);
+}
+
+static bool has_drain_begun(void)
+{
+	return is_draining(stopping);
+}
+
+static bool has_pod_stopped(void)
+{
+	return stopping->ended_ms != NEVER;
+}
+
+static bool is_marked_at_risk(void)
+{
+	const json_t *entries = node_at(report_of(stopping)->object, "status.laggingChangefeeds");
+
+	return json_is_true(node_at(item_with(entries, "changefeed", changefeed_names[SICK_FEED]), "atRisk"));
+}
+
+static void slow_moves_down(void)
+{
+	world.ticdc.fastest_move_ms = world.ticdc.slowest_move_ms = SECONDS(20);
+}
+
+static void restore_moves(void)
+{
+	world.ticdc.fastest_move_ms = TICK_MS;
+	world.ticdc.slowest_move_ms = world.traits.slowest_move_ms;
+}
+
+/* ---- what is paused ---- */
+
+static void stop_beside_backlog(void)
+{
+	strike_now(INCIDENT_BACKLOG, 1, LONG_MS);
+	wait_for_span(SECONDS(120));
+	world.traits.hides_checkpoints = true;
+	stop_pod(pod_after(coordinators_pod()));
+	wait_for_span(SECONDS(4));
+	expect(!has_drain_begun(), "the drain waits for a list");
+	world.traits.hides_checkpoints = false;
+	wait_until(has_drain_begun, "the drain begins");
+	expect(is_paused(SICK_FEED), "the pause precedes the drain");
+}
+
+static void hang_during_drain(void)
+{
+	slow_moves_down();
+	stop_pod(pod_of(2));
+	wait_until(has_drain_begun, "the drain begins");
+	hang_sink();
+	expect(is_paused(SICK_FEED), "the changefeed is paused");
+	restore_moves();
+}
+
+static void stop_with_old_crd(void)
+{
+	world.traits.has_old_crd = true;
+	hang_sink();
+	stop_pod(pod_of(2));
+	wait_until(has_pod_stopped, "the pod stops");
+	expect(pause_history.pauses == 0, "nothing is paused");
+}
+
+static void delay_pause(void)
+{
+	pause_faults.pause_delay_ms = SECONDS(8);
+	pause_for_third_pod();
+	wait_for_span(SECONDS(10));
+	expect(pause_history.pauses == 1, "TiCDC gets a single pause");
+}
+
+/* ---- jumps ---- */
+
+static void expect_marked_jump(void)
+{
+	wait_until(has_pod_stopped, "the pod stops");
+	expect(pause_history.pauses == 0, "nothing is paused");
+	expect(is_marked_at_risk(), "the report marks the changefeed");
+}
+
+/* The coordinator's pod can miss this jump, because its only look can fail during its own resignation. */
+static void stop_just_after_jump(void)
+{
+	hang_sink();
+	changefeed_jump(SICK_FEED, pod_of(1)->capture);
+	wait_for_span(SECOND);
+	stop_pod(coordinators_pod() == pod_of(2) ? pod_of(0) : pod_of(2));
+	expect_marked_jump();
+}
+
+static void jump_while_pause_waits(void)
+{
+	hang_sink();
+	show_resignation();
+	stop_pod(pod_of(2));
+	wait_for_span(SECONDS(7));
+	expect(has_open_pause(SICK_FEED) && pause_history.pauses == 0, "the pause waits for the resignation");
+	changefeed_jump(SICK_FEED, pod_of(1)->capture);
+	remove_older_report();
+	expect_marked_jump();
+}
+
+static void pause_without_metrics(void)
+{
+	hang_sink();
+	strike_now(INCIDENT_METRICS_LOST, 2, SECONDS(10));
+	stop_pod(pod_of(2));
+	wait_until(is_paused_automatically, "the sidecar pauses");
+	heal_sink();
+	wait_until(has_pod_stopped, "the pod stops");
+	expect(is_marked_at_risk(), "the report marks the changefeed");
+}
+
+static bool has_no_open_pause(void)
+{
+	return !has_open_pause(SICK_FEED);
+}
+
+static void jump_before_second_pause(void)
+{
+	stopping = pod_of(2);
+	pause_for_third_pod();
+	leave_manager();
+	wait_until(is_resumed, "a daemon resumes");
+	expect(has_open_pause_with(SICK_FEED, "reason", "ManagerStays"), "the daemon knows of the dispatcher manager");
+	expect(!is_marked_at_risk(), "the pause has protected the changefeed");
+	strike_now(INCIDENT_SINK_HUNG, 1, LONG_MS);
+	wait_for_span(SECONDS(10));
+	changefeed_jump(SICK_FEED, pod_of(1)->capture);
+	wait_until(has_no_open_pause, "the pause ends");
+	expect(pause_history.pauses == 1, "no second pause follows");
+	expect(is_marked_at_risk(), "the report marks the changefeed");
+}
+
+/* ---- elections ---- */
+
+static void miss_first_pause(void)
+{
+	pause_faults.resigns_at_next_pause = true;
+	pause_for_third_pod();
+	expect(is_paused(SICK_FEED), "a second pause has stopped the changefeed");
+}
+
+/* The sink heals within the drain's wait. A later election can lose the checkpoint, which only a person cures. */
+static void stop_coordinator_while_closing(void)
+{
+	struct pod *coordinator = coordinators_pod();
+	int64_t elected_ms = world.elected_ms;
+
+	pause_faults.hangs_outlast_pauses = true;
+	strike_now(INCIDENT_SINK_HUNG, coordinator->ordinal, LONG_MS);
+	wait_for_span(SECONDS(PAUSE_VALUE_S + 10));
+	stop_pod(pod_after(coordinator));
+	wait_until(is_paused_automatically, "the sidecar pauses");
+	stop_pod(coordinator);
+	wait_for_span(SECONDS(3));
+	pause_faults.hides_captures = true;
+	wait_for_span(SECONDS(3));
+	pause_faults.hides_captures = false;
+	wait_for_span(SECONDS(12));
+	expect(world.elected_ms == elected_ms, "the coordinator stays while the changefeed closes");
+	coordinator->trouble_until_ms[TROUBLE_SINK_HUNG] = 0;
+}
+
+static void stop_coordinator(void)
+{
+	struct pod *coordinator = coordinators_pod();
+
+	hang_sink();
+	stop_pod(coordinator);
+	wait_until(is_paused_automatically, "the sidecar pauses");
+	heal_sink();
+	wait_until(has_pod_stopped, "the pod stops");
+	expect(world.elected_ms >= changefeeds[SICK_FEED].finished_ms + SECONDS(3), "the election follows 3 s later");
+}
+
+/* The drain gives up its wait for a list, and the list then arrives with the resignation. Slow moves keep the pod
+ * from stopping before its next list. */
+static void find_lag_during_resignation(void)
+{
+	hang_sink();
+	world.traits.hides_checkpoints = true;
+	slow_moves_down();
+	stop_pod(coordinators_pod());
+	wait_for_span(SECONDS(5));
+	wait_until(is_coordinator_resigning, "the coordinator resigns");
+	world.traits.hides_checkpoints = false;
+	wait_for_span(SECONDS(4));
+	expect(pause_history.pauses == 0, "the pause waits for the election");
+	wait_until(is_paused_automatically, "the sidecar pauses");
+	restore_moves();
+}
+
+/* ---- resumes ---- */
+
+static void replace_late(void)
+{
+	world.traits.pod_start_delay_ms = SECONDS(60);
+	pause_for_third_pod();
+	wait_until(is_resumed, "a daemon resumes");
+	expect(has_third_pod_rejoined(), "the resume follows the replacement");
+}
+
+static void request_drain_beside_pause(void)
+{
+	stopping = pod_of(2);
+	world.traits.pod_start_delay_ms = SECONDS(60);
+	pause_for_third_pod();
+	wait_until(has_pod_stopped, "the pod stops");
+	strike_now(INCIDENT_PLAIN_REQUEST, 1, LONG_MS);
+	wait_for_span(SECONDS(40));
+	expect(is_paused(SICK_FEED) && !is_draining(pod_of(1)), "the request waits for the resume");
+}
+
+static void deny_for_a_while(void)
+{
+	pause_faults.denial_ms = SECONDS(25);
+	pause_for_third_pod();
+	wait_until(has_no_open_pause, "the pause ends");
+	expect(is_resumed(), "the changefeed runs");
+}
+
+static void stop_pod_at_claim(enum pause_step step, struct pod *actor)
+{
+	if (step != STEP_CLAIMED)
+		return;
+	pause_history.on_step = NULL;
+	stop_pod(pod_after(actor));
+}
+
+static bool has_step_come(void)
+{
+	return !pause_history.on_step;
+}
+
+/* The claimant's watch of the reports is late, so the deletion reaches it before its own claim does. Claims are
+ * refused until the watches are late. */
+static void stop_during_claim(void)
+{
+	pause_for_third_pod();
+	daemon_refusal = refuse_writes_of_pauses;
+	wait_until(has_third_pod_rejoined, "the replacement joins");
+	FOR_EACH_REPLICA (pod)
+		strike_now(INCIDENT_STALE_REQUESTS, pod->ordinal, SECONDS(20));
+	wait_for_span(SECOND);
+	daemon_refusal = NULL;
+	pause_history.on_step = stop_pod_at_claim;
+	wait_until(has_step_come, "a daemon claims the resume");
+	wait_until(has_pod_stopped, "the second pod stops");
+	expect(is_paused(SICK_FEED) && pause_history.pauses == 1, "the first pause has lasted");
+}
+
+static void stop_during_resume(void)
+{
+	hang_resume();
+	replay_faults.scan_ms = SECONDS(20);
+	stop_pod(pod_after(coordinators_pod()));
+	wait_until(has_drain_begun, "the drain begins");
+	expect(is_paused(SICK_FEED) && pause_history.pauses == 2, "a second pause precedes the drain");
+}
+
+static void refuse_claims(void)
+{
+	pause_for_third_pod();
+	daemon_refusal = refuse_writes_of_pauses;
+	wait_until(has_third_pod_rejoined, "the replacement joins");
+	wait_for_span(SECONDS(15));
+	expect(is_paused(SICK_FEED), "no resume comes without a claim");
+	daemon_refusal = NULL;
+	wait_until(is_resumed, "a daemon resumes");
+}
+
+const struct story automatic_stories[] = {
+	{"a stop beside a backlog, with a late list", stop_beside_backlog, .pauses_automatically = true},
+	{"a hang that begins during the drain", hang_during_drain, .pauses_automatically = true},
+	{"a record that an older CRD drops", stop_with_old_crd, .pauses_automatically = true},
+	{"a pause that takes effect late", delay_pause, .pauses_automatically = true},
+	{"a stop just after a jump", stop_just_after_jump, .pauses_automatically = true},
+	{"a jump while the pause waits for its turn", jump_while_pause_waits, .pauses_automatically = true},
+	{"an automatic pause without metrics", pause_without_metrics, .pauses_automatically = true},
+	{"a jump before the second pause", jump_before_second_pause, .pauses_automatically = true},
+	{"an automatic pause that misses", miss_first_pause, .pauses_automatically = true},
+	{"the coordinator stops beside another pod's pause", stop_coordinator_while_closing, .pauses_automatically = true},
+	{"the coordinator stops after its own pause", stop_coordinator, .pauses_automatically = true},
+	{"a lag shows during our own resignation", find_lag_during_resignation, .pauses_automatically = true},
+	{"a daemon awaits a late replacement", replace_late, .pauses_automatically = true},
+	{"a request beside an open pause", request_drain_beside_pause, .pauses_automatically = true},
+	{"a short denial of the changefeed", deny_for_a_while, .pauses_automatically = true},
+	{"a pod stops during a claim", stop_during_claim, .pauses_automatically = true},
+	{"a pod stops during a daemon's resume", stop_during_resume, .pauses_automatically = true},
+	{"claims that cannot be saved", refuse_claims, .pauses_automatically = true},
+	{0},
+};
