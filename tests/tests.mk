@@ -131,7 +131,7 @@ simulate-restarts: ## users ask for restarts, and walk away: make simulate-resta
 simulate-stalls: ## sinks hang while several pods stop: make simulate-stalls [FIRST=n SEEDS=n | SEED=n]
 simulate-rows: ## rows at risk in rolling restarts, with and without ticdc-drain: make simulate-rows [FIRST=n SEEDS=n | SEED=n]
 simulate-pauses: ## the automatic pause, with a fault at each step: make simulate-pauses [FIRST=n SEEDS=n | SEED=n]
-simulate-commands: ## the commands pause, resume, replay and changefeeds: make simulate-commands [FIRST=n SEEDS=n | SEED=n]
+simulate-commands: ## the commands pause, resume, replay and changefeeds: make simulate-commands [STORY=words] [FIRST=n SEEDS=n | SEED=n]
 simulate-grid: ## each single fault, with and without ticdc-drain: make simulate-grid [CELL=name | CELL=pattern] [SEEDS=n]
 simulate-twins: ## each life with and without ticdc-drain: make simulate-twins [FIRST=n SEEDS=n | SEED=n]
 simulate-large-twins: ## the same with waves, batches and hand-offs: make simulate-large-twins [FIRST=n SEEDS=n | SEED=n]
@@ -329,7 +329,7 @@ run-cover: core-tests controller-tests $(COVER_UNIT)
 
 mutate: ## break the product on purpose, one way at a time: some test must fail: make mutate [MUTATION=name] [SLICE=3/14]
 	@$(MAKE) -s -j$$(nproc) MODE=mutate core-tests controller-tests $(addprefix build/mutate/simulate-,reports restarts grid twins commands)
-	@/usr/bin/python3 tests/mutate/mutate.py tests/mutate/mutations,tests/mutate/controller,tests/mutate/reports,tests/mutate/stalls,tests/mutate/commands,tests/mutate/units $(MUTATION)
+	@/usr/bin/python3 tests/mutate/mutate.py tests/mutate/mutations,tests/mutate/controller,tests/mutate/reports,tests/mutate/stalls,tests/mutate/pauses,tests/mutate/commands,tests/mutate/units $(MUTATION)
 mutate-rows: fetch-clients ## break the rule behind each situation, one at a time: its scenario must fail: make mutate-rows [MUTATION=name] [SLICE=3/14]
 	@$(MAKE) -s -j$$(nproc) MODE=mutate all
 	@TICDC_DRAIN_CACHE=$(CACHE) /usr/bin/python3 tests/mutate/mutate.py tests/mutate/rows $(MUTATION)
@@ -374,7 +374,7 @@ lint: lint-deps ## line width, clang-format, clang-tidy, cppcheck, shellcheck, s
 	$(Q)/usr/bin/python3 tests/lint/sleeps.py $(wildcard tests/e2e/*.py)
 	$(Q)/usr/bin/flake8 --max-line-length 120 $(NEWER_PYTHON)
 	$(Q)/usr/bin/mypy --config-file tests/bench/restart/mypy.ini
-	$(Q)/usr/bin/python3 tests/mutate/mutate.py --check tests/mutate/mutations tests/mutate/controller tests/mutate/reports tests/mutate/stalls tests/mutate/commands tests/mutate/units tests/mutate/rows
+	$(Q)/usr/bin/python3 tests/mutate/mutate.py --check tests/mutate/mutations tests/mutate/controller tests/mutate/reports tests/mutate/stalls tests/mutate/pauses tests/mutate/commands tests/mutate/units tests/mutate/rows
 	$(Q)/usr/bin/python3 tests/lint/test_analyze.py
 	$(Q)/usr/bin/python3 tests/lint/analyze.py '$(CACHE)/lint' '$(CPPFLAGS) -std=c11' $(LINTED_C)
 

@@ -8,7 +8,7 @@ With SLICE=3/14 in the environment, only the third of 14 slices of the mutations
 
 LIST says what is broken and how; the head of tests/mutate/mutations explains the form. Each mutation gets a copy of the tree with all
 that is built in it. The tests of the core or the controller are linked and run there one by one, until one fails: that one has caught it.
-Where a mutation names its scenario, its script or its simulation, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
+Where a mutation names its scenario, its script, its story or its simulation, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
 import concurrent.futures
 import glob
 import os
@@ -30,6 +30,7 @@ SECONDS = 5
 CONTROLLER_LIVES = 500
 REPORTS_LIVES = 500
 SCRIPT_LIVES = 50  # a script leaves the timing to its seed, and a race does not show in each life
+STORY_LIVES = 10
 SCENARIOS = 4  # at once: they mostly wait
 
 
@@ -39,6 +40,7 @@ class Mutation:
         self.judges = ""
         self.units = ""
         self.script = ""
+        self.story = ""
         self.simulation = ""
         self.cells = ""
 
@@ -60,7 +62,7 @@ def read_list(path):
                 if value in mutations:
                     sys.exit("mutate: the list is not true: two are named %s" % value)
                 mutation = mutations[value] = Mutation(value)
-            elif key in ("breaks:", "file:", "scenario:", "judges:", "units:", "script:", "simulation:", "cells:"):
+            elif key in ("breaks:", "file:", "scenario:", "judges:", "units:", "script:", "story:", "simulation:", "cells:"):
                 setattr(mutation, key[:-1], value)
             elif key in ("-", "+"):
                 (mutation.old if key == "-" else mutation.new).append(value)
@@ -121,6 +123,11 @@ def script_test(words):
     return named, ["env", "SCRIPT=" + words, named, "--seeds", str(SCRIPT_LIVES)]
 
 
+def story_test(words):
+    commands = BUILD + "/simulate-commands"
+    return commands, ["env", "STORY=" + words, commands, "--seeds", str(STORY_LIVES)]
+
+
 def simulation_test(program, seeds, cells):
     binary = "%s/%s" % (BUILD, program)
     return binary, ["env", "CELL=" + cells, binary, "--seeds", seeds]
@@ -131,6 +138,8 @@ def tests_of(mutation):
         return [simulation_test(*mutation.simulation.split(), mutation.cells)]
     if mutation.script:
         return [script_test(mutation.script)]
+    if mutation.story:
+        return [story_test(mutation.story)]
     if mutation.units:
         return unit_tests(mutation.units)
     if mutation.judges == "world":
