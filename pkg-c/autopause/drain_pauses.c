@@ -112,7 +112,7 @@ static void choose_changefeeds(struct td_drain_pauses *pauses, const struct td_d
 		state->has_judged_lags = true;
 	if (changefeeds.count)
 		begin_batch(pauses, desired, &changefeeds);
-	else if (is_first_list)
+	else if (is_first_list || td_pauser_look_has_failed(state->pauser, INVENTORY_POLL_MS))
 		td_pauser_look_for_jumps(state->pauser);
 	td_strv_done(&changefeeds);
 }

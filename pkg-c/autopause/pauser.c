@@ -531,6 +531,16 @@ void td_pauser_look_for_jumps(struct td_pauser *pauser)
 	td_inventory_start(&pauser->inventory);
 }
 
+bool td_pauser_look_has_failed(const struct td_pauser *pauser, int64_t ago_ms)
+{
+	const struct td_inventory *inventory = &pauser->inventory;
+	bool has_failed = !inventory->has_list || inventory->err.code != TD_OK;
+
+	if (td_inventory_is_under_way(inventory))
+		return false;
+	return has_failed && now_ms(pauser) - inventory->ended_ms >= ago_ms;
+}
+
 /* ---- lifecycle ---- */
 
 bool td_pauser_is_busy(const struct td_pauser *pauser)

@@ -27,6 +27,9 @@ bool td_pauser_has_requested(const struct td_pauser *pauser);
 /* Looks for changefeeds whose checkpoints have jumped, without a batch. */
 void td_pauser_look_for_jumps(struct td_pauser *pauser);
 
+/* True if the last look has failed at least ago_ms ago, as it can during an election. */
+bool td_pauser_look_has_failed(const struct td_pauser *pauser, int64_t ago_ms);
+
 /* Begins a batch, unless the report could not be written before. No pause of it is requested after
  * until_ms. The pauser must not be busy. */
 void td_pauser_begin(struct td_pauser *pauser, const struct td_strv *changefeeds, int64_t until_ms);

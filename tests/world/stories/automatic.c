@@ -102,13 +102,13 @@ static void expect_marked_jump(void)
 	expect(is_marked_at_risk(), "the report marks the changefeed");
 }
 
-/* The coordinator's pod can miss this jump, because its only look can fail during its own resignation. */
+/* The first look for jumps can fail during the pod's own resignation. */
 static void stop_just_after_jump(void)
 {
 	hang_sink();
 	changefeed_jump(SICK_FEED, pod_of(1)->capture);
 	wait_for_span(SECOND);
-	stop_pod(coordinators_pod() == pod_of(2) ? pod_of(0) : pod_of(2));
+	stop_pod(coordinators_pod());
 	expect_marked_jump();
 }
 
