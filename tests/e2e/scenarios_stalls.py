@@ -55,3 +55,10 @@ def scenario_stall_of_a_classic_owner_that_exits_late():
         is_let_go(stop.delete(), f"stood still or were not running: default/{SICK}. ", 100)
         assert stop.stop()["truth"]["dispatchers"] == stop.before["dispatchers"] // 2, stop.stop()
         assert not cluster.judge()["resigns"]
+
+
+def scenario_still_checkpoint_does_not_end_a_classic_drain_that_succeeds():
+    """As beside a long transaction in another pod's table, the checkpoint stands still, and the tables can close."""
+    with cluster_of("C", changefeeds=1, tables=450, grace=600, sim_args=("--move-ms", "300")) as cluster:
+        cluster.fault("sink_hangs", changefeeds=[SICK], ago_ms=15000)
+        Stop(cluster).delete().drained(90)

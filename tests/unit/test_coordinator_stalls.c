@@ -64,19 +64,20 @@ static void delete_classic_pod_beside_standstill(struct script *s)
 	s->stalled_changefeeds = "default/orders";
 }
 
-static void a_classic_pod_leaves_a_standstill_although_its_tables_keep_leaving(void **state)
+static void a_classic_pod_leaves_a_standstill_when_no_table_has_left_for_3_s(void **state)
 {
 	struct script s;
 
 	(void)state;
 	delete_classic_pod_beside_standstill(&s);
+	s.counts.dispatchers = 100;
 	script_delete(&s);
-	for (int i = 0; i < 3; i++) {
-		script_pass(&s, 450);
+	for (int i = 0; i < 20; i++) {
+		script_pass(&s, 2500);
 		assert_int_equal(s.core.state, TD_STATE_MOVING);
 		s.counts.dispatchers--;
 	}
-	script_until(&s, TD_STATE_UNDRAINABLE, 900);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 6000), 3000, 5000);
 	assert_int_equal(s.core.ending, TD_ENDING_WORK_STALLED);
 	assert_true(s.asked[TD_REQUEST_DRAIN] > 0);
 }
@@ -178,7 +179,7 @@ static void an_emptied_owner_stops_in_office(void **state)
 	assert_int_equal(s.asked[TD_REQUEST_RESIGN] + s.asked[TD_REQUEST_DRAIN], 0);
 }
 
-static void an_owner_goes_as_soon_as_its_healthy_tables_have_left(void **state)
+static void an_owner_goes_3_s_after_its_healthy_tables_have_left(void **state)
 {
 	struct script s;
 
@@ -187,7 +188,7 @@ static void an_owner_goes_as_soon_as_its_healthy_tables_have_left(void **state)
 	for (; s.counts.dispatchers > 10; s.counts.dispatchers -= 10)
 		script_pass(&s, 1500);
 	s.stalled_changefeeds = "default/orders";
-	script_until(&s, TD_STATE_UNDRAINABLE, 1100);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 6000), 3000, 5000);
 }
 
 static void an_owner_keeps_tables_that_are_not_known_to_be_stalled(void **state)
@@ -427,13 +428,13 @@ int main(void)
 		cmocka_unit_test(the_wait_counts_from_when_work_last_left),
 		cmocka_unit_test(other_waits_go_on_beside_stalled_work),
 		cmocka_unit_test(a_count_of_one_is_no_queue_without_another_drain),
-		cmocka_unit_test(a_classic_pod_leaves_a_standstill_although_its_tables_keep_leaving),
+		cmocka_unit_test(a_classic_pod_leaves_a_standstill_when_no_table_has_left_for_3_s),
 		cmocka_unit_test(with_hold_or_for_a_request_a_classic_pod_waits_for_a_standstill),
 		cmocka_unit_test(a_classic_pod_outwaits_the_lease_of_a_crashed_capture_but_not_a_hung_capture),
 		cmocka_unit_test(of_two_classic_pods_only_the_first_leaves_a_standstill_at_once),
 		cmocka_unit_test(a_classic_owner_resigns_when_its_checkpoints_have_advanced_or_had_time_to),
 		cmocka_unit_test(an_emptied_owner_stops_in_office),
-		cmocka_unit_test(an_owner_goes_as_soon_as_its_healthy_tables_have_left),
+		cmocka_unit_test(an_owner_goes_3_s_after_its_healthy_tables_have_left),
 		cmocka_unit_test(an_owner_keeps_tables_that_are_not_known_to_be_stalled),
 		cmocka_unit_test(an_owner_lets_the_balancer_finish),
 		cmocka_unit_test(an_owner_resigns_after_a_recovery_only_if_its_moves_get_nowhere),
