@@ -40,6 +40,8 @@ struct td_http_call {
 	size_t header_bytes;
 	/* The empty line after the headers of the latest response has arrived. */
 	bool has_all_headers;
+	/* True after td_http_skip_rest(). */
+	bool has_enough;
 	struct td_buf body;
 	/* An error that this code has detected itself, as opposed to an error from libcurl. TD_OK
 	 * if there is none. */

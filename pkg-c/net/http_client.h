@@ -117,6 +117,10 @@ struct td_http_call *td_http_fail(struct td_http_client *client, const struct td
  * segment or parameter. Returns false if the buffer is full. */
 bool td_http_append_escaped(struct td_buf *url, const char *text, size_t len);
 
+/* Tells a streamed request that its receiver has enough. The rest of the body is not read, the
+ * connection is closed, and the request succeeds. Only the request's on_data may call this. */
+void td_http_skip_rest(struct td_http_call *call);
+
 /* Cancels a request: no further callback comes, and the handle becomes invalid. Must not be called
  * from the request's own done callback. */
 void td_http_cancel(struct td_http_call *call);

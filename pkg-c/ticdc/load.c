@@ -275,7 +275,11 @@ static void handle_metrics(struct td_ticdc_call *call, const struct td_http_resp
 
 static bool feed_metrics(const char *bytes, size_t len, void *userdata)
 {
-	td_ticdc_metrics_feed(&((struct load_call *)userdata)->metrics, bytes, len);
+	struct load_call *op = userdata;
+
+	td_ticdc_metrics_feed(&op->metrics, bytes, len);
+	if (td_ticdc_metrics_has_enough(&op->metrics))
+		td_http_skip_rest(op->call.http);
 	return true;
 }
 

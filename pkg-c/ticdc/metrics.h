@@ -11,6 +11,9 @@
 /* The most bytes that a list of changefeed names may take. If a name does not fit, it is dropped,
  * but the changefeed's work is still counted. */
 #define TD_TICDC_NAMES_MAX ((size_t)4 * 1024 * 1024)
+/* The parser has enough after this many bytes of metrics that sort after all that it needs. A
+ * shorter rest costs less than a new TLS connection, so it is read, and checked for its end. */
+#define TD_TICDC_SURPLUS_MAX ((size_t)1024 * 1024)
 
 /* Each value stands for one or more Prometheus metrics, whose samples are summed. */
 enum td_ticdc_series {
@@ -60,6 +63,10 @@ struct td_ticdc_metrics {
 	struct td_buf line;
 	/* True while the rest of a line is dropped, because it is longer than the limit. */
 	bool skipping;
+	/* The needed metric whose name sorts last. */
+	const char *last_name;
+	/* The bytes of the latest samples in a row whose names sort after that name. */
+	size_t surplus_bytes;
 	/* The first error in a parsed series, or "". */
 	char error[160];
 	bool seen[TD_SERIES_COUNT];
@@ -100,7 +107,10 @@ void td_ticdc_metrics_done(struct td_ticdc_metrics *metrics);
 
 void td_ticdc_metrics_feed(struct td_ticdc_metrics *metrics, const char *bytes, size_t len);
 
-/* Computes the process's work counts, once the whole /metrics response has been fed in. Returns
+/* True if the rest of the response cannot have a needed metric. Further bytes are ignored. */
+bool td_ticdc_metrics_has_enough(const struct td_ticdc_metrics *metrics);
+
+/* Computes the process's work counts, once the response has ended or the parser has enough. Returns
  * NULL, or why they cannot be trusted: the response is incomplete, malformed, or does not match
  * is_classic.
  *

@@ -210,6 +210,31 @@ static void receiver_ends_a_stream(void **state)
 	bench_done(&bench);
 }
 
+static struct td_http_call *streaming;
+
+static bool on_data_skip_rest(const char *bytes, size_t len, void *userdata)
+{
+	td_http_skip_rest(streaming);
+	return outcome_on_data(bytes, len, userdata);
+}
+
+static void receiver_that_has_enough_gets_a_response(void **state)
+{
+	const struct script script = {.bytes = STREAM, .split = 55, .piece = 3};
+	struct td_http_request request;
+	struct bench bench;
+
+	(void)state;
+	bench_init(&bench, &script, 1);
+	request = get_request(bench.url);
+	streaming = start(bench.client, &request, on_data_skip_rest, &bench.outcome);
+	rig_run(&bench.rig);
+	assert_int_equal(bench.outcome.err.code, TD_OK);
+	assert_int_equal(bench.outcome.status, 200);
+	assert_int_equal(bench.outcome.pieces, 1);
+	bench_done(&bench);
+}
+
 static void cancelled_call_is_silent(void **state)
 {
 	const struct script script = {.bytes = OK_ANSWER};
@@ -418,6 +443,7 @@ int main(void)
 		cmocka_unit_test(refused_stream_has_its_body_in_done),
 		cmocka_unit_test(silent_stream_ends_by_its_idle_time),
 		cmocka_unit_test(receiver_ends_a_stream),
+		cmocka_unit_test(receiver_that_has_enough_gets_a_response),
 		cmocka_unit_test(cancelled_call_is_silent),
 		cmocka_unit_test(done_may_start_and_cancel),
 		cmocka_unit_test(one_of_two_that_fail_together_may_cancel_the_other),

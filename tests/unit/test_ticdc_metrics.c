@@ -266,6 +266,44 @@ static void a_split_counts_as_a_move_but_a_removal_does_not(void **state)
 	td_ticdc_metrics_done(&metrics);
 }
 
+#define MARKER "ticdc_owner_ownership_counter 0\n"
+#define TABLES "ticdc_processor_num_of_tables 7\n"
+#define BUCKET "ticdc_sink_txn_worker_flush_duration_bucket{changefeed=\"a\",le=\"1\"} 1\n"
+#define LARGE (2 * TD_TICDC_SURPLUS_MAX)
+
+static void a_read_ends_early_only_far_behind_all_needed_metrics(void **state)
+{
+	static const struct {
+		const char *claim, *head, *repeated;
+		size_t bytes;
+		const char *tail, *read;
+	} cases[] = {
+		{"a large rest is not read", MARKER TABLES, "# HELP\n" BUCKET, LARGE, TABLES "cut", "0 7 0 0"},
+		{"a short rest must be whole", MARKER TABLES, BUCKET, LARGE / 4, "cut", ""},
+		{"a metric in a short rest counts", MARKER, BUCKET, LARGE / 4, TABLES, "0 7 0 0"},
+		{"the marker is awaited", "", BUCKET, LARGE, MARKER TABLES, "0 7 0 0"},
+		{"earlier names are read", MARKER, "ticdc_owner_status 0\n", LARGE, TABLES, "0 7 0 0"},
+		{"so is the last needed name", MARKER, "ticdc_scheduler_slow_table_id{} 1\n", LARGE, "cut", ""},
+		{"so is a scrape that is not sorted", MARKER, BUCKET "go_threads 1\n", LARGE, TABLES, "0 7 0 0"},
+	};
+	char why[200];
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_buf text;
+
+		td_buf_init(&text, 2 * LARGE);
+		assert_true(td_buf_append_str(&text, cases[i].head));
+		while (text.len < cases[i].bytes)
+			assert_true(td_buf_append_str(&text, cases[i].repeated));
+		assert_true(td_buf_append_str(&text, cases[i].tail));
+		for (size_t piece = 13; piece < 8 * LARGE; piece *= 1000)
+			if (strcmp(read_pieces(text.data, text.len, piece, true, why), cases[i].read) != 0)
+				fail_msg("%s, in pieces of %zu bytes: %s", cases[i].claim, piece, why);
+		td_buf_done(&text);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -274,6 +312,7 @@ int main(void)
 		cmocka_unit_test(metrics_with_a_bad_value_are_unknown),
 		cmocka_unit_test(metrics_skip_long_lines_unless_they_matter),
 		cmocka_unit_test(metrics_of_the_classic_family_count_tables),
+		cmocka_unit_test(a_read_ends_early_only_far_behind_all_needed_metrics),
 		cmocka_unit_test(metrics_need_bounded_memory),
 		cmocka_unit_test(only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape),
 		cmocka_unit_test(a_split_counts_as_a_move_but_a_removal_does_not),
