@@ -82,7 +82,7 @@ def scenario_stuck_maintainer_is_let_go_under_hold():
         cluster.fault("table_ddls", changefeeds=[changefeed], busy_ms=2000)
         cluster.fault("creeping_checkpoint", changefeeds=[changefeed])
         stop.delete().undrained("Undrainable", changefeed, "is stuck", timeout=90)
-        assert 10 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
+        assert 2 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
         wait_for("the report names the changefeed", lambda: stop.said(changefeed, "is stuck"), 10)
         wait_for("the changefeed has caught up", lambda: lag_seconds(cluster) < 5, 60)
 

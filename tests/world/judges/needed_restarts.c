@@ -7,11 +7,12 @@
  *    is repeated. */
 #include "rollout.h"
 
-#define STUCK_MS SECONDS(10)   /* a maintainer has been stuck for so long before its pod may stop with work */
-#define STOPPED_MS SECONDS(5)  /* the same, if its table 0 has stopped */
-#define LET_GO_MS SECONDS(25)  /* of the 30 s by which such a changefeed may resume later than without a hook */
-#define RESTART_MS SECONDS(40) /* a survey, the checks, and an election that voids the proof */
-#define REPORT_MS SECONDS(5)   /* the controller learns from a report that a pod waits */
+#define STUCK_MS SECONDS(10)	  /* a maintainer has been stuck for so long before its pod may stop with work */
+#define STOPPED_MS SECONDS(5)	  /* the same, if its table 0 has stopped */
+#define TERMINATING_MS SECONDS(2) /* the same, if the pod is terminating */
+#define LET_GO_MS SECONDS(25)	  /* of the 30 s by which such a changefeed may resume later than without a hook */
+#define RESTART_MS SECONDS(40)	  /* a survey, the checks, and an election that voids the proof */
+#define REPORT_MS SECONDS(5)	  /* the controller learns from a report that a pod waits */
 #define UNPLACED_MS SECONDS(90)
 
 static struct need {
@@ -210,6 +211,8 @@ bool may_stop_for_maintainer(const struct pod *pod)
 {
 	int64_t patience_ms = world.traits.hangs_stop_table_0 ? STOPPED_MS : STUCK_MS;
 
+	if (pod_is_terminating(pod))
+		patience_ms = TERMINATING_MS;
 	return !is_recent(maintainer_stuck_since_ms(pod), patience_ms - SECOND);
 }
 
