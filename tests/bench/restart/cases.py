@@ -2,7 +2,7 @@
 
 import dataclasses
 
-from faults import Backlog, Fault, Hang, LongDdl, SlowFlush
+from faults import Backlog, Fault, Hang, LongDdl, SlowFlush, Slowness
 
 NO_HOOK, CURL_LOOP, TICDC_DRAIN, NO_PAUSE = SIDES = ("no-hook", "curl-loop", "ticdc-drain", "no-pause")
 WITH_SIDECARS = (TICDC_DRAIN, NO_PAUSE)  # the latter has none of the case's settings
@@ -64,8 +64,15 @@ class Case:
     tail_s: int = 10
     crash_s: int = 0  # if set, the last pod's TiCDC is killed so long before the first stop
     creates_tables: bool = False
+    in_bursts: bool = False  # the tables are created just after each deletion, instead of all the time
+    slowness: Slowness | None = None
+    awaits_return: bool = False  # in the new architecture, the tail begins when all pods have their tables again
     settings: tuple[str, ...] = ("--pause-lagging-seconds=30",)  # of the sidecars, as in recommended.yaml
     sides: tuple[str, ...] = (NO_HOOK, TICDC_DRAIN)
+
+    @property
+    def has_sync_points(self) -> bool:
+        return self.slowness is not None and self.slowness.sync_point_s > 0
 
     @property
     def lead_s(self) -> int:
@@ -100,5 +107,22 @@ def _pause_cases() -> dict[str, Case]:
     }
 
 
+def _ddl_cases() -> dict[str, Case]:
+    """These cases show what a drain of the new architecture costs when it meets a DDL or a sync point."""
+    bursts = Case(MANY_TABLES, creates_tables=True, in_bursts=True)
+    return {
+        "bursts": bursts,
+        "bursts-slow": dataclasses.replace(bursts, slowness=Slowness(create_table_s=0.3)),
+        "bursts-long-ddls": dataclasses.replace(bursts, slowness=Slowness(create_table_s=3)),
+        "bursts-sync-points": dataclasses.replace(bursts, slowness=Slowness(create_table_s=0.3, sync_point_s=3)),
+        "sync-points": Case(MANY_TABLES, slowness=Slowness(sync_point_s=3)),
+    }
+
+
 HEALTHY = "healthy"
-CASES = {HEALTHY: Case(MANY_TABLES, sides=(NO_HOOK, CURL_LOOP, TICDC_DRAIN)), **_classic_cases(), **_pause_cases()}
+CASES = {
+    HEALTHY: Case(MANY_TABLES, awaits_return=True, sides=(NO_HOOK, CURL_LOOP, TICDC_DRAIN)),
+    **_classic_cases(),
+    **_pause_cases(),
+    **_ddl_cases(),
+}

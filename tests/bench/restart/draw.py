@@ -31,7 +31,7 @@ BARS_HEIGHT = 24
 
 @dataclasses.dataclass(frozen=True)
 class Scale:
-    """All panels have the same axes."""
+    """All panels have the same axes, unless a panel needs more time for the return of its tables."""
 
     width: float
     second_step: int
@@ -65,6 +65,14 @@ def scale_of(runs: list[Run], panels: int) -> Scale:
     longest_s = max(run.restart_s or 0 for run in runs)
     worst_s = max(run.worst_delay_s or 0 for run in runs)
     return Scale(width, *axis(1.25 * longest_s + 1, 10, 8), *axis(1.3 * worst_s + 1, 1, 4))
+
+
+def with_return(scale: Scale, runs: list[Run]) -> Scale:
+    end_s = max((FIRST_SECOND + len(run.delays_s) for run in runs if run.return_s is not None), default=0)
+    if end_s <= scale.last_s:
+        return scale
+    second_step, last_s = axis(end_s, 10, 8)
+    return dataclasses.replace(scale, second_step=second_step, last_s=last_s)
 
 
 def text(x: float, y: float, words: str, color: str, attributes: str = "") -> str:
@@ -112,6 +120,7 @@ def restart_bars(scale: Scale, side: str, runs: list[Run]) -> list[str]:
 
 
 def panel(scale: Scale, architecture: str, all_runs: list[Run]) -> list[str]:
+    scale = with_return(scale, [run for run in all_runs if run.architecture == architecture])
     shapes = [text(0, 24, ARCHITECTURES[architecture], TEXT, f'{BOLD} font-size="15"'), *axes(scale)]
     for side in SIDES:
         if runs := [run for run in all_runs if (run.architecture, run.side) == (architecture, side)]:

@@ -1,9 +1,31 @@
 """The faults of a sink. Each says for how long the proxy holds a statement. A repair ends every wait."""
 
 import collections
+import dataclasses
 import math
+import re
 
 from marks import Mark
+
+_CREATE_TABLE = re.compile(rb"CREATE TABLE [^(]*\bt\d+\b", re.IGNORECASE)  # TiCDC's own tables have other names
+_SYNC_POINT = re.compile(rb"INSERT IGNORE INTO tidb_cdc\.syncpoint", re.IGNORECASE)
+
+
+@dataclasses.dataclass(frozen=True)
+class Slowness:
+    """A downstream that is healthy, but takes so many seconds longer for these statements."""
+
+    create_table_s: float = 0
+    sync_point_s: float = 0  # if set, the changefeeds have sync points, and each pod is deleted when the next begins
+
+    def hold_s(self, statement: bytes) -> float:
+        if is_sync_point(statement):
+            return self.sync_point_s
+        return self.create_table_s if _CREATE_TABLE.search(statement) else 0
+
+
+def is_sync_point(statement: bytes) -> bool:
+    return bool(_SYNC_POINT.search(statement))
 
 
 class Fault:

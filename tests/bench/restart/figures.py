@@ -8,7 +8,7 @@ from checker import Damage
 from marks import Arrival, Mark
 from pods import Stop
 from replication import changefeed_name, time_of
-from results import FAILED, FIRST_SECOND, PASSED, UNDECIDED, Run
+from results import FAILED, FIRST_SECOND, LATE_S, PASSED, UNDECIDED, Run
 
 
 @dataclasses.dataclass(frozen=True)
@@ -25,6 +25,9 @@ class Observations:
     late: dict[str, str] = dataclasses.field(default_factory=dict)  # the states of the others
     fault_has_struck: bool = True
     crashes: int = 0
+    awaits_return: bool = False
+    return_s: float | None = None  # when all pods had their tables again
+    hung: frozenset[str] | None = None  # those of the late changefeeds that stand still, if the run has looked
 
 
 def first_delays(arrivals: list[Arrival]) -> dict[Mark, float]:
@@ -47,12 +50,18 @@ def delays_by_second(delays: dict[Mark, float], zero_s: float) -> list[float]:
 def _add_delays(run: Run, case: Case, seen: Observations, zero_s: float) -> None:
     delays = first_delays(seen.arrivals)
     sick = {case.layout.changefeed_of(table) for table in seen.sick_tables}
-    healthy = {mark: delay for mark, delay in delays.items()
-               if case.layout.changefeed_of(mark.table) not in sick and mark.written_s >= zero_s + FIRST_SECOND}
-    run.worst_delay_s = max(healthy.values(), default=None)
+    recent = {mark: delay for mark, delay in delays.items() if mark.written_s >= zero_s + FIRST_SECOND}
+    healthy = {mark: delay for mark, delay in recent.items() if case.layout.changefeed_of(mark.table) not in sick}
+    old = {mark: delay for mark, delay in healthy.items() if mark.table in case.layout.tables}
+    run.worst_delay_s = max(old.values(), default=None)
+    run.new_delay_s = max((delay for mark, delay in healthy.items() if mark not in old), default=None)
+    # A row that has not arrived has no delay, so the count would be too low beside a late changefeed.
+    if recent and not seen.late:
+        late_tables = {mark.table for mark, delay in recent.items() if delay > LATE_S}
+        run.late_tables = len(late_tables.intersection(case.layout.tables) - seen.sick_tables)
     run.sick_delay_s = max((delay for mark, delay in delays.items() if case.layout.changefeed_of(mark.table) in sick),
                            default=None)
-    run.delays_s = delays_by_second(healthy, zero_s)
+    run.delays_s = delays_by_second(old, zero_s)
     run.duplicates = len(seen.arrivals) - len(delays)
 
 
@@ -89,8 +98,11 @@ def _judge(run: Run, seen: Observations) -> tuple[str, str]:
     if any(stop.work is None for stop in drained):
         return UNDECIDED, "the metrics of a Drained pod could not be read at SIGTERM"
     if seen.late:
-        states = ", ".join(f"{name} ({state})" for name, state in seen.late.items())
+        late = seen.late | dict.fromkeys(seen.hung or (), "hung")
+        states = ", ".join(f"{name} ({state})" for name, state in late.items())
         return UNDECIDED, f"these changefeeds have not caught up, so their rows were not compared: {states}"
+    if seen.awaits_return and seen.return_s is None:
+        return UNDECIDED, "TiCDC has not returned the tables to all pods"
     if not seen.fault_has_struck:
         return UNDECIDED, "the fault has held no statement"
     if not seen.checker_works:
@@ -106,6 +118,10 @@ def add_figures(run: Run, case: Case, seen: Observations) -> None:
     run.sigterms_s = [stop.sigterm_s - zero_s for stop in seen.stops]
     run.restart_s = seen.ready_s - zero_s
     run.crashes = seen.crashes
+    if seen.return_s is not None:
+        run.return_s = seen.return_s - zero_s
+    if seen.hung is not None:
+        run.hung = len(seen.hung)
     if case.sick_pod is not None:
         run.cure_s = seen.stops[case.sick_pod].exit_s - zero_s
     _add_delays(run, case, seen, zero_s)

@@ -17,7 +17,7 @@ import time
 import pd
 from arguments import Arguments, read_arguments
 from api_client import ApiError
-from cases import CASES, PLACES, Case
+from cases import CASES, NO_HOOK, PLACES
 from console import say
 from draw import draw, pictured_runs
 from figures import add_figures
@@ -26,7 +26,7 @@ from mariadb import mariadb
 from play import Play
 from pods import Pods
 from preflight import check_login, check_replication
-from replication import Setup, new_replication
+from replication import SYNC_POINT_INTERVAL_S, Setup, new_replication
 from results import FAILED, PASSED, UNDECIDED, Run, append_run, read_runs, span, table
 from sql import SqlError
 from targets import Unusable
@@ -36,19 +36,34 @@ _WARNING_S = 10
 _DEFAULT_ROUNDS = 3
 _DEFAULT_LIMIT_S = 15 * 60
 _OVERHEAD_S = 25  # of a run: its tables, its cluster, the comparison and the clean-up
+_RETURN_S = 120  # of the tables, after a drain of the new architecture
 _STOP_S = 4  # of a healthy pod, on average over the sides
 # What the programs and servers around a run can cause. A wait that times out is an AssertionError.
 _FAILURES = (AssertionError, OSError, RuntimeError, subprocess.SubprocessError, ApiError, BadResponse, SqlError)
 
 
-def _estimate_s(case: Case) -> int:
+def _awaits_return(arguments: Arguments) -> bool:
+    return CASES[arguments.case].awaits_return and bool(arguments.program.newarch)
+
+
+def count_rounds(arguments: Arguments) -> int:
+    """Only one round fits into the default time if its runs wait for the tables' return."""
+    return arguments.rounds or (1 if _awaits_return(arguments) else _DEFAULT_ROUNDS)
+
+
+def _estimate_s(arguments: Arguments, side: str) -> int:
+    case = CASES[arguments.case]
     restart_s = len(case.stops) * (_STOP_S + case.replacement_s + case.gap_s) - case.gap_s
+    if case.has_sync_points:
+        restart_s = len(case.stops) * SYNC_POINT_INTERVAL_S
+    if _awaits_return(arguments) and side != NO_HOOK:
+        restart_s += _RETURN_S
     return _OVERHEAD_S + case.lead_s + restart_s + case.tail_s
 
 
 def _announce(arguments: Arguments) -> None:
-    case, rounds = CASES[arguments.case], arguments.rounds or _DEFAULT_ROUNDS
-    minutes = round(rounds * len(arguments.sides) * _estimate_s(case) / 60 + 0.5)
+    case, rounds = CASES[arguments.case], count_rounds(arguments)
+    minutes = round(rounds * sum(_estimate_s(arguments, side) for side in arguments.sides) / 60 + 0.5)
     say(f"The case {arguments.case} plays {rounds} round{'s' * (rounds > 1)} of {', '.join(arguments.sides)}. "
         f"That takes about {minutes} minutes{', and longer if pods wait for the sick sink' if case.fault else ''}.")
     say("WARNING: each run creates a database ticdc_drain_bench_* upstream, and drops it at its end.\n"
@@ -81,12 +96,14 @@ def _describe(run: Run) -> str:
     if run.verdict != PASSED:
         return f"  {run.verdict.upper()}: {run.problem}."
     delay = span([run.worst_delay_s], 1) or "?"
+    if run.new_delay_s is not None:
+        delay += f" s, and of new tables {run.new_delay_s:.1f}"
     return f"  Worst delay: {delay} s. Lost rows: {run.lost} of {run.rows}. The comparison has passed its self-test."
 
 
 def _play_rounds(arguments: Arguments, setup: Setup, version: str, began_s: float, runs: list[Run]) -> None:
     """Adds each run to the list and to runs.csv. Each round begins with another side."""
-    rounds, sides = arguments.rounds or _DEFAULT_ROUNDS, arguments.sides
+    rounds, sides = count_rounds(arguments), arguments.sides
     began = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
     architecture = "new" if setup.program.newarch else "classic"
     sidecar = subprocess.check_output([f"{ROOT}/build/release/ticdc-drain-sidecar", "--version"], text=True).split()[-1]

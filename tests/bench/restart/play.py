@@ -1,5 +1,6 @@
 """Plays one run: a new cluster, the case's fault, the restart, the repair, and the comparison of all rows."""
 
+import contextlib
 import time
 
 import pd
@@ -7,16 +8,18 @@ from cases import Case
 from checker import Damage, find_damage, finds_planted_damage
 from console import say
 from figures import Observations
+from hangs import Hangs
 from pods import Pods
 from proxy import Sickness
-from replication import Replication, changefeed_name
+from replication import SYNC_POINT_INTERVAL_S, Replication, changefeed_name
 from sql import run_sql
-from waiting import BadResponse, check_interrupt, interrupted
+from waiting import BadResponse, check_interrupt, interrupted, until
 from writer import Writer
 
 _CATCH_UP_S = 420  # an automatic resume can wait for 150 s, and then need a second pause
 _CLOCK_MARGIN_S = 5
 _DDL_S = 60
+_RETURN_S = 300  # after a drain, the balancer rests for 120 s
 
 
 class Play:
@@ -24,7 +27,8 @@ class Play:
 
     def __init__(self, case: Case, replication: Replication, pods: Pods) -> None:
         self._case, self._replication, self._pods = case, replication, pods
-        self._writer = Writer(replication.database, case.layout, case.creates_tables)
+        self._writer = Writer(replication.database, case.layout, case.creates_tables, case.in_bursts)
+        self._hangs = Hangs()
         self._uids: dict[str, str] = {}  # of the pods that were deleted, in that order
 
     def run(self, coordinators_place: int) -> Observations:
@@ -33,11 +37,14 @@ class Play:
         order = self._pods.in_order(coordinators_place)
         if case.sick_pod is not None:
             self._pods.give_a_table(order[case.sick_pod])
+        awaits_return = case.awaits_return and self._replication.ticdc.target.newarch
+        proxy.slowness = case.slowness
         with self._writer:
             self._sleep(case.lead_s - case.age_s)
             self._make_sick(order)
             sick_tables = proxy.struck_tables | frozenset(case.layout.sick_tables)
             ready_s = self._restart(order)
+            return_s = self._await_return() if awaits_return else None
             self._sleep(case.tail_s)
             proxy.sickness = None
         self._writer.check()
@@ -47,8 +54,11 @@ class Play:
         damage = damage.within(set(tables))
         checker_works = finds_planted_damage(self._replication.database, tables, damage)
         stops = [self._pods.stop_of(pod, uid) for pod, uid in self._uids.items()]
+        must_hold = case.fault or case.slowness
         return Observations(stops, ready_s, list(proxy.arrivals), sick_tables, self._writer.history, damage,
-                            checker_works, late, proxy.has_held or not case.fault, self._pods.count_crashes())
+                            checker_works, late, proxy.has_held or not must_hold, self._pods.count_crashes(),
+                            awaits_return=awaits_return, return_s=return_s,
+                            hung=None if case.fault else frozenset(self._hangs.hung & late.keys()))
 
     def _sleep(self, seconds: float) -> None:
         """The case's own times pass here, while the writer writes."""
@@ -85,29 +95,58 @@ class Play:
         for places in self._case.stops:
             if self._uids:
                 self._sleep(self._case.gap_s)
+            if self._case.has_sync_points:
+                self._await_sync_point()
             pods, began_s = [order[place] for place in places], time.monotonic()
             for pod in pods:
                 self._uids[pod] = self._pods.delete_pod(pod)["metadata"]["uid"]
+            if self._case.in_bursts:
+                self._writer.begin_burst()
             for pod in pods:
                 self._pods.wait_until_ready(pod, self._uids[pod])
             say(f"  {' and '.join(pods)}: deleted, and Ready again after {time.monotonic() - began_s:.0f} s.")
         return time.time()
+
+    def _await_sync_point(self) -> None:
+        """Returns when the proxy has just begun to hold a sync point, so that the next drain meets it."""
+        proxy = self._replication.proxy
+        before = proxy.sync_points
+        until("TiCDC writes a sync point, for which DOWNSTREAM must be a TiDB", lambda: proxy.sync_points > before,
+              3 * SYNC_POINT_INTERVAL_S)
+
+    def _await_return(self) -> float | None:
+        """Returns when all pods had their share of the tables again, or None if that takes too long."""
+        say("  Waiting until TiCDC has returned tables to all pods. After a drain, that takes two minutes.")
+        deadline = time.monotonic() + _RETURN_S
+        while time.monotonic() < deadline:
+            with contextlib.suppress(BadResponse):  # a maintainer that moves lists no tables
+                if self._replication.is_balanced(self._case.layout.tables_each):
+                    return time.time()
+            self._sleep(1)
+        return None
 
     def _await_rows(self) -> tuple[Damage, dict[str, str]]:
         """Returns the rows that differ, and the states of the changefeeds whose rows may still come.
 
         A row is lost only when its changefeed's checkpoint has passed the last write.
         """
-        last_write_s = pd.clock_s(self._replication.ticdc.target.pd) + _CLOCK_MARGIN_S
+        end_s = pd.clock_s(self._replication.ticdc.target.pd)
         deadline = time.monotonic() + _CATCH_UP_S
         while True:
-            try:
-                late = self._replication.behind(last_write_s)
-            except BadResponse as error:
-                late = dict.fromkeys(self._replication.ticdc.changefeeds, str(error))
+            late = self._behind(end_s + _CLOCK_MARGIN_S)
             damage = find_damage(self._replication.database, self._writer.tables)
-            if not damage.keys:
+            # A maintainer can hang although all rows have arrived.
+            if not damage.keys and (self._case.fault or not self._behind(end_s)):
                 return damage, {}
-            if not late or time.monotonic() > deadline:
+            if late.keys() <= self._hangs.hung or time.monotonic() > deadline:
                 return damage, late
             self._sleep(1)
+
+    def _behind(self, time_s: float) -> dict[str, str]:
+        """Also looks for hangs, except after a fault, from which a changefeed can need minutes to recover."""
+        try:
+            if not self._case.fault:
+                self._hangs.note(self._replication.running_checkpoints(), time.monotonic())
+            return self._replication.behind(time_s)
+        except BadResponse as error:
+            return dict.fromkeys(self._replication.ticdc.changefeeds, str(error))

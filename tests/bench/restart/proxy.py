@@ -14,7 +14,7 @@ import threading
 import time
 from collections.abc import Iterator
 
-from faults import Fault
+from faults import Fault, Slowness, is_sync_point
 from handshake import Passwords, salt_of
 from marks import Arrival, Mark, find_marks
 from option_file import Login
@@ -105,10 +105,11 @@ class _Connection:
 
     async def _hold(self, packet: bytes, marks: set[Mark]) -> None:
         """Raises EOFError if TiCDC disconnects meanwhile."""
+        self._proxy.sync_points += is_sync_point(packet)
         hold_s = self._hold_s(packet, marks)
         self._proxy.has_held |= hold_s > 0
         until_s = time.time() + hold_s
-        while self._proxy.sickness and time.time() < until_s:
+        while (self._proxy.sickness or self._proxy.slowness) and time.time() < until_s:
             await asyncio.sleep(min(until_s - time.time(), 0.1))
             if self._reader.at_eof() or self._reader.exception():
                 raise EOFError()
@@ -116,7 +117,7 @@ class _Connection:
     def _hold_s(self, packet: bytes, marks: set[Mark]) -> float:
         sickness = self._proxy.sickness
         if not sickness:
-            return 0
+            return self._proxy.slowness.hold_s(packet) if self._proxy.slowness else 0
         if sickness.fault.holds_ddls and b"ADD INDEX" in packet.upper():
             return math.inf
         is_in_sick_pod = bool(marks) and sickness.pid is not None and self._is_of(sickness.pid)
@@ -161,13 +162,15 @@ class _Connection:
 
 
 class Proxy:
-    """Other threads may set `sickness`, and read the rest."""
+    """Other threads may set either `sickness` or `slowness`, and read the rest."""
 
     def __init__(self, downstream: Login) -> None:
         self.server = (downstream.host, downstream.port)
         self.passwords = Passwords(downstream.password)
         self.port = 0  # at 127.0.0.1
         self.sickness: Sickness | None = None
+        self.slowness: Slowness | None = None
+        self.sync_points = 0  # that TiCDC has begun to write
         self.arrivals: list[Arrival] = []
         self.has_held = False
         self.struck_tables: frozenset[int] = frozenset()

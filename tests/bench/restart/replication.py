@@ -7,9 +7,10 @@ import shutil
 import time
 import urllib.parse
 from collections.abc import Callable, Iterator
+from typing import Any
 
 import pd
-from cases import Case
+from cases import PLACES, Case
 from console import say
 from database import Database, new_database
 from faults import Fault
@@ -25,7 +26,9 @@ _CONNECTIONS = 4  # of each changefeed in each pod. TiCDC's default of 16 would 
 _EXIT_S = 10
 _GC_TTL_S = 3600  # TiCDC fails a changefeed that lags by more, and a sick case can last half an hour
 _TSO_LOGICAL_BITS = 18
-_SYSTEM_TABLE = "tidb_cdc.ddl_ts_v1"  # the new architecture notes its DDLs there
+_SYSTEM_TABLES = ("ddl_ts_v1", "syncpoint_v1")  # of tidb_cdc, where TiCDC notes its DDLs and sync points
+SYNC_POINT_INTERVAL_S = 30  # the least that TiCDC accepts
+_SYNC_POINTS = {"enable_sync_point": True, "sync_point_interval": SYNC_POINT_INTERVAL_S * 10**9}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -99,10 +102,11 @@ class Replication:
     def create_changefeeds(self, case: Case) -> None:
         layout = case.layout
         tables = [*layout.tables, *(layout.later_tables if case.creates_tables else ())]
+        config = _SYNC_POINTS if case.has_sync_points else {}
         for number in range(layout.changefeeds):
             rules = [self.database.table(table) for table in tables if layout.changefeed_of(table) == number]
             fault = case.fault if case.fault and number < layout.sick else Fault()
-            self.ticdc.create(changefeed_name(number), rules, self._sink_uri(fault))
+            self.ticdc.create(changefeed_name(number), rules, self._sink_uri(fault), **config)
 
     def _sink_uri(self, fault: Fault) -> str:
         user = urllib.parse.quote(self.database.downstream.user, safe="", errors="surrogateescape")
@@ -111,10 +115,28 @@ class Replication:
         options = f"time-zone=&cache-prep-stmts=false&worker-count={_CONNECTIONS}&max-txn-row={fault.rows_per_batch}"
         return f"mysql://{user}:{self.proxy.passwords.substitute}@127.0.0.1:{self.proxy.port}/?{options}"
 
+    def _list_changefeeds(self) -> list[dict[str, Any]]:
+        return self.ticdc.api().get(f"/api/v2/changefeeds?{self.ticdc.scope}&state=all")["items"] or []
+
+    def running_checkpoints(self) -> dict[str, int]:
+        """Returns the checkpoint of each changefeed that is not paused, and has no error."""
+        return {each["id"]: each["checkpoint_tso"] for each in self._list_changefeeds() if each["state"] == "normal"}
+
+    def is_balanced(self, tables_each: int) -> bool:
+        """True if each pod has its share of each changefeed. The new architecture's balancer then moves no table."""
+        captures = self.ticdc.listed()
+        for name in self.ticdc.changefeeds:
+            items = self.ticdc.api().get(f"/api/v2/changefeeds/{name}/tables?{self.ticdc.scope}")["items"] or []
+            # Table 0 is a maintainer's own.
+            counts = [len(set(item["table_ids"] or ()) - {0}) for item in items if item["node_id"] in captures]
+            if len(counts) < len(PLACES) or min(counts) < tables_each // len(PLACES):
+                return False
+        return True
+
     def behind(self, time_s: float) -> dict[str, str]:
         """Returns the state of each changefeed whose checkpoint has not passed this time of PD's clock."""
         states = dict.fromkeys(self.ticdc.changefeeds, "not listed")
-        for each in self.ticdc.api().get(f"/api/v2/changefeeds?{self.ticdc.scope}&state=all")["items"] or []:
+        for each in self._list_changefeeds():
             error = (each.get("error") or {}).get("message")
             states[each["id"]] = f"{each['state']}: {error}" if error else each["state"]
             if time_of(each["checkpoint_tso"]) > time_s:
@@ -127,10 +149,10 @@ class Replication:
 
 
 def _forget_ddls(downstream: Login, cluster_id: str) -> None:
-    schema, table = _SYSTEM_TABLE.split(".")
-    search = f"SELECT 1 FROM information_schema.tables WHERE table_schema = '{schema}' AND table_name = '{table}'"
-    if run_sql(downstream, search):
-        run_sql(downstream, f"DELETE FROM {_SYSTEM_TABLE} WHERE ticdc_cluster_id = '{cluster_id}'")
+    search = "SELECT table_name FROM information_schema.tables WHERE table_schema = 'tidb_cdc'"
+    for table, in run_sql(downstream, search):
+        if table in _SYSTEM_TABLES:
+            run_sql(downstream, f"DELETE FROM tidb_cdc.{table} WHERE ticdc_cluster_id = '{cluster_id}'")
 
 
 @contextlib.contextmanager

@@ -8,6 +8,7 @@ from typing import Any
 
 PASSED, FAILED, UNDECIDED = "passed", "failed", "undecided"
 FIRST_SECOND = -10  # of delays_s
+LATE_S = 4
 
 
 @dataclasses.dataclass
@@ -23,7 +24,7 @@ class Run:
     round: int
     verdict: str = UNDECIDED
     problem: str = ""  # why it has not passed
-    worst_delay_s: float | None = None  # of the healthy changefeeds
+    worst_delay_s: float | None = None  # of the healthy changefeeds' old tables, which existed before the run
     sick_delay_s: float | None = None
     duplicates: int | None = None
     restart_s: float | None = None  # until the last new pod is Ready
@@ -42,6 +43,10 @@ class Run:
     deletions_s: list[float] = dataclasses.field(default_factory=list)
     sigterms_s: list[float] = dataclasses.field(default_factory=list)
     delays_s: list[float] = dataclasses.field(default_factory=list)  # the worst of each second's writes, or NaN
+    new_delay_s: float | None = None  # the worst of the healthy changefeeds' tables that the run has created
+    late_tables: int | None = None  # old tables that were not sick themselves, and were over LATE_S late
+    return_s: float | None = None  # until TiCDC has returned the tables to all pods
+    hung: int | None = None  # changefeeds that were left hung
 
     @property
     def lost(self) -> int | None:
@@ -54,6 +59,8 @@ class Run:
 # ---- runs.csv
 
 _FIELDS = dataclasses.fields(Run)
+_HEADER = [field.name for field in _FIELDS]
+_HEADER_OF_0_14 = _HEADER[:_HEADER.index("new_delay_s")]
 _PARSERS: dict[Any, Callable[[str], Any]] = {
     str: str,
     int: int,
@@ -72,12 +79,25 @@ def _format(value: object) -> str:
     return "" if value is None else str(value)
 
 
-def append_run(path: pathlib.Path, run: Run) -> None:
-    with path.open("a", newline="", encoding="utf-8") as file:
+def _has_old_header(path: pathlib.Path) -> bool:
+    return path.exists() and path.read_text(encoding="utf-8").startswith(",".join(_HEADER_OF_0_14) + "\n")
+
+
+def _write(path: pathlib.Path, mode: str, runs: list[Run]) -> None:
+    with path.open(mode, newline="", encoding="utf-8") as file:
         lines = csv.writer(file, lineterminator="\n")
         if file.tell() == 0:
-            lines.writerow(field.name for field in _FIELDS)
-        lines.writerow(_format(getattr(run, field.name)) for field in _FIELDS)
+            lines.writerow(_HEADER)
+        lines.writerows([_format(getattr(run, name)) for name in _HEADER] for run in runs)
+
+
+def append_run(path: pathlib.Path, run: Run) -> None:
+    """A file of 0.14.0 first gets the newer columns, in a copy, so that a full disk cannot cost its runs."""
+    if _has_old_header(path):
+        copy = path.with_suffix(".new")
+        _write(copy, "w", read_runs(path))
+        copy.replace(path)
+    _write(path, "a", [run])
 
 
 def read_runs(path: pathlib.Path) -> list[Run]:
@@ -87,9 +107,10 @@ def read_runs(path: pathlib.Path) -> list[Run]:
             lines = list(csv.reader(file))
         except csv.Error as error:
             raise ValueError(str(error)) from None
-    if lines and lines[0] != [field.name for field in _FIELDS]:
+    if lines and lines[0] not in (_HEADER, _HEADER_OF_0_14):
         raise ValueError("its columns differ")
-    return [Run(*(_PARSERS[field.type](text) for field, text in zip(_FIELDS, line, strict=True))) for line in lines[1:]]
+    fields = _FIELDS[:len(lines[0])] if lines else ()
+    return [Run(*(_PARSERS[field.type](text) for field, text in zip(fields, line, strict=True))) for line in lines[1:]]
 
 
 # ---- the table
@@ -108,20 +129,25 @@ def _count_reports(runs: list[Run]) -> str:
     return ", ".join(f"{phases.count(phase)} {phase}" for phase in sorted(set(phases)))
 
 
-def _count_runs(runs: list[Run]) -> str:
+def count_runs(runs: list[Run]) -> str:
     undecided = sum(run.verdict == UNDECIDED for run in runs)
     return f"{len(runs)}, {undecided} undecided" if undecided else str(len(runs))
 
 
 _COLUMNS: dict[str, Callable[[list[Run]], str]] = {
     "side": lambda runs: runs[0].side,
-    "runs": _count_runs,
+    "runs": count_runs,
     "worst delay, s": lambda runs: span((run.worst_delay_s for run in runs), 1),
+    "of new tables, s": lambda runs: span((run.new_delay_s for run in runs), 1),
+    "late tables": lambda runs: span(run.late_tables for run in runs),
     "duplicates": lambda runs: span(run.duplicates for run in runs),
     "duration, s": lambda runs: span(run.restart_s for run in runs),
+    "return, s": lambda runs: span(run.return_s for run in runs),
     "cure, s": lambda runs: span(run.cure_s for run in runs),
     "lost rows": lambda runs: span(run.lost for run in runs),
     "pauses": lambda runs: span(run.paused for run in runs) if any(run.paused for run in runs) else "",
+    "at risk": lambda runs: span(run.at_risk for run in runs) if any(run.at_risk for run in runs) else "",
+    "hung": lambda runs: span(run.hung for run in runs) if any(run.hung for run in runs) else "",
     "crashes": lambda runs: span(run.crashes for run in runs) if any(run.crashes for run in runs) else "",
     "reports": _count_reports,
 }

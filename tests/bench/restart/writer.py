@@ -5,6 +5,7 @@ changes twice, and half of them never change, so later writes cannot hide a loss
 """
 
 import itertools
+import queue
 import threading
 import time
 from collections.abc import Callable
@@ -18,18 +19,22 @@ _TICKS_A_SECOND = 8  # a tick is one transaction
 _WRITE_S = 10  # a slower upstream would leave a gap in the measurement
 _DDL_S = 60
 _NEW_TABLE_S = 0.5
+_BURST_TABLES = 20
+_BURST_S = 5
 
 
 class Writer:
     """`history` has the times of the wall clock by which each row's changes were committed, by table and row."""
 
-    def __init__(self, database: Database, layout: Layout, creates_tables: bool) -> None:
+    def __init__(self, database: Database, layout: Layout, creates_tables: bool, in_bursts: bool = False) -> None:
         self.history: dict[tuple[int, int], list[float]] = {}
         self.tables = list(layout.tables)
         self._database, self._layout = database, layout
         self._newest_row = dict.fromkeys(layout.tables, 0)
         self._error: SqlError | None = None
         self._stops = threading.Event()
+        self._due_tables: queue.SimpleQueue[float] = queue.SimpleQueue()  # monotonic times of the bursts' tables
+        self._in_bursts = in_bursts
         jobs = [self._write_rows, self._create_tables] if creates_tables else [self._write_rows]
         self._threads = [threading.Thread(target=self._run, args=[job], daemon=True) for job in jobs]
 
@@ -40,6 +45,7 @@ class Writer:
 
     def __exit__(self, *_: object) -> None:
         self._stops.set()
+        self._due_tables.put(0)  # wakes the thread that waits for a burst
         for thread in self._threads:
             thread.join()
 
@@ -47,6 +53,11 @@ class Writer:
         """Raises the error of a write that has failed."""
         if self._error:
             raise self._error
+
+    def begin_burst(self) -> None:
+        now_s = time.monotonic()
+        for number in range(_BURST_TABLES):
+            self._due_tables.put(now_s + number * _BURST_S / _BURST_TABLES)
 
     def _run(self, job: Callable[[Session], None]) -> None:
         try:
@@ -91,7 +102,8 @@ class Writer:
     def _create_tables(self, session: Session) -> None:
         """A new table gets a single row."""
         for table in self._layout.later_tables:
-            if self._stops.wait(_NEW_TABLE_S):
+            wait_s = self._due_tables.get() - time.monotonic() if self._in_bursts else _NEW_TABLE_S
+            if self._stops.wait(wait_s):
                 return
             self.tables.append(table)
             session.run(self._database.create_table_sql(table), _DDL_S)

@@ -80,3 +80,11 @@ def test_marks_are_found_in_text_and_in_a_prepared_statement():
     first, second = Mark(12, 3, 1_700_000_000_123), Mark(0, 1, 5)
     statement = f"REPLACE INTO t VALUES (3,'{first.text()}'),(4,'~1:2~')\x00\x07{second.text()}{first.text()}"
     expect("the marks", find_marks(statement.encode()), {first, second})
+
+
+def test_a_slow_downstream_holds_new_tables_and_sync_points_only():
+    holds = {b"CREATE TABLE IF NOT EXISTS `db`.`t120` (id INT)": 0.3,
+             b"insert ignore into tidb_cdc.syncpoint_v1 (changefeed) VALUES ('a')": 3,
+             b"CREATE TABLE IF NOT EXISTS syncpoint_v1 (id INT)": 0,
+             b"INSERT INTO db.t120 VALUES (1)": 0}
+    expect("the holds", {text: CASES["bursts-sync-points"].slowness.hold_s(text) for text in holds}, holds)

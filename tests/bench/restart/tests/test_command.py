@@ -27,7 +27,8 @@ def test_a_healthy_run_through_make_passes_with_a_table_a_csv_line_and_a_picture
     expect("the reports", [report.partition("/")[0] for report in run.reports], ["Drained"] * 3)
     assert run.rows > 120 and 0 < run.worst_delay_s < run.restart_s, run
     assert all(deletion < sigterm for deletion, sigterm in zip(run.deletions_s, run.sigterms_s, strict=True)), run
-    assert re.search(r"(?m)^side +runs +worst delay.*\nticdc-drain +1 +[\d.]+ +0 +\d+ +0 +3 Drained$", command.said())
+    assert re.search(r"(?m)^side +runs +worst delay.*\nticdc-drain +1 +[\d.]+ +\d+ +0 +\d+ +0 +3 Drained$",
+                     command.said())
     labels = ElementTree.parse(command.out / "restart.svg").getroot().itertext()
     assert any(label.startswith("with ticdc-drain: at worst") for label in labels)
     expect("the databases of the check and the run", len(command.created_databases("UPSTREAM")), 2)
@@ -41,6 +42,7 @@ def test_a_lost_row_fails_a_run_with_sidecars_and_its_logs_are_kept(command):
     run, = command.runs()
     expect("the run", (run.verdict, run.architecture, run.missing, run.stale, run.extra, run.damaged, run.unmarked),
            ("failed", "new", 1, 0, 0, 1, 1))
+    assert run.return_s > run.restart_s and run.hung == 0, run
     assert any(path.stat().st_size for path in command.out.glob("logs/*/*ticdc-drain*"))
     expect("the databases of the check and the run", len(command.created_databases("DOWNSTREAM")), 2)
     assert "bench-0 writes to mysql://" in (command.folder / "ticdc.log").read_text()

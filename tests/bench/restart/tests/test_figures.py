@@ -155,3 +155,25 @@ def test_a_late_changefeed_leaves_the_run_undecided_but_hides_no_loss_of_another
     run = figures(late=late)
     expect("the run", (run.verdict, "bench-2 (stopped)" in run.problem, run.restart_s), (UNDECIDED, True, 55))
     expect("the verdict beside a loss", figures(late=late, damage=LOSSES[0]).verdict, FAILED)
+
+
+def test_old_and_new_tables_have_their_own_delays():
+    run = figures(arrivals=[arrival(5, 1, 2), arrival(6, 1, 24)])
+    expect("the figures", (run.worst_delay_s, run.delays_s[-1], run.new_delay_s, run.late_tables), (2, 2, 24, 0))
+    expect("the delay without new tables", figures().new_delay_s, None)
+
+
+def test_late_tables_leave_out_a_sick_table_but_not_its_neighbour():
+    arrivals = [arrival(0, 1, 50), arrival(1, 1, 5), arrival(1, 2, 4.5), arrival(2, 1, 4), arrival(3, -20, 9)]
+    expect("the late tables", figures(arrivals=arrivals, sick_tables=frozenset([0])).late_tables, 1)
+
+
+def test_a_run_without_its_return_is_undecided():
+    runs = [figures(awaits_return=True, return_s=return_s) for return_s in (ZERO_S + 170, None)]
+    expect("the runs", [(run.verdict, run.return_s) for run in runs], [(PASSED, 170), (UNDECIDED, None)])
+
+
+def test_a_hung_changefeed_is_counted_and_named():
+    run = figures(late={"bench-2": "normal"}, hung=frozenset(["bench-2"]))
+    expect("the run", (run.verdict, run.hung, run.late_tables), (UNDECIDED, 1, None))
+    assert "bench-2 (hung)" in run.problem, run

@@ -7,7 +7,7 @@ import os
 import signal
 import time
 
-from faults import Backlog, Hang, LongDdl
+from faults import Backlog, Hang, LongDdl, Slowness
 from marks import Mark
 from proxy import Proxy, Sickness
 from servers import as_ticdc, new_user
@@ -215,3 +215,11 @@ def test_the_proxy_admits_no_wrong_password(database):
 def test_the_substitute_survives_a_switch_of_the_plugin(database):
     with Sink(database) as sink:
         expect("the result", sink.connect("default-auth=caching_sha2_password").run("SELECT 1"), [["1"]])
+
+
+def test_a_slow_downstream_delays_a_new_table(database):
+    with Sink(database) as sink:
+        sink.proxy.slowness = Slowness(create_table_s=1)
+        began_s = time.time()
+        sink.connect().run(database.create_table_sql(2))
+        assert sink.proxy.has_held and time.time() - began_s >= 1

@@ -51,6 +51,19 @@ def test_runs_are_read_as_they_were_written(folder):
     expect("their lost rows", [run.lost for run in runs], [0, None])
 
 
+def test_a_file_of_0_14_opens_and_takes_new_runs(folder):
+    path = folder / "runs.csv"
+    path.write_text("began,architecture,ticdc,sidecar,case,side,round,verdict,problem,worst_delay_s,sick_delay_s,"
+                    "duplicates,restart_s,cure_s,rows,missing,stale,extra,reports,paused,at_risk,damaged,unmarked,"
+                    "crashes,load,deletions_s,sigterms_s,delays_s\n"
+                    "monday,new,v8.5.8,0.14.0,healthy,ticdc-drain,1,passed,,1.5,,0,50.0,,900,0,0,0,,,,,,,,"
+                    "0.0 20.0,3.5 23.5,0.5 1.5 0.5\n")
+    expect("the old runs", read_runs(path), [measured()])
+    new = measured(new_delay_s=7.0, late_tables=3, return_s=170.0, hung=0)
+    append_run(path, new)
+    expect("all runs", read_runs(path), [measured(), new])
+
+
 def test_a_series_keeps_its_gaps_and_a_tenth_of_a_second(folder):
     append_run(folder / "runs.csv", measured(delays_s=[0.26, math.nan, 2.0]))
     expect("the series", str(read_runs(folder / "runs.csv")[0].delays_s), "[0.3, nan, 2.0]")
@@ -140,3 +153,9 @@ def test_tiny_and_large_figures_stay_inside_the_picture():
             for shape in (*panel.iter(f"{_SVG}text"), *panel.iter(f"{_SVG}circle")):
                 x, y = (float(shape.get(name) or shape.get(f"c{name}")) for name in "xy")
                 assert 0 <= left + x <= WIDTH and 13 <= y <= HEIGHT, (delay_s, shape.text)
+
+
+def test_the_picture_shows_the_return_of_the_tables():
+    panel, = panels([measured(return_s=170.0, delays_s=[1.0] * 190)])
+    expect("the points", len(points(panel)), 190)
+    assert points(panel)[-1][0] < WIDTH
