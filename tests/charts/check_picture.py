@@ -1,4 +1,4 @@
-"""The README's picture against the measurements that it shows."""
+"""The README's picture and the main figures against the measurements that they show."""
 import os
 import sys
 import unittest
@@ -9,4 +9,7 @@ from rendering import ROOT, must, read
 class Picture(unittest.TestCase):
     def test_is_drawn_from_the_series(self):
         drawn = must(sys.executable, os.path.join(ROOT, "tests", "bench", "restart", "draw.py"))
-        self.assertEqual(drawn, read("docs", "restart.svg"), "Run: tests/bench/restart/draw.py > docs/restart.svg")
+        self.assertEqual(drawn, read("docs", "restart.svg"), "Run: tests/bench/restart/publish.py")
+
+    def test_the_figures_are_those_of_the_runs(self):
+        self.assertEqual(must(sys.executable, os.path.join(ROOT, "tests", "bench", "restart", "publish.py"), "--check"), "")

@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""Writes the figures of this folder's runs.csv into README.md, docs/evaluate.md and docs/restart.svg.
+
+usage: tests/bench/restart/publish.py [--check]
+
+With --check, it writes nothing, and fails if a file differs.
+"""
+import math
+import pathlib
+import re
+import statistics
+import sys
+from collections.abc import Callable
+
+from cases import CURL_LOOP, HEALTHY, NO_HOOK, TICDC_DRAIN
+from draw import ARCHITECTURES, draw, pictured_runs
+from results import Run, count_runs, read_runs, span
+
+_COMMAND = "tests/bench/restart/publish.py"
+_RUNS = "tests/bench/restart/runs.csv"
+_SIDES = {NO_HOOK: "no hook", CURL_LOOP: "curl loop", TICDC_DRAIN: "**ticdc-drain**"}
+_QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
+
+
+def _select(runs: list[Run], architecture: str, side: str) -> list[Run]:
+    return [run for run in runs if (run.architecture, run.side) == (architecture, side)]
+
+
+def main_runs(runs: list[Run]) -> list[Run]:
+    """Returns all healthy runs of the pictured commands, so also those that have not passed."""
+    pictured = pictured_runs(runs)
+    for architecture in ARCHITECTURES:
+        for side in (NO_HOOK, TICDC_DRAIN):
+            if not _select(pictured, architecture, side):
+                raise ValueError(f"the last healthy runs of the {architecture} architecture lack the side {side}. "
+                                 "Play all sides with one command")
+    commands = {(run.architecture, run.began) for run in pictured}
+    return [run for run in runs
+            if run.case == HEALTHY and run.side in _SIDES and (run.architecture, run.began) in commands]
+
+
+def _usual_delay_s(run: Run) -> float | None:
+    delays = [delay for delay in run.delays_s[:_QUIET_S] if not math.isnan(delay)]
+    return statistics.median(delays) if delays else None
+
+
+def _waits_s(runs: list[Run]) -> list[float]:
+    return [sigterm - deletion for run in runs for deletion, sigterm in zip(run.deletions_s, run.sigterms_s)]
+
+
+_COLUMNS: dict[str, Callable[[list[Run]], str]] = {
+    "architecture": lambda runs: runs[0].architecture,
+    "side": lambda runs: _SIDES[runs[0].side],
+    "runs": count_runs,
+    "usual delay": lambda runs: span(map(_usual_delay_s, runs), 1),
+    "worst delay": lambda runs: span((run.worst_delay_s for run in runs), 1),
+    "duplicates": lambda runs: span(run.duplicates for run in runs),
+    "lost rows": lambda runs: span(run.lost for run in runs),
+    "a pod waits for SIGTERM": lambda runs: span(_waits_s(runs)),
+    "the restart takes": lambda runs: span(run.restart_s for run in runs),
+}
+
+
+def _describe_return(runs: list[Run]) -> str:
+    plain, drained = (_select(runs, "new", side) for side in (NO_HOOK, TICDC_DRAIN))
+    if any(run.return_s is None for run in plain + drained):
+        return ("The new architecture's figures flatter the drain, because runs ended before TiCDC had returned "
+                "the tables to all pods.")
+    return ("The new architecture's figures include the return of the tables to all pods. It ended "
+            f"{span(run.return_s for run in plain)} s after the first deletion without a hook, and "
+            f"{span(run.return_s for run in drained)} s after it with ticdc-drain.")
+
+
+def main_table(runs: list[Run]) -> str:
+    groups = [_select(runs, architecture, side) for architecture in ARCHITECTURES for side in _SIDES]
+    rows = [list(_COLUMNS), *([cell(group) for cell in _COLUMNS.values()] for group in groups if group)]
+    lines = [f"| {' | '.join(row)} |" for row in rows]
+    lines.insert(1, "|---" * len(_COLUMNS) + "|")
+    return "\n".join([*lines, "", _describe_return(runs)])
+
+
+def _describe_picture(runs: list[Run]) -> str:
+    sentences = ["The rows' delay over time in a rolling restart."]
+    for architecture, name in (("classic", "classic TiCDC"), ("new", "the new architecture")):
+        plain, drained = (_select(runs, architecture, side) for side in (NO_HOOK, TICDC_DRAIN))
+        delay, duration = _COLUMNS["worst delay"], _COLUMNS["the restart takes"]
+        sentences.append(f"In {name}, it peaks at {delay(plain)} s without ticdc-drain, and at {delay(drained)} s "
+                         f"with it. The restart then takes {duration(drained)} s instead of {duration(plain)} s.")
+    return " ".join(sentences)
+
+
+def _replace_between(path: pathlib.Path, before: str, after: str, figures: str) -> str:
+    """Returns the file's text, with the figures between `after` and the nearest `before`."""
+    pattern = f"{re.escape(before)}((?!{re.escape(before)}).)*?{re.escape(after)}"
+    text, count = re.subn(pattern, lambda _: before + figures + after, path.read_text(encoding="utf-8"), flags=re.S)
+    if count != 1:
+        raise ValueError(f"{path.name} has {count} places between {before!r} and {after!r}. Give it exactly one")
+    return text
+
+
+def outdated_files(root: pathlib.Path) -> dict[pathlib.Path, str]:
+    """Returns the right text of each file that differs from the runs."""
+    runs = main_runs(read_runs(root / _RUNS))
+    readme, manual = root / "README.md", root / "docs/evaluate.md"
+    texts = {
+        readme: _replace_between(readme, "![", "](docs/restart.svg)", _describe_picture(runs)),
+        manual: _replace_between(manual, f"<!-- {_COMMAND} writes these figures. -->", "<!-- The figures end here. -->",
+                                 f"\n\n{main_table(runs)}\n\n"),
+        root / "docs/restart.svg": draw(pictured_runs(runs)) + "\n",
+    }
+    return {path: text for path, text in texts.items() if path.read_text(encoding="utf-8") != text}
+
+
+def main(words: list[str]) -> None:
+    if words not in ([], ["--check"]):
+        sys.exit(__doc__)
+    try:
+        outdated = outdated_files(pathlib.Path(__file__).resolve().parents[3])
+    except (OSError, ValueError) as error:
+        sys.exit(f"{_RUNS} cannot be published: {error}.")
+    if words and outdated:
+        sys.exit(f"These files differ from {_RUNS}: {', '.join(path.name for path in outdated)}. Run: {_COMMAND}")
+    for path, text in outdated.items():
+        path.write_text(text, encoding="utf-8")
+        print(f"Wrote {path}.")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
