@@ -8,7 +8,7 @@ import re
 from marks import Mark
 
 _CREATE_TABLE = re.compile(rb"CREATE TABLE [^(]*\bt\d+\b", re.IGNORECASE)  # TiCDC's own tables have other names
-_SYNC_POINT = re.compile(rb"INSERT IGNORE INTO tidb_cdc\.syncpoint", re.IGNORECASE)
+_SYNC_POINT = re.compile(rb"INSERT IGNORE INTO tidb_cdc\.syncpoint.*?\b(\d{18,})\b", re.IGNORECASE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -19,13 +19,14 @@ class Slowness:
     sync_point_s: float = 0  # if set, the changefeeds have sync points, and each pod is deleted when the next begins
 
     def hold_s(self, statement: bytes) -> float:
-        if is_sync_point(statement):
+        if find_sync_points(statement):
             return self.sync_point_s
         return self.create_table_s if _CREATE_TABLE.search(statement) else 0
 
 
-def is_sync_point(statement: bytes) -> bool:
-    return bool(_SYNC_POINT.search(statement))
+def find_sync_points(statement: bytes) -> set[int]:
+    """Returns their upstream timestamps, by which a repetition after a failover differs from the next sync point."""
+    return set(map(int, _SYNC_POINT.findall(statement)))
 
 
 class Fault:

@@ -55,7 +55,7 @@ def _estimate_s(arguments: Arguments, side: str) -> int:
     case = CASES[arguments.case]
     restart_s = len(case.stops) * (_STOP_S + case.replacement_s + case.gap_s) - case.gap_s
     if case.has_sync_points:
-        restart_s = len(case.stops) * SYNC_POINT_INTERVAL_S
+        restart_s = (len(case.stops) + 1) * SYNC_POINT_INTERVAL_S
     if _awaits_return(arguments) and side != NO_HOOK:
         restart_s += _RETURN_S
     return _OVERHEAD_S + case.lead_s + restart_s + case.tail_s

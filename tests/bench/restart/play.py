@@ -45,6 +45,9 @@ class Play:
             sick_tables = proxy.struck_tables | frozenset(case.layout.sick_tables)
             ready_s = self._restart(order)
             return_s = self._await_return() if awaits_return else None
+            if case.has_sync_points:
+                # Otherwise only the side with the longer restart would meet another sync point in its tail.
+                self._await_sync_point()
             self._sleep(case.tail_s)
             proxy.sickness = None
         self._writer.check()
@@ -108,7 +111,7 @@ class Play:
         return time.time()
 
     def _await_sync_point(self) -> None:
-        """Returns when the proxy has just begun to hold a sync point, so that the next drain meets it."""
+        """Returns when the proxy has just begun to hold a sync point that it has not seen before."""
         proxy = self._replication.proxy
         before = proxy.sync_points
         until("TiCDC writes a sync point, for which DOWNSTREAM must be a TiDB", lambda: proxy.sync_points > before,

@@ -14,7 +14,7 @@ import threading
 import time
 from collections.abc import Iterator
 
-from faults import Fault, Slowness, is_sync_point
+from faults import Fault, Slowness, find_sync_points
 from handshake import Passwords, salt_of
 from marks import Arrival, Mark, find_marks
 from option_file import Login
@@ -105,7 +105,7 @@ class _Connection:
 
     async def _hold(self, packet: bytes, marks: set[Mark]) -> None:
         """Raises EOFError if TiCDC disconnects meanwhile."""
-        self._proxy.sync_points += is_sync_point(packet)
+        self._proxy.sync_points |= find_sync_points(packet)
         hold_s = self._hold_s(packet, marks)
         self._proxy.has_held |= hold_s > 0
         until_s = time.time() + hold_s
@@ -170,7 +170,7 @@ class Proxy:
         self.port = 0  # at 127.0.0.1
         self.sickness: Sickness | None = None
         self.slowness: Slowness | None = None
-        self.sync_points = 0  # that TiCDC has begun to write
+        self.sync_points: frozenset[int] = frozenset()  # that TiCDC has begun to write
         self.arrivals: list[Arrival] = []
         self.has_held = False
         self.struck_tables: frozenset[int] = frozenset()

@@ -4,7 +4,7 @@ import math
 import re
 
 from cases import CASES, HEALTHY, LEAD_S, PLACES, SIDES, Layout
-from faults import Backlog, Hang, LongDdl, SlowFlush
+from faults import Backlog, Hang, LongDdl, SlowFlush, find_sync_points
 from marks import Mark, find_marks
 from results import FIRST_SECOND
 from waiting import expect
@@ -82,9 +82,14 @@ def test_marks_are_found_in_text_and_in_a_prepared_statement():
     expect("the marks", find_marks(statement.encode()), {first, second})
 
 
+def test_a_sync_point_is_known_by_its_upstream_timestamp():
+    statement = b"insert ignore into tidb_cdc.syncpoint_v1 VALUES ('a-12', 471595000000000000, 471595000000000999)"
+    expect("the sync points", find_sync_points(statement), {471595000000000000})
+
+
 def test_a_slow_downstream_holds_new_tables_and_sync_points_only():
     holds = {b"CREATE TABLE IF NOT EXISTS `db`.`t120` (id INT)": 0.3,
-             b"insert ignore into tidb_cdc.syncpoint_v1 (changefeed) VALUES ('a')": 3,
+             b"insert ignore into tidb_cdc.syncpoint_v1 VALUES ('a', 471595000000000000, 1)": 3,
              b"CREATE TABLE IF NOT EXISTS syncpoint_v1 (id INT)": 0,
              b"INSERT INTO db.t120 VALUES (1)": 0}
     expect("the holds", {text: CASES["bursts-sync-points"].slowness.hold_s(text) for text in holds}, holds)
