@@ -90,21 +90,55 @@ struct td_ticdc_call *td_ticdc_check_maintainer(struct td_ticdc_client *client,
 	return start_check(client, endpoint, &request, handle_tables, done, userdata);
 }
 
-/* ---- a Kafka sink ---- */
+/* ---- a changefeed's configuration ---- */
+
+/* Returns the changefeed, or NULL. Its sink's URI can hold a password, and a parser's error quotes
+ * the text near the fault, so the callers have errors of their own. */
+static json_t *parse_changefeed(const struct td_http_response *response)
+{
+	struct td_error ignored = {0};
+
+	/* Integers are decoded as reals, because upstream_id can exceed int64. */
+	return td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, &ignored);
+}
+
+static void handle_sync_points(struct td_ticdc_call *call, const struct td_http_response *response,
+			       struct td_error *err)
+{
+	json_t *root = parse_changefeed(response);
+	const json_t *config = json_object_get(root, "config");
+
+	/* TiCDC can leave out an option that is not set. */
+	if (json_is_object(config))
+		((struct check_call *)call)->holds =
+			json_is_true(json_object_get(config, "enable_sync_point"));
+	else
+		td_error_set(err, TD_ERR_PROTOCOL, "the response has no configuration");
+	json_decref(root);
+}
+
+struct td_ticdc_call *td_ticdc_check_sync_points(struct td_ticdc_client *client,
+						 const struct td_ticdc_endpoint *endpoint,
+						 const char *changefeed, td_ticdc_check_fn done,
+						 void *userdata)
+{
+	const struct td_ticdc_request request = {
+		.method = "GET",
+		.path = "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",
+		.changefeed = changefeed};
+
+	return start_check(client, endpoint, &request, handle_sync_points, done, userdata);
+}
 
 static bool has_scheme(const char *uri, const char *scheme)
 {
 	return strncasecmp(uri, scheme, strlen(scheme)) == 0 && uri[strlen(scheme)] == ':';
 }
 
-/* The sink's URI can hold a password. A parser's error quotes the text near the fault, so this
- * function has an error of its own. */
 static void handle_sink(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err)
 {
-	struct td_error ignored = {0};
-	/* Integers are decoded as reals, because upstream_id can exceed int64. */
-	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, &ignored);
+	json_t *root = parse_changefeed(response);
 	const char *uri = td_ticdc_text(root, "sink_uri");
 
 	if (uri)

@@ -115,7 +115,7 @@ def _ddl_cases() -> dict[str, Case]:
         "bursts-slow": dataclasses.replace(bursts, slowness=Slowness(create_table_s=0.3)),
         "bursts-long-ddls": dataclasses.replace(bursts, slowness=Slowness(create_table_s=3)),
         "bursts-sync-points": dataclasses.replace(bursts, slowness=Slowness(create_table_s=0.3, sync_point_s=3)),
-        "sync-points": Case(MANY_TABLES, slowness=Slowness(sync_point_s=3)),
+        "sync-points": Case(MANY_TABLES, slowness=Slowness(sync_point_s=6)),
     }
 
 
