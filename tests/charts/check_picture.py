@@ -12,4 +12,5 @@ class Picture(unittest.TestCase):
         self.assertEqual(drawn, read("docs", "restart.svg"), "Run: tests/bench/restart/publish.py")
 
     def test_the_figures_are_those_of_the_runs(self):
-        self.assertEqual(must(sys.executable, os.path.join(ROOT, "tests", "bench", "restart", "publish.py"), "--check"), "")
+        publish = os.path.join(ROOT, "tests", "bench", "restart", "publish.py")
+        self.assertEqual(must(sys.executable, publish, "--check"), "")

@@ -53,9 +53,10 @@ def _add_delays(run: Run, case: Case, seen: Observations, zero_s: float) -> None
     recent = {mark: delay for mark, delay in delays.items() if mark.written_s >= zero_s + FIRST_SECOND}
     healthy = {mark: delay for mark, delay in recent.items() if case.layout.changefeed_of(mark.table) not in sick}
     old = {mark: delay for mark, delay in healthy.items() if mark.table in case.layout.tables}
-    run.worst_delay_s = max(old.values(), default=None)
-    run.new_delay_s = max((delay for mark, delay in healthy.items() if mark not in old), default=None)
-    # A row that has not arrived has no delay, so the count would be too low beside a late changefeed.
+    # A row that has not arrived has no delay, so these figures would be too low beside a late changefeed.
+    if seen.late.keys() <= set(map(changefeed_name, sick)):
+        run.worst_delay_s = max(old.values(), default=None)
+        run.new_delay_s = max((delay for mark, delay in healthy.items() if mark not in old), default=None)
     if recent and not seen.late:
         late_tables = {mark.table for mark, delay in recent.items() if delay > LATE_S}
         run.late_tables = len(late_tables.intersection(case.layout.tables) - seen.sick_tables)

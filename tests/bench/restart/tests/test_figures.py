@@ -175,5 +175,5 @@ def test_a_run_without_its_return_is_undecided():
 
 def test_a_hung_changefeed_is_counted_and_named():
     run = figures(late={"bench-2": "normal"}, hung=frozenset(["bench-2"]))
-    expect("the run", (run.verdict, run.hung, run.late_tables), (UNDECIDED, 1, None))
+    expect("the run", (run.verdict, run.hung, run.late_tables, run.worst_delay_s), (UNDECIDED, 1, None, None))
     assert "bench-2 (hung)" in run.problem, run
