@@ -26,6 +26,11 @@ def expect(*names: str) -> Iterator[None]:
         _expected.reset(token)
 
 
+def are_named() -> bool:
+    """True if the running scenario has named the alarms that it expects."""
+    return bool(_expected.get())
+
+
 def _is_alarm(event: dict) -> bool:
     if event["type"] != "Warning" or event.get("reportingComponent") != "ticdc-drain":
         return False

@@ -77,7 +77,7 @@ def scenario_controller_sees_a_pod_orphaned_and_adopted():
                      lambda wanted=expected: condition(cluster.template()["status"], "PodRecreated")[0] == wanted, 30)
 
 
-@alarms.expect("Undrained")
+@alarms.expect("NoPods", "Undrained")
 def scenario_controller_beside_a_suspended_cluster():
     """TiDB Operator v2 keeps the TiCDCGroup and its replicas, and runs no pod."""
     with rollout_of(first={"rollout": "AllPods"}, group=True, changefeeds=0, tables=0) as cluster:

@@ -146,6 +146,7 @@ def scenario_no_pod_is_touched_while_the_tls_secret_is_missing():
         assert not cluster.with_sidecar(), "a sidecar without the Secret would keep the pod from becoming Ready"
 
 
+@alarms.expect(*alarms.FAILED_CHECK)
 def scenario_ticdc_that_starts_does_not_require_tls():
     """The pods mount a Secret that TiCDC does not use. A classic TiCDC responds with 503 until it has started."""
     with cluster_of("C", kind=OfOperator, secret="unused", labels={}) as cluster:
