@@ -8,6 +8,11 @@
 
 /* The timeout for a list of tables, which can be long. */
 #define TABLES_TIMEOUT_MS 15000
+/* The checkpoint in TiCDC's API is some heartbeats old, so tables can be this far ahead of it. */
+#define CHECKPOINT_AGE_MS 5000
+#define NS_PER_MS 1e6
+/* A longer interval of sync points counts as invalid. */
+#define INTERVAL_MAX_MS 1e12
 
 struct check_call {
 	struct td_ticdc_call call;
@@ -102,32 +107,52 @@ static json_t *parse_changefeed(const struct td_http_response *response)
 	return td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, &ignored);
 }
 
-static void handle_sync_points(struct td_ticdc_call *call, const struct td_http_response *response,
-			       struct td_error *err)
+/* True if the tables may have reached a sync point, also if the response does not tell. Sync points
+ * lie at the multiples of their interval (CalculateStartSyncPointTs), and the checkpoint passes one
+ * only when it has been written. */
+static bool may_be_at_sync_point(const json_t *changefeed, const json_t *config)
+{
+	double interval = json_number_value(json_object_get(config, "sync_point_interval"));
+	double tso = td_ticdc_rounded_tso(changefeed, "checkpoint_ts");
+	bool is_valid = tso && interval >= NS_PER_MS && interval <= INTERVAL_MAX_MS * NS_PER_MS;
+	int64_t interval_ms;
+	int64_t checkpoint_ms;
+
+	/* TiCDC can leave out an option that is not set. */
+	if (!json_is_true(json_object_get(config, "enable_sync_point")))
+		return false;
+	if (!is_valid)
+		return true;
+	interval_ms = (int64_t)(interval / NS_PER_MS);
+	/* A checkpoint just below a sync point has been rounded up to it. */
+	checkpoint_ms = (int64_t)(tso / TD_TSO_PER_MS) - 1;
+	return interval_ms - checkpoint_ms % interval_ms <= CHECKPOINT_AGE_MS;
+}
+
+static void handle_sync_point(struct td_ticdc_call *call, const struct td_http_response *response,
+			      struct td_error *err)
 {
 	json_t *root = parse_changefeed(response);
 	const json_t *config = json_object_get(root, "config");
 
-	/* TiCDC can leave out an option that is not set. */
 	if (json_is_object(config))
-		((struct check_call *)call)->holds =
-			json_is_true(json_object_get(config, "enable_sync_point"));
+		((struct check_call *)call)->holds = may_be_at_sync_point(root, config);
 	else
 		td_error_set(err, TD_ERR_PROTOCOL, "the response has no configuration");
 	json_decref(root);
 }
 
-struct td_ticdc_call *td_ticdc_check_sync_points(struct td_ticdc_client *client,
-						 const struct td_ticdc_endpoint *endpoint,
-						 const char *changefeed, td_ticdc_check_fn done,
-						 void *userdata)
+struct td_ticdc_call *td_ticdc_check_sync_point(struct td_ticdc_client *client,
+						const struct td_ticdc_endpoint *endpoint,
+						const char *changefeed, td_ticdc_check_fn done,
+						void *userdata)
 {
 	const struct td_ticdc_request request = {
 		.method = "GET",
 		.path = "/api/v2/changefeeds/$N?keyspace=$K&namespace=$K",
 		.changefeed = changefeed};
 
-	return start_check(client, endpoint, &request, handle_sync_points, done, userdata);
+	return start_check(client, endpoint, &request, handle_sync_point, done, userdata);
 }
 
 static bool has_scheme(const char *uri, const char *scheme)

@@ -20,6 +20,8 @@ SMALL = {"changefeeds": 6, "tables": 36, "grace": 600}
 PAST_THE_VERDICT_S = 22
 # How much later than after a stop without a hook the changefeed may resume.
 STUCK_COST_S = 30
+# A terminating pod goes after about 5 s, and a DDL adds up to 2 s. With a running pod's waits, it would need 15 s.
+TERMINATING_COST_S = 12
 
 
 def changefeed_of(stop):
@@ -82,7 +84,7 @@ def scenario_stuck_maintainer_is_let_go_under_hold():
         cluster.fault("table_ddls", changefeeds=[changefeed], busy_ms=2000)
         cluster.fault("creeping_checkpoint", changefeeds=[changefeed])
         stop.delete().undrained("Undrainable", changefeed, "is stuck", timeout=90)
-        assert 2 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
+        assert 2 <= stuck_seconds(stop) <= TERMINATING_COST_S, stuck_seconds(stop)
         wait_for("the report names the changefeed", lambda: stop.said(changefeed, "is stuck"), 10)
         wait_for("the changefeed has caught up", lambda: lag_seconds(cluster) < 5, 60)
 

@@ -269,6 +269,11 @@ static int64_t next_barrier_ms(int feed)
 	return interval_ms ? (world.checkpoint_ms[feed] / interval_ms + 1) * interval_ms : NEVER;
 }
 
+bool is_near_sync_point(int feed)
+{
+	return world.traits.sync_point_ms && next_barrier_ms(feed) - world.checkpoint_ms[feed] <= SECONDS(5);
+}
+
 bool waits_at_barrier(int capture, int feed)
 {
 	int64_t barrier_ms = next_barrier_ms(feed);

@@ -210,7 +210,7 @@ void judge_needed_restarts(void)
 bool may_stop_for_maintainer(const struct pod *pod)
 {
 	int64_t patience_ms = world.traits.hangs_stop_table_0 ? STOPPED_MS : STUCK_MS;
-	bool may_write_sync_point = world.traits.sync_point_ms && !world.traits.hangs_stop_table_0;
+	bool may_write_sync_point = is_stuck_near_sync_point(pod) && !world.traits.hangs_stop_table_0;
 
 	if (pod_is_terminating(pod) && !may_write_sync_point)
 		patience_ms = TERMINATING_MS;
