@@ -327,5 +327,23 @@ tests:
                 A running changefeed's checkpoint has stood still for 3 minutes since a TiCDC pod stopped.
                 Labels: changefeed=orders namespace=db pod_prefix=ticdc
               description: >-
-                The sink or the maintainer of the changefeed orders may hang. Stop no further pod.
-                A pause can cure this, but can also lose rows, so first read docs/operations.md#ticdccheckpointstandsstill
+                The changefeed orders may have a failing sink, or may hang. Stop no further pod.
+                In the new architecture, first hold TiDB's garbage collection: SET GLOBAL tidb_gc_life_time = '24h', unless it is longer.
+                A pause can cure a hang, but can also lose rows, so let this check decide: docs/operations.md#ticdccheckpointstandsstill
+
+  - name: the moves of a lagging changefeed do not finish. More cases are in check_stuck_moves.py
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_maintainer_created_count{namespace="db", changefeed="orders", type="move"}', values: 2x10}
+      - {series: 'ticdc_maintainer_checkpoint_ts_lag{namespace="db", changefeed="orders"}', values: 2+60x10}
+    alert_rule_test:
+      - alertname: TicdcMovesStuck
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {namespace: db, changefeed: orders, severity: warning}
+            exp_annotations:
+              runbook: docs/operations.md#ticdcmovesstuck
+              summary: "A lagging changefeed has table moves that do not finish, so TiCDC could lose rows. Labels: changefeed=orders namespace=db"
+              description: >-
+                The changefeed orders can lose rows if you stop a TiCDC pod or repair the sink.
+                First run kubectl ticdc-drain pause --lagging in TiCDC's namespace, and then follow all steps of docs/operations.md#the-safe-order

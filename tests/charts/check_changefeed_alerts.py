@@ -8,7 +8,7 @@ import unittest
 from check_monitoring import ALERTS, promtool
 from rendering import parse, read
 
-NORMAL, FAILED, STOPPED, WARNING = 0, 2, 3, 6
+NORMAL, PENDING, FAILED, STOPPED, FINISHED, WARNING = 0, 1, 2, 3, 4, 6
 END = 100  # All times are minutes.
 
 # The labels of a target, and those of its changefeeds. TiCDC's own label "namespace" collides with the pod's.
@@ -67,9 +67,17 @@ class Cluster:
         status = self.status(now)
         if status is None:
             return {}
-        if status == STOPPED:
+        if status in (PENDING, STOPPED):
             return {"ticdc_owner_status": status}
         return {"ticdc_owner_status": status, "ticdc_owner_checkpoint_ts": self.checkpoint(now)}
+
+
+def input_series(clusters, step):
+    series = {}
+    for cluster in clusters:
+        for name, now, value in cluster.samples(step):
+            series.setdefault(name, ["stale"] * (int(END / step) + 1))[int(now / step)] = str(value)
+    return [{"series": name, "values": " ".join(values)} for name, values in series.items()]
 
 
 class ChangefeedAlert(unittest.TestCase):
@@ -88,10 +96,6 @@ class ChangefeedAlert(unittest.TestCase):
 
     def expect(self, span, *clusters, step=1):
         """Fails unless one alert fires throughout the span (first, last), and none at any other time."""
-        series = {}
-        for cluster in clusters:
-            for name, now, value in cluster.samples(step):
-                series.setdefault(name, ["stale"] * (int(END / step) + 1))[int(now / step)] = str(value)
         interval = f"{int(step * 60)}s"
         firing = f'ALERTS{{alertname="{self.ALERT}", alertstate="firing"}}'
         figures = {f"min(min_over_time(({firing} * time())[2h:{interval}])) / 60": span and span[0],
@@ -99,7 +103,7 @@ class ChangefeedAlert(unittest.TestCase):
                    f"sum(count_over_time({firing}[2h]))": span and (span[1] - span[0]) / step + 1}
         promtool(rule_files=[self.rules.name], evaluation_interval=interval, tests=[{
             "interval": interval,
-            "input_series": [{"series": name, "values": " ".join(values)} for name, values in series.items()],
+            "input_series": input_series(clusters, step),
             "promql_expr_test": [
                 {"expr": expr, "eval_time": f"{END}m", "exp_samples": [{"value": value}] if span else []}
                 for expr, value in figures.items()]}])
@@ -152,9 +156,22 @@ RESTART_AT_20 = {1: {0: 0, 20: 20}}
 HANGS_AT_20 = stands_still((20, END + 1))
 
 
-def flushes(until=END):
-    """The checkpoint of a storage sink that flushes every five minutes."""
-    return lambda now: 1 + min(now, until) // 5
+def flushes(period, discarded_at):
+    """The checkpoint of a storage sink. A stop discards its buffer, and the next flush comes a whole period later."""
+    def checkpoint(now):
+        if now < discarded_at + period:
+            return 1 + min(now, discarded_at - 0.01) // period * period
+        return 1 + now - (now - discarded_at) % period
+    return checkpoint
+
+
+def failing_sink(repaired_at, retries=(21, 23, 27, 33), later=None):
+    """A classic sink fails just after minute 20. The scrapes meet only these retries, which show a checkpoint that the
+    scrape of minute 20 has missed."""
+    status = {0: NORMAL, 20.25: PENDING, **(later or {}), repaired_at: NORMAL}
+    for retry in retries:
+        status.update({retry: WARNING, retry + 0.75: PENDING})
+    return Cluster(status, stands_still((20.25, repaired_at)), starts=RESTART_AT_20)
 
 
 class StandingCheckpoint(ChangefeedAlert):
@@ -167,7 +184,7 @@ class StandingCheckpoint(ChangefeedAlert):
 
     def test_it_works_with_frequent_scrapes(self):
         self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts=RESTART_AT_20), step=0.25)
-        self.expect(None, Cluster(checkpoint=flushes(), starts=RESTART_AT_20), step=0.25)
+        self.expect(None, Cluster(checkpoint=flushes(2, discarded_at=20), starts=RESTART_AT_20), step=0.25)
 
     def test_a_pod_that_does_not_return_has_stopped(self):
         self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts={1: {0: 0, 20: None}}))
@@ -195,13 +212,28 @@ class StandingCheckpoint(ChangefeedAlert):
             with self.subTest(starts):
                 self.expect(None, Cluster(checkpoint=HANGS_AT_20, starts={1: starts}))
 
-    def test_only_an_unusual_rest_of_a_storage_sink_counts(self):
-        self.expect(None, Cluster(checkpoint=flushes(), starts=RESTART_AT_20, owner={0: 1, 20: None, 21: 0}))
-        self.expect((26, END), Cluster(checkpoint=flushes(until=20), starts=RESTART_AT_20))
+    def test_a_flush_every_two_minutes_is_no_standstill(self):
+        self.expect(None, Cluster(checkpoint=flushes(2, discarded_at=20), starts=RESTART_AT_20))
 
-    def test_a_rest_is_usual_for_an_hour(self):
-        checkpoint = stands_still((2, 15), (80, 90))
-        self.expect((83, 89), Cluster(checkpoint=checkpoint, starts={1: {0: 0, 80: 80}}))
+    def test_a_repaired_hang_does_not_put_off_the_next(self):
+        self.expect((23, 39), Cluster(checkpoint=stands_still((2, 15), (20, 40)), starts=RESTART_AT_20))
+
+    def test_it_lasts_through_the_retries_of_a_failing_sink(self):
+        for retries in (21, 23, 27, 33), (25,), (33,), ():
+            with self.subTest(retries):
+                self.expect((23, 44.5), failing_sink(repaired_at=45, retries=retries), step=0.5)
+
+    def test_it_lasts_when_ticdc_gives_up_on_a_failing_sink(self):
+        self.expect((23, 89.5), failing_sink(repaired_at=90, retries=(25,), later={50: FAILED}), step=0.5)
+
+    def test_a_pause_or_the_end_of_the_changefeed_ends_it(self):
+        for status in STOPPED, FINISHED:
+            with self.subTest(status):
+                self.expect((23, 39), failing_sink(repaired_at=90, retries=(25,), later={40: status}))
+
+    def test_a_short_failure_or_a_warning_is_no_standstill(self):
+        self.expect(None, failing_sink(repaired_at=22.5, retries=(21,)), step=0.5)
+        self.expect(None, Cluster({0: NORMAL, 20: WARNING}, starts=RESTART_AT_20))
 
     def test_only_a_running_changefeed_counts(self):
         for status, span in (STOPPED, None), (FAILED, None), (None, None), (WARNING, (23, END)):
@@ -214,11 +246,11 @@ class StandingCheckpoint(ChangefeedAlert):
         self.expect(None, Cluster(status, stands_still((1, 28)), starts=RESTART_AT_20))
         self.expect((28, 39), Cluster(status, stands_still((1, 40)), starts=RESTART_AT_20))
 
-    def test_no_pause_is_a_usual_rest_and_no_hang_that_it_has_cured(self):
+    def test_a_hang_that_a_pause_has_cured_does_not_put_it_off(self):
         checkpoint = stands_still((1, 18), (20, 30))
         self.expect((23, 29), Cluster({0: NORMAL, 9: STOPPED, 17: NORMAL}, checkpoint, starts=RESTART_AT_20))
 
-    def test_no_gap_is_a_usual_rest(self):
+    def test_an_earlier_gap_does_not_put_it_off(self):
         self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts={0: {0: 0, 5: None, 9: 0}, **RESTART_AT_20}))
 
     def test_a_former_owners_series_does_not_count(self):

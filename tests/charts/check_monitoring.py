@@ -94,7 +94,7 @@ class Monitoring(unittest.TestCase):
         objects = parse(template(*values("prometheusRule.enabled=true", "ticdc.containerName=capture")).stdout)
         rule, = (item for item in objects if item["kind"] == "PrometheusRule")
         asked = " ".join(rule["expr"] for rule in rule["spec"]["groups"][0]["rules"])
-        self.assertEqual((asked.count('="capture"'), asked.count('"capture|ticdc-drain"'), asked.count('"ticdc"')), (3, 2, 0))
+        self.assertEqual((asked.count('="capture"'), asked.count('"capture|ticdc-drain"'), asked.count('"ticdc"')), (4, 2, 0))
 
     def test_chart_has_both(self):
         self.assertEqual(set(render()), {"ConfigMap", "Role", "RoleBinding", "Secret", "ServiceAccount"})
