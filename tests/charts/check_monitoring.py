@@ -86,7 +86,8 @@ class Monitoring(unittest.TestCase):
                                                                                'reason="NoOtherCapture"', 'container="ticdc"',
                                                                                'alertname="TicdcChangefeedStopped"',
                                                                                'alertname="TicdcCheckpointStandsStill"'})
-        self.assertIn('state="Drained"', self.metrics)
+        for state in "Drained", *re.search(r'state=~\\"([\w|]+)', read(*DASHBOARD))[1].split("|"):
+            self.assertIn(f'state="{state}"', self.metrics)
         self.assertIn('{TD_PHASE_UNDRAINED, "NoOtherCapture"}', read("pkg-c", "messages", "drain_status.c"))
 
     def test_alerts_know_the_container(self):
@@ -191,9 +192,11 @@ ticdc_drain_last_stop_timestamp_seconds{phase="Drained", reason="ProvenEmpty"} 6
 ticdc_drain_longest_seconds{phase="Drained", reason="ProvenEmpty"} 7
 ticdc_drain_build_info{version="v1"} 1
 ticdc_drain_ready{} 1
-ticdc_drain_stopping{phase="Draining", stopping_pod="ticdc-2"} 1
-ticdc_drain_stopping{phase="Drained", stopping_pod="ticdc-3"} 1
-ticdc_drain_stopping{phase="Undrained", stopping_pod="ticdc-4"} 1
+ticdc_drain_stopping{phase="Draining", report="a", stopping_pod="ticdc-2"} 1
+ticdc_drain_stopping{phase="Undrained", report="b", stopping_pod="ticdc-2"} 1
+ticdc_drain_stopping{phase="Drained", report="c", stopping_pod="ticdc-3"} 1
+ticdc_drain_stopping{phase="Drained", report="d", stopping_pod="ticdc-3"} 1
+ticdc_drain_stopping{phase="Undrained", report="e", stopping_pod="ticdc-4"} 1
 ticdc_drain_tables_left{} 8
 ticdc_drain_changefeeds_left{} 9
 ticdc_drain_changefeeds_paused{} 6
@@ -244,6 +247,19 @@ class Dashboard(unittest.TestCase):
                            for cluster, scrapes in self.CLUSTERS.items() for labels, value in rows[len(scrapes) == 1].items()]
                 asked.append({"expr": target["expr"].replace("$namespace", "db"), "eval_time": "0m", "exp_samples": samples})
         promtool(tests=[{"input_series": series, "promql_expr_test": asked}])
+
+    def test_a_stuck_drain_differs_from_those_that_wait_behind_it(self):
+        states = {"stuck": "Moving", "queued": "Asking", "coordinator": "MovingOwnership", "requested": "Asking"}
+        shown = {"stuck": "Draining", "queued": "Waiting", "coordinator": "Waiting"}
+        series = [{"series": f'ticdc_drain_state{{namespace="db", pod="{pod}", state="{state}"}}', "values": str(int(state == own))}
+                  for pod, own in states.items() for state in set(states.values())]
+        series += [{"series": f'ticdc_drain_stopping{{namespace="db", pod="{pod}", phase="Draining", report="{name}-1", stopping_pod="{name}"}}',
+                    "values": "1"} for pod in states for name in shown]
+        panel, = (panel for panel in json.loads(read(*DASHBOARD))["panels"] if panel["title"] == "Pods that stop")
+        value_of = {option["text"]: int(value) for value, option in panel["fieldConfig"]["defaults"]["mappings"][0]["options"].items()}
+        samples = [{"labels": f'{{namespace="db", stopping_pod="{pod}"}}', "value": value_of[text]} for pod, text in shown.items()]
+        promtool(tests=[{"input_series": series, "promql_expr_test": [
+            {"expr": panel["targets"][0]["expr"].replace("$namespace", "db"), "eval_time": "0m", "exp_samples": samples}]}])
 
     def test_lines_are_named_by_what_differs(self):
         for panel in json.loads(read(*DASHBOARD))["panels"]:
