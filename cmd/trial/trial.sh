@@ -29,6 +29,7 @@ FIRST_ROW_LIMIT_S=15
 WARNING_S=10
 INCLUDE_DEPTH_MAX=10
 FORM='the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
+INCLUDE_FORMS='!include FILE or !includedir FOLDER'
 export LC_ALL=C
 
 die() {
@@ -78,6 +79,7 @@ expand_options() (
         expand_include "$1" "$1: ${line%% *} in \"$3\"" "$line" $(($4 + 1)) || exit
         line=$group
         ;;
+      '!'*) die "$2: \"$3\" has a wrong line with \"!\". Write $INCLUDE_FORMS." ;;
       '['*) group=$line ;;
       '' | [#\;]*) ;;
       *) [ -n "$group" ] || die "$2: \"$3\" begins with an option. Put [client] above it." ;;
@@ -96,7 +98,7 @@ expand_include() {
   if [ ! -d "$target" ] || [ ! -r "$target" ]; then
     die "$2: \"$target\" is not a readable folder. Correct that line, or remove it."
   fi
-  for file in "$target"/*.cnf; do
+  for file in "$target"/.*.cnf "$target"/*.cnf; do
     [ ! -e "$file" ] || expand_options "$1" "$2" "$file" "$4" || return
   done
 }

@@ -285,10 +285,16 @@ def test_includes(trial):
 def test_bad_includes(trial):
     inner = trial.log.with_suffix(".inner")
     outer = trial.options_with(trial.upstream, f"!include {inner}\n")
+    folder = trial.log.with_suffix(".d")
+    folder.mkdir()
+    (folder / ".hidden.cnf").write_text("user=other")
     for text, encoding, message in ((f"!include {inner}.absent", "utf-8", "not a readable file"),
                                     (f"!includedir {inner}.absent", "utf-8", "not a readable folder"),
                                     (f"!include {outer}", "utf-8", "includes itself"),
                                     ("user=other", "utf-8", "Put [client]"),
+                                    ("[client]\n!inlcude other.cnf", "utf-8", "!include FILE"),
+                                    ("[client]\n!include", "utf-8", "!include FILE"),
+                                    (f"!includedir {folder}", "utf-8", '.hidden.cnf" begins with an option'),
                                     ("[client]", "utf-16", "Save it as UTF-8")):
         inner.write_text(text, encoding)
         for shell in "sh", "busybox sh":

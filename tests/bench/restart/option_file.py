@@ -11,6 +11,7 @@ _SIZE_MAX = 65536
 _GROUPS = ("client", "mysql")
 _FILES_MAX = 100
 _INCLUDE = re.compile(r"!\s*include(dir)?\s+(.+)")
+_INCLUDE_FORMS = "!include FILE or !includedir FOLDER"
 _ESCAPES = {"b": "\b", "t": "\t", "n": "\n", "r": "\r", "s": " ", "\\": "\\", '"': '"', "'": "'"}
 # A comment begins at the first "#" outside quotes. A quote that is not closed lasts until the line ends.
 _BEFORE_COMMENT = re.compile(r"""(?:(["'])(?:\\.|(?!\1).)*\1?|[^#])*""")
@@ -88,17 +89,25 @@ def _files_in(name: str, folder: str) -> list[str]:
 def _read_options(name: str, path: str, opened: list[str], source: str = "") -> dict[str, str | None]:
     """Returns the client's options, and adds each file to `opened`. An option without "=" has the value None."""
     options: dict[str, str | None] = {}
-    group = ""
+    group: str | None = None
     opened.append(path)
     if len(opened) > _FILES_MAX:
         raise Unusable(f'{source}: the includes lead to over {_FILES_MAX} files. Check that no file includes itself.')
     for line in map(str.strip, _read_text(source or name, path).splitlines()):
+        if not line or line[0] in "#;":
+            continue
         if include := _INCLUDE.match(line):
             origin = f'{name}: !include{include[1] or ""} in "{path}"'
             for included in _files_in(origin, include[2]) if include[1] else [include[2]]:
                 options |= _read_options(name, included, opened, origin)
         elif header := re.match(r"\[\s*(.*?)\s*]", line):
             group = header[1].lower()
+        elif line[0] == "!":
+            raise Unusable(f'{source or name}: "{path}" has a wrong line with "!". Write {_INCLUDE_FORMS}.')
+        elif line[0] == "[":
+            raise Unusable(f'{source or name}: "{path}" has a group without "]". Write it like [client].')
+        elif group is None:
+            raise Unusable(f'{source or name}: "{path}" begins with an option. Put [client] above it.')
         elif group in _GROUPS and (option := re.match(r"([\w-]+)\s*(?:=\s*(.*))?", line)):
             options[option[1].replace("_", "-")] = None if option[2] is None else _unquote(option[2])
     return options

@@ -68,12 +68,31 @@ def test_an_include_that_fails_is_named(folder):
     expect_refusal("includes itself", read, folder, f"{GOOD}!includedir {folder}")
 
 
+def test_an_option_before_any_group_is_named(folder):
+    """An included file does not inherit the group in which it is included."""
+    (folder / "more").mkdir()
+    inner = folder / "more/pw.cnf"
+    for encoding in ("utf-8", "utf-8-sig", "utf-16"):
+        inner.write_text(f"# a comment\npassword={SECRET}\nport=4000\n", encoding)
+        for line in (f"!include {inner}", f"!includedir {inner.parent}"):
+            expect_refusal(f'"{inner}" begins with an option. Put [client]', read, folder, f"{GOOD}{line}\n")
+    expect_refusal("begins with an option", read, folder, f"password={SECRET}\n{GOOD}")
+    inner.write_text(f"# a comment\n\n; another\n{GOOD}")
+    expect("the login", read(folder, f"!include {inner}\n"), LOGIN)
+
+
+def test_a_misspelled_include_or_group_is_named(folder):
+    for line in ("!include", "!includedir ", f"!inlcude {SECRET}", "!include/pw.cnf", "!INCLUDE /pw.cnf"):
+        expect_refusal("!include FILE", read, folder, f"{GOOD}{line}\n")
+    expect_refusal('without "]"', read, folder, f"{GOOD}[mysqld]\n[client\nport=4000\n")
+
+
 def test_a_comment_or_a_value_is_no_include(folder):
     expect("the password", read(folder, f"{GOOD}# !include a.cnf\npassword=!include\n").password, "!include")
 
 
 def test_other_groups_and_comments_are_ignored(folder):
-    text = f"user=none\n{GOOD}# user=a\n; user=b\n[mysqld]\nport=1\n[mysqldump]\nuser=c\n"
+    text = f"{GOOD}# user=a\n; user=b\n[mysqld]\nport=1\n[mysqldump]\nuser=c\n"
     expect("the login", read(folder, text), LOGIN)
     expect("the user of [mysql]", read(folder, f"{text}[MySQL]\nuser=d\n").user, "d")
 
