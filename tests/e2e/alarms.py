@@ -17,13 +17,20 @@ _expected: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar("exp
 
 
 @contextlib.contextmanager
-def expect(*names: str) -> Iterator[None]:
-    """Allows these alarms in a block or, as a decorator, in a scenario."""
-    token = _expected.set(_expected.get() + names)
+def expect_only(*names: str) -> Iterator[None]:
+    """Allows no other alarms in a block, whatever its scenario expects."""
+    token = _expected.set(names)
     try:
         yield
     finally:
         _expected.reset(token)
+
+
+@contextlib.contextmanager
+def expect(*names: str) -> Iterator[None]:
+    """Allows these alarms in a block or, as a decorator, in a scenario."""
+    with expect_only(*_expected.get(), *names):
+        yield
 
 
 def are_named() -> bool:

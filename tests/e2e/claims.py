@@ -23,8 +23,8 @@ def assert_no_false_alarm(cluster):
 @contextlib.contextmanager
 def cluster_of(family, early_allowed=False, kind=Cluster, **options):
     """A Cluster; at its end nothing may have been released early, no rows may have been put at risk, and no sanitizer may have complained.
-    Unless pods may stop with work, each alarm must be expected (alarms.py). After a fault, the Warnings
-    depend on timing, so they are checked only if the scenario names them, as each with a pause does."""
+    Each alarm must be expected (alarms.py). After a fault, or if pods may stop with work, true Warnings depend on
+    timing. Then the alarms are checked only if the scenario names them, as each with an automatic pause does."""
     cluster = kind(family, **options)
     try:
         yield cluster
@@ -32,7 +32,8 @@ def cluster_of(family, early_allowed=False, kind=Cluster, **options):
         assert early_allowed or not early, f"early release: {early}"
         provoked = lost_rows.provoked(cluster)
         assert not provoked, f"ticdc-drain restarted a maintainer beside a table that cannot close: {provoked}"
-        if not early_allowed and (alarms.are_named() or not cluster.has_had_fault):
+        is_healthy = not early_allowed and not cluster.has_had_fault
+        if is_healthy or alarms.are_named():
             assert_no_false_alarm(cluster)
     except BaseException:
         cluster.keep = True

@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 
 import alarms
-from claims import Stop, cluster_of, daemon_of, followers
+from claims import Stop, assert_no_false_alarm, cluster_of, daemon_of, followers
 from harness import DRAINS, call, wait_for
 from rollout import Rollout
 from scenarios_drain_limit import final_report
@@ -29,6 +29,8 @@ RECORD_MAX = 100
 MEMORY_LIMIT_MIB = 64
 # This is less than the 120 s after which a resume is due without the replacement.
 RESUME_S = 100
+# These alarms are true if a pod stops beside a lagging changefeed without a pause. Timing decides which of them come.
+UNPROTECTED_STOP = ("Undrained", "NotCaughtUp", *alarms.RISK)
 
 
 @contextlib.contextmanager
@@ -151,7 +153,7 @@ def scenario_autopause_from_the_pause_to_the_resume():
 def scenario_autopause_is_resumed_by_the_controller_with_tls_and_a_password():
     """No sidecar runs when the resume is due."""
     with pausing_cluster(kind=Rollout, first={"rollout": "NewPods"}, tls=True, password="right") as cluster:
-        cluster.fault("auth_401", user="drainer", password="right")
+        cluster.configure("auth_401", user="drainer", password="right")
         wait_for("the sidecars are ready", lambda: all(map(cluster.is_ready, cluster.pods)), 60)
         let_lag(cluster, FIRST)
         stop = Stop(cluster)
@@ -183,17 +185,22 @@ def pause_and_then_change_to(cluster, settings):
         cluster.wait_replaced(first.pod, first.uid)
         change_settings(cluster, settings)
     assert_are_resumed(first, FIRST)
+    final_report(first)
+    with alarms.expect_only("ChangefeedsPaused"):
+        assert_no_false_alarm(cluster)
     second = Stop(cluster).delete()
     second.end(60)
     assert "pause" not in final_report(second), second.status()
     assert accepted(cluster) == [("pause", FIRST), ("resume", FIRST)], accepted(cluster)
 
 
+@alarms.expect(*UNPROTECTED_STOP)
 def scenario_autopause_is_set_and_unset_in_the_settings():
     with pausing_cluster(sidecar_args=(), early_allowed=True) as cluster:
         pause_and_then_change_to(cluster, "log-level: debug\n")
 
 
+@alarms.expect(*UNPROTECTED_STOP)
 def scenario_autopause_with_the_drains_off():
     with pausing_cluster(sidecar_args=(), early_allowed=True) as cluster:
         pause_and_then_change_to(cluster, f"pause-lagging-seconds: {LIMIT_S}\nmax-drain-seconds: 0\n")
@@ -356,6 +363,7 @@ def scenario_autopause_fills_the_record():
         assert_fits("a sidecar that resumes 100 changefeeds", max(peaks))
 
 
+@alarms.expect("PauseSkipped", *UNPROTECTED_STOP)
 def scenario_autopause_of_more_than_the_record_holds():
     """The pod stops as it does without the setting: undrained, because its own tables are stalled."""
     with pausing_cluster(changefeeds=1000, tables=1000, mode="release", early_allowed=True) as cluster:

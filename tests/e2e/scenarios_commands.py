@@ -93,7 +93,7 @@ def play_incident(cluster, commands):
 
 def scenario_commands_with_tls_and_a_password():
     with cluster_of("N1", tls=True, password="right", **SMALL) as cluster:
-        cluster.fault("auth_401", user="drainer", password="right")
+        cluster.configure("auth_401", user="drainer", password="right")
         commands = Commands(cluster)
         play_incident(cluster, commands)
         assert requests(cluster) == ["pause", "resume", "pause", "replay"], requests(cluster)
@@ -138,7 +138,7 @@ def scenario_commands_replay_reads_the_error_of_a_failed_start():
 def scenario_commands_replay_names_what_it_does_not_repair():
     with cluster_of("N1", sim_args=("--sink-uri", "kafka+ssl://broker/topic"), **SMALL) as cluster:
         commands = Commands(cluster)
-        cluster.fault("is_bidirectional", changefeeds=[SECOND])
+        cluster.configure("is_bidirectional", changefeeds=[SECOND])
         commands.run("pause", FIRST, SECOND, THIRD)
         start_ms = (commands.checkpoint(FIRST) >> 18) // 1000 * 1000 - 60000
         start = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(start_ms / 1000))

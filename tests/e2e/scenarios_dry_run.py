@@ -133,7 +133,7 @@ def scenario_dry_run_lacks_the_login_secret():
 def scenario_dry_run_is_refused_the_login():
     """A classic TiCDC checks the password only for a move."""
     with protected_cluster("C", password="right") as cluster:
-        cluster.fault("auth_401", user="drainer", password="right")
+        cluster.configure("auth_401", user="drainer", password="right")
         assert condition(is_complete(cluster), "Drainable")[0] == "True"
         cluster.sidecar_args += ["--ticdc-user", "stranger"]
         assert_upgrade_is_held(cluster, "WrongValues", "ticdc.basicAuth.secretName")

@@ -13,7 +13,7 @@ REDO = ("--redo", "1")
 def set_version(cluster, version, pods=None):
     """The replacements of these pods run v8.5.8."""
     for pod in pods or cluster.pods:
-        cluster.fault("version", capture=cluster.capture_of(pod)["address"], version=version)
+        cluster.configure("version", capture=cluster.capture_of(pod)["address"], version=version)
 
 
 def scenario_race_ends_with_the_upgrade_of_the_last_capture():

@@ -65,7 +65,7 @@ class Reader:
 
 def scenario_plain_commands_with_tls_and_a_password():
     with cluster_of("N1", pods=2, changefeeds=2, tables=8, tls=True, names=True, password=PASSWORD) as cluster:
-        cluster.fault("auth_401", user="drainer", password=PASSWORD)
+        cluster.configure("auth_401", user="drainer", password=PASSWORD)
         reader = Reader(cluster)
         reader.expect(r"curl: \(60\)", "List", PEERS="")
         reader.expect("ErrUnauthorized", "Pause", LOGIN="drainer:wrong")

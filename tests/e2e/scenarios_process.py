@@ -56,7 +56,7 @@ def within_64_mib(cluster, pod):
 def scenario_10000_changefeeds():
     """Run elsewhere: that takes neither time nor memory here. (Sanitizers would need more.)"""
     with cluster_of("N1", mode=NOT_SANITIZED) as cluster:
-        cluster.fault("crowd", changefeeds=10000)
+        cluster.configure("crowd", changefeeds=10000)
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)
         stop.delete().drained(30)
@@ -66,7 +66,7 @@ def scenario_330000_tables():
     """Each changefeed has so many, and its lists name them all. Those that are here are found among them, and moved."""
     with cluster_of("N0", mode=NOT_SANITIZED, early_allowed=True, changefeeds=3, tables=60, sim_args=("--move-ms", "100"),
                     sidecar_args=ALL_AT_ONCE) as cluster:
-        cluster.fault("crowd", changefeeds=10000, tables=330000)
+        cluster.configure("crowd", changefeeds=10000, tables=330000)
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)
         stop.delete().undrained("Undrainable")

@@ -86,7 +86,7 @@ def scenario_unknown_key_in_the_settings_blocks_no_known_key():
 def scenario_settings_that_lead_to_no_ticdc():
     """Nothing is wrong with their form. What has led to TiCDC still does, also for a daemon that starts again, and a drain goes on."""
     with cluster_of("N1", grace=120, tls=True, password="\ufeffright", sim_args=("--move-ms", "3000")) as cluster:
-        cluster.fault("auth_401", user="drainer", password="right")
+        cluster.configure("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
         port = cluster.reserve_port()
         for setting, words in ((f"ticdc-address: 127.0.0.1:{port}", f"the new Helm value ticdc.port (the address is 127.0.0.1:{port}), TiCDC's port refuses"),

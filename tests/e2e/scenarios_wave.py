@@ -42,7 +42,7 @@ def scenario_wave_is_the_default_only_for_a_changefeed_with_a_redo_log():
 
 def scenario_wave_outlasts_the_move_of_its_maintainer():
     with native_cluster(100, *LONG_SCANS, sidecar_args=ALL_AT_ONCE) as cluster:
-        cluster.fault("slow_maintainer", closed_ms=3000, start_ms=3000)
+        cluster.configure("slow_maintainer", closed_ms=3000, start_ms=3000)
         pod = next(pod for pod in cluster.pods if cluster.truth_of(pod)["maintainers"])
         Stop(cluster, pod).delete().drained()
         started_ms = next(move["t"] for move in events(cluster, "move_done") if move["work"] == "maintainers")
