@@ -157,7 +157,7 @@ def scenario_readme_uses(name):
         world.expect_drains(NODE_DRAIN, [pod], NODE=pod["spec"]["nodeName"])
         # Another name of the same image is an upgrade to Kubernetes.
         world.expect_drains(TASKS["Upgrade TiCDC"][0], world.pods(), IMAGE=SIM_IMAGE.removeprefix("docker.io/"))
-        return world.finish()
+        return world.finish_healthy()
 
 
 def expect_status_to_name_a_drained_pod(world, pod):
