@@ -184,3 +184,19 @@ class Notes(Plugin):
         self.release["data"] = release_data(wanted)
         notes = self.notes(wanted)
         self.assertEqual((claim in notes, "kubectl patch sidecartemplate" in notes), (False, True), notes)
+
+    def test_only_a_helm_that_sends_differences_may_miss_the_mode(self):
+        """Helm 4 goes on updating what Helm 3 has installed. With --server-side=false, its entry Apply stays."""
+        wanted = "sidecarTemplate.rollout=AllPods"
+        self.release["data"] = release_data(wanted)
+        switch = {"manager": "on-call", "operation": "Update"}
+        self.api.add("sidecartemplates", "ticdc-drain", spec={"rollout": "NewPods"}, metadata={
+            "labels": {"drain.ticdc.dev/from": "release"},
+            "managedFields": [{"manager": "helm", "operation": operation} for operation in ("Apply", "Update")]})
+        for operations, warns in (["Apply"], False), (["Update"], True), (["Apply", "Update"], True), ([], True):
+            with self.subTest(operations):
+                entries = [{"manager": "helm", "operation": operation} for operation in operations]
+                self.release["metadata"]["managedFields"] = [*entries, switch]
+                notes = self.notes(wanted)
+                self.assertEqual(("WARNING" in notes, "kubectl patch" in notes), (warns, warns), notes)
+                self.assertEqual("replaced the mode NewPods, unless" in notes, not warns, notes)
