@@ -2,6 +2,7 @@
 import copy
 import json
 import pathlib
+import re
 import shutil
 
 from check_plugin import Managed, ago
@@ -77,6 +78,28 @@ class OffAndOn(Emergency):
             self.assertRegex(said, "next upgrade resumes .* To resume it now: helm upgrade .*rollout=AllPods\n")
             self.assertEqual(entries, [helm, controller])
             self.assertEqual(self.switches(), ("NewPods", LIMIT))
+
+    def commands_of_on(self):
+        return re.findall(r"(?m): ((?:helm|kubectl) .*)$", self.call("on"))
+
+    def test_on_prints_one_command_which_resumes_the_rollout(self):
+        for operation, resumption in ("Apply", "--set maxDrainSeconds=90,.*=AllPods$"), ("Update", 'patch .*"AllPods"'):
+            self.template["spec"]["rollout"] = "AllPods"
+            self.stop_a_rollout_of(operation)
+            command, = self.commands_of_on()
+            self.assertRegex(command, resumption)
+
+    def test_the_resumption_does_not_bring_a_stored_switch_back(self):
+        self.call("off")
+        text = self.data["sidecartemplate.yaml"]
+        self.data["sidecartemplate.yaml"] = text.replace("rollout: AllPods", "rollout: NewPods")
+        self.data["settings.yaml"] = OFF
+        command, = self.commands_of_on()
+        self.assertRegex(command, "--set maxDrainSeconds=null,sidecarTemplate.rollout=AllPods$")
+
+    def test_without_a_stopped_rollout_the_command_stores_the_limit(self):
+        command, = self.commands_of_on()
+        self.assertRegex(command, "--set maxDrainSeconds=90$")
 
     def test_on_deletes_no_other_entry_if_their_order_changes(self):
         entries = self.stop_a_rollout_of("Apply")

@@ -85,7 +85,6 @@ def scenario_off_on_and_abort(name):
         assert world.switches() == ("NewPods", "400")
 
         for said, advice, switches in ((said_off, "To prevent that", ("NewPods", "0")),
-                                       (said_on, "store your limit", ("NewPods", "400")),
                                        (said_on, "To resume", ("AllPods", "400"))):
             world.paste(re.search(f"{advice}.*?: (.*)", said)[1])
             assert world.switches() == switches, advice
