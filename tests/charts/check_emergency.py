@@ -158,6 +158,11 @@ class OffAndOn(Emergency):
         said = self.call("off")
         self.assertRegex(said, r"the-safe-order.*\n.*\n  ticdc-0: DrainRequest open .*\nAlready terminating.*: ticdc-1")
 
+    def test_a_request_without_a_status_has_not_begun(self):
+        self.add_report("new", reason="NoStatus")
+        self.assertIn("DrainRequest new (not begun)", self.call("off"))
+        self.assertNotIn("NoStatus", self.call("status") + self.call("explain ticdc-0"))
+
     def test_each_advice_to_pause_spares_a_scan_and_an_automatic_pause(self):
         self.add_report("open", phase="Draining")
         advice, = [line for line in self.call("off").splitlines() if "pause it" in line]

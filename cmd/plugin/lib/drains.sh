@@ -16,6 +16,9 @@ read_drain() {
     _ _ _ drain_message
   drain_summary=$drain_phase${drain_reason:+, $drain_reason}
   drain_summary=${drain_summary#, } # a request that is not taken up has no phase
+  if [ "$drain_summary" = NoStatus ]; then
+    drain_summary='not begun' # that reason is only the CRD's default
+  fi
   drain_summary=$drain_summary${drain_tables:+, $drain_tables tables moved}
   [ -n "$drain_name" ]
 }
