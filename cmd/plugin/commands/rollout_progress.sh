@@ -98,7 +98,17 @@ observe_status() {
   if read_pod "$(rows pod "$template_pod")" && read_current_drain && [ -z "$drain_completed" ]; then
     progress="$progress${drain_summary:+ (current drain: $drain_summary)}"
   fi
-  progress="$progress: $(with_options "$template_message")"
+  progress="$progress: $(with_options "$(progress_message)")"
+}
+
+# The controller drains its pods even while the drains are off. So that switch is worth a mention
+# only at the end, and only if the sidecars stay.
+progress_message() {
+  if [ "$rollout_state" = Ready ] && [ "$template_mode" != Remove ]; then
+    say "$template_message"
+  else
+    say "${template_message#"$PHRASE_DRAINS_OFF"}"
+  fi
 }
 
 # The status can be forged, so the pod that it names must be among those of the command line.
