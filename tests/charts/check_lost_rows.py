@@ -58,7 +58,7 @@ class WouldWait(AtOneMoment):
         self.dry_run("preflight-ticdc-1", pod="ticdc-1")
         said = self.check()
         self.assertEqual(len(re.findall(f"(?m)^NOTE .*would wait.*{SENTENCE}", said)), 1, said)
-        self.assertRegex(said, "NEXT   first see to the changefeed.* sidecarTemplate.rollout=AllPods")
+        self.assertRegex(said, "NEXT   first see to the changefeed.* To roll it out")
 
     def test_the_controllers_warning_is_a_note_and_is_not_repeated(self):
         self.look("it works. Note: a DrainRequest or a rollout would wait for changefeed default/orders. Pause it")

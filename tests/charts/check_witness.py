@@ -2,11 +2,12 @@
 
 Each object that can be deleted, on a real API server: tests/cluster/sweep.py.
 """
+import re
 import shutil
 
 import rendering
 from check_plugin import Managed, Plugin
-from rendering import CHART, NAMESPACE, ROLLOUT, render, run, values
+from rendering import CHART, NAMESPACE, ROLLOUT, read, render, run, values
 
 MARK = "drain.ticdc.dev/made-with"
 
@@ -126,7 +127,7 @@ class WithoutController(Plugin):
         self.assertRegex(self.run_plugin("status").stdout, "^POD ")
 
 
-class Notes(Plugin):
+class Notes(Managed):
     def setUp(self):
         super().setUp()
         self.install()
@@ -163,6 +164,21 @@ class Notes(Plugin):
                        "--take-ownership", "--disable-openapi-validation", "--kubeconfig", self.path("config"),
                        *values(f"pauseLaggingSeconds={value}"), env={"HOME": self.folder.name})
             self.assertEqual((done.returncode != 0, "Upgrade without" in done.stderr), (is_refused, is_refused), done)
+
+    def test_the_dry_run_has_one_next_step(self):
+        """The chart and the plugin do not know the values file, so they describe the manual's command."""
+        look = " --set sidecarTemplate.rollout=Look"
+        dry_run, rollout = re.findall(r"(?m)^helm upgrade --install ticdc-drain .*", read("README.md"))
+        self.assertEqual(dry_run, rollout + look)
+        notes = self.notes("sidecarTemplate.rollout=Look")
+        step, = re.findall(f"repeat the Helm command of the dry run without{look}.*", notes)
+        self.bring_template(rollout="Look")
+        self.api.controller = lambda: None
+        self.api.objects["sidecartemplates"][0]["status"] = {
+            "observedGeneration": 1, "pods": 2, "updated": 0, "reason": "Looking"}
+        for said in notes, self.run_plugin("check").stdout, self.run_plugin("rollout").stderr:
+            self.assertIn(step, said)
+            self.assertNotIn("helm upgrade", said)
 
     def test_a_kept_image(self):
         cure = "--set image.tag=,image.digest=\n"

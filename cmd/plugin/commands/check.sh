@@ -252,7 +252,7 @@ next_step() {
   elif is_waiting_for_ticdc && [ "$template_mode" = Look ]; then
     say "there are no TiCDC pods in the namespace $namespace. If TiCDC runs in another namespace," \
       "install the release there. If it will run here, give its future pods the sidecar:" \
-      "$(how_to_roll_out)"
+      "$(how_to_follow_dry_run)"
   elif is_waiting_for_ticdc; then
     idle_step
   else
@@ -260,7 +260,7 @@ next_step() {
       printf %s "first see to the changefeed in the NOTE. "
     fi
     say "$template_updated of $template_pods pods have the current sidecar." \
-      "To roll it out, which drains and replaces pods as needed: $(how_to_roll_out)"
+      "To roll it out, which drains and replaces pods as needed: $(how_to_follow_dry_run)"
   fi
 }
 

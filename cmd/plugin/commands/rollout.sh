@@ -139,6 +139,10 @@ require_mode_of_release() {
     die "Nothing was changed: the rollout mode was set to $template_mode outside of Helm." \
       "To $goal: $(how_to_restore_mode)"
   fi
+  cure=$(how_to_override "$settings")
+  if [ "$1" = AllPods ] && is_dry_run_of_helm && [ -z "$template_only$target" ]; then
+    cure=$(how_to_follow_dry_run)
+  fi
   die "Nothing was changed: Helm values set the rollout mode of this release$current," \
-    "and this command does not override them. To $goal with Helm: $(how_to_override "$settings")"
+    "and this command does not override them. To $goal with Helm: $cure"
 }
