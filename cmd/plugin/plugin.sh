@@ -22,8 +22,9 @@
 #   abort POD           end a TiCDC that still runs after its pod's preStop hook has returned
 #
 #   changefeeds         list each changefeed's state and lag, and the pod that holds it back
-#   pause NAME...       pause changefeeds. An automatic pause then no longer ends by itself
-#   pause --lagging     pause each changefeed that lags by more than 10 s
+#   pause --lagging     pause each changefeed that lags by over 10 s, unless its checkpoint jumped
+#   pause NAME...       pause changefeeds even after such a jump, which then loses rows
+#                       With either form, an automatic pause no longer ends by itself
 #   resume NAME...      resume changefeeds. If rows are at risk, it warns, and asks in a terminal
 #   replay NAME... --from TSO|TIME
 #                       resume paused changefeeds from an earlier checkpoint. It asks first

@@ -13,6 +13,7 @@ const char td_commands_help[] =
 	"Commands, for kubectl exec in the container of a running sidecar or controller:\n"
 	"  changefeeds                      list each state and lag, and the pods that lag\n"
 	"  pause NAME... | pause --lagging  pause changefeeds, or take over their automatic pause\n"
+	"                                   with NAME, a jumped checkpoint's rows are discarded\n"
 	"  resume NAME...                   resume changefeeds when that is safe\n"
 	"  replay NAME... --from TSO        send paused changefeeds' changes since TSO again\n"
 	"                                   TSO can also be a time, like 2027-01-02T03:04:05Z\n"

@@ -103,7 +103,7 @@ static void check_pods(const struct td_jobs *jobs)
 			refuse("%s does not respond, and may still run %s", view.silent_pod, name);
 		if (td_pause_view_closing_pod(&view))
 			refuse("the pause of %s has not finished in %s. Repeat the command. If "
-			       "this lasts for 150 s, pause the changefeeds that lag, and delete "
+			       "this lasts for 150 s, run the command pause --lagging, and delete "
 			       "that pod",
 			       name, td_pause_view_closing_pod(&view));
 	}

@@ -19,6 +19,10 @@
 	"%s has won TiCDC's election, but has not joined the cluster, so nothing replicates. In "  \
 	"an upgrade to the new architecture, it joins when all classic pods have stopped"
 
+/* What must follow any advice to pause a particular changefeed. After a jump, a pause by name
+ * discards rows. */
+#define TD_UNLESS_JUMPED "unless the command changefeeds shows a jumped checkpoint"
+
 /* What must come before any advice that stops a pod past the guard (coordinator/guard.h). */
 #define TD_SAFE_ORDER                                                                              \
 	"To lose no rows, first pause any lagging changefeed "                                     \

@@ -101,7 +101,7 @@ class AwkPrograms(unittest.TestCase):
             ([f"{own} Or not.", f"{own} Or not. Stop it.", other, other],
              [f"{own} Or not. To pause all that lag: PAUSE", "Stop it.", other]),
             ([f"{other} Stop it.", f"{own} Or not."],
-             ["The command for the pause in the next line: PAUSE", f"{other} Or not. Stop it."]),
+             ["The next line advises a pause. To pause all that lag: PAUSE", f"{other} Or not. Stop it."]),
         ):
             advised = self.awk(source("advise_pause_once"), lines, own=own, exception="Or not.",
                                subject="all that lag", pause="PAUSE")

@@ -26,10 +26,11 @@ function without_exception(text,    start) {
   sub(/ $/, "", line)
   # The command must end a line, and precede any command that stops a pod.
   if (mentions && !has_command++) {
+    advice = "To pause " ENVIRON["subject"] ": " ENVIRON["pause"]
     if (rest == "")
-      line = line " To pause " ENVIRON["subject"] ": " ENVIRON["pause"]
+      line = line " " advice
     else
-      print "The command for the pause in the next line: " ENVIRON["pause"]
+      print "The next line advises a pause. " advice
   }
   if (line != "")
     print line

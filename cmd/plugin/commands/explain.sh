@@ -58,9 +58,11 @@ ADVISE_PAUSE_ONCE=$(cat awk/advise_pause_once.awk)
 advise_pause_once() (
   subject='all that lag, even during a scan'
   selection=--lagging
-  # With --lagging, the command would take the automatic pauses over, which then never end.
+  # With --lagging, the command would take the automatic pauses over, which then never end. But
+  # with a name, it discards the rows of a changefeed whose checkpoint has jumped.
   if [ -n "$(report_open_pauses)" ]; then
-    subject='a changefeed that lags and still runs'
+    subject='a changefeed that lags and still runs, unless the command changefeeds shows that its'
+    subject="$subject checkpoint has jumped"
     selection=NAME
   fi
   own=$PAUSE_FIRST exception=$AWAIT_SCAN subject=$subject pause="$plugin pause $selection" \

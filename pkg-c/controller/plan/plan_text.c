@@ -300,7 +300,8 @@ static void describe_no_progress(const struct facts *facts, char *message)
 {
 	append(message,
 	       "these changefeeds advanced when the rollout began, and now stand still: %s. "
-	       "To let it continue, repair them, or pause those that may stay stopped",
+	       "To let it continue, repair them, or pause those that may stay "
+	       "stopped, " TD_UNLESS_JUMPED,
 	       facts->snapshot->ticdc.progress.still.text);
 }
 
@@ -328,8 +329,8 @@ static void describe_blocked_drain(const struct facts *facts, char *message)
 	append(message, "the drain of %s makes no progress. %s. ", facts->pod->name, remaining);
 	if (facts->pod->drain.awaits_changefeed) {
 		append(message,
-		       "Repair or pause each stalled changefeed, so that it can begin. See the "
-		       "DrainRequest %s",
+		       "To let it begin, repair each stalled changefeed, or pause "
+		       "it, " TD_UNLESS_JUMPED ". See the DrainRequest %s",
 		       facts->pod->drain.name);
 		return;
 	}
@@ -442,14 +443,15 @@ static void append_awaited(const struct td_snapshot *snapshot, const char *lead_
 			   size_t size)
 {
 	const struct td_name_list *holding = &snapshot->holding_changefeeds;
+	const char *pronoun = holding->count == 1 ? "it" : "them";
 	size_t len = strlen(text);
 
-	td_snprintf_utf8(text + len, size - len,
-			 ". %s: a DrainRequest or a rollout would wait for changefeed%s %s. If "
-			 "that lasts, repair or pause %s before any pod restarts "
-			 "(docs/operations.md#the-safe-order)",
-			 lead_in, holding->count == 1 ? "" : "s", holding->text,
-			 holding->count == 1 ? "it" : "them");
+	td_snprintf_utf8(
+		text + len, size - len,
+		". %s: a DrainRequest or a rollout would wait for changefeed%s %s. If "
+		"that lasts, repair %s before any pod restarts, or pause %s, " TD_UNLESS_JUMPED
+		" (docs/operations.md#the-safe-order)",
+		lead_in, holding->count == 1 ? "" : "s", holding->text, pronoun, pronoun);
 }
 
 /* The plugin recognizes a warning by the words of the last sentence. */
@@ -461,8 +463,9 @@ static void append_high_lag(const struct td_worst_lag *high_lag, const char *lea
 	if (!high_lag->lag_ms)
 		return;
 	td_snprintf_utf8(text + len, size - len,
-			 ". %s: changefeed %s lags by %lld s. To lose no rows, let it catch up or "
-			 "pause it before any pod restarts (docs/operations.md#the-safe-order). "
+			 ". %s: changefeed %s lags by %lld s. To lose no rows, let it catch up "
+			 "before any pod restarts, or pause it, " TD_UNLESS_JUMPED
+			 " (docs/operations.md#the-safe-order). "
 			 "With a pauseLaggingSeconds below that lag, "
 			 "a DrainRequest or a rollout would wait for it",
 			 lead_in, high_lag->changefeed, (long long)high_lag->lag_ms / 1000);
