@@ -28,7 +28,8 @@ def both_copies(labels):
     other = json.dumps(rules).replace("ALERTS{", "ALERTS{ruler='other', ")
     for name in (rule["record"] for rule in rules if "record" in rule):
         other = re.sub(rf"(?<!\w){name}", f"{name}:other", other)
-    labelled = [{**rule, "labels": {**rule.get("labels", {}), "ruler": "other", **labels}} for rule in json.loads(other)]
+    external = {"ruler": "other", **labels}
+    labelled = [{**rule, "labels": {**rule.get("labels", {}), **external}} for rule in json.loads(other)]
     return [{"name": "both", "rules": own + labelled[::-1]}]
 
 
@@ -36,25 +37,25 @@ def firing(ruler):
     return f'ALERTS{{alertstate="firing", ruler="{ruler}"}}'
 
 
-def differences(interval):
-    """Returns the queries for the alerts that only one copy fires, or fires twice, or begins or ends at another time."""
+def differences():
+    """Returns the queries for the alerts that a copy misses, doubles, or begins or ends at another time."""
     own, other = (f"count by ({KEYS}) (count_over_time({firing(ruler)}[2h]))" for ruler in ("", "other"))
     queries = [f"{own} unless {own} == {other}", f"{other} unless {own}"]
     for end in "min", "max":
-        own, other = (f"{end} by ({KEYS}) ({end}_over_time(({firing(ruler)} * time())[2h:{interval}]))"
+        own, other = (f"{end} by ({KEYS}) ({end}_over_time(({firing(ruler)} * time())[2h:1m]))"
                       for ruler in ("", "other"))
         queries += [f"{other} - {own} < 0", f"{other} - {own} > {LATER_MAX_S}"]
     return queries
 
 
-def expect_the_same(cases, labels, interval="1m"):
+def expect_the_same(cases, labels):
     """cases: the input series by the name of each case."""
-    nothing = [{"expr": query, "eval_time": f"{END}m"} for query in differences(interval)]
+    nothing = [{"expr": query, "eval_time": f"{END}m"} for query in differences()]
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as rules:
         json.dump({"groups": both_copies(labels)}, rules)
         rules.flush()
-        promtool(rule_files=[rules.name], evaluation_interval=interval, tests=[
-            {"name": name, "interval": interval, "input_series": inputs, "promql_expr_test": nothing}
+        promtool(rule_files=[rules.name], evaluation_interval="1m", tests=[
+            {"name": name, "interval": "1m", "input_series": inputs, "promql_expr_test": nothing}
             for name, inputs in cases.items()])
 
 
