@@ -73,4 +73,4 @@ class PauseAdvice(unittest.TestCase):
 
     def test_the_manual(self):
         for path in TREE / "README.md", *TREE.glob("docs/*.md"), *TREE.glob("docs/reference/*.md"):
-            self.assert_safe(path, path.read_text(encoding="utf-8").partition("\n## Alerts\n")[0].splitlines())
+            self.assert_safe(path, path.read_text(encoding="utf-8").splitlines())
