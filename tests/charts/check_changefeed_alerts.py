@@ -156,13 +156,16 @@ RESTART_AT_20 = {1: {0: 0, 20: 20}}
 HANGS_AT_20 = stands_still((20, END + 1))
 
 
-def flushes(period, discarded_at):
-    """The checkpoint of a storage sink. A stop discards its buffer, and the next flush comes a whole period later."""
-    def checkpoint(now):
-        if now < discarded_at + period:
-            return 1 + min(now, discarded_at - 0.01) // period * period
-        return 1 + now - (now - discarded_at) % period
-    return checkpoint
+def flushes(period, *stops):
+    """The checkpoint of a storage sink. Each stop discards its buffer, and the next flush is a whole period later."""
+    times = [begin + period * number for begin, end in zip((0, *stops), (*stops, END + 1))
+             for number in range(1, END) if begin + period * number < end]
+    return lambda now: 1 + max((time for time in times if time <= now), default=0)
+
+
+def rolling_restart(checkpoint):
+    starts = {index: {0: 0, 22 - index: 22 - index} for index in range(3)}
+    return Cluster(checkpoint=checkpoint, starts=starts, pods=("ticdc-0", "ticdc-1", "ticdc-2"))
 
 
 def failing_sink(repaired_at, retries=(21, 23, 27, 33), later=None):
@@ -184,17 +187,17 @@ class StandingCheckpoint(ChangefeedAlert):
 
     def test_it_works_with_frequent_scrapes(self):
         self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts=RESTART_AT_20), step=0.25)
-        self.expect(None, Cluster(checkpoint=flushes(2, discarded_at=20), starts=RESTART_AT_20), step=0.25)
+        self.expect(None, Cluster(checkpoint=flushes(2, 20), starts=RESTART_AT_20), step=0.25)
 
     def test_a_pod_that_does_not_return_has_stopped(self):
         self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts={1: {0: 0, 20: None}}))
 
     def test_it_outlasts_elections(self):
         owner = {0: 0, 21: None, 22: 1, 40: None, 43: 0}
-        self.expect((24, END), Cluster(checkpoint=HANGS_AT_20, owner=owner, starts={0: {0: 0, 21: None, 22: 22}}))
+        self.expect((25, END), Cluster(checkpoint=HANGS_AT_20, owner=owner, starts={0: {0: 0, 21: None, 22: 22}}))
 
-    def test_further_stops_do_not_put_it_off(self):
-        self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts={1: {0: 0, 20: 20, 22: 22, 24: 24}}))
+    def test_further_stops_put_it_off_by_two_minutes_at_most(self):
+        self.expect((25, END), Cluster(checkpoint=HANGS_AT_20, starts={1: {0: 0, 20: 20, 22: 22, 24: 24}}))
 
     def test_the_three_minutes_begin_at_the_later_of_stop_and_standstill(self):
         self.expect((23, 49), Cluster(checkpoint=stands_still((10, 50)), starts=RESTART_AT_20))
@@ -213,7 +216,8 @@ class StandingCheckpoint(ChangefeedAlert):
                 self.expect(None, Cluster(checkpoint=HANGS_AT_20, starts={1: starts}))
 
     def test_a_flush_every_two_minutes_is_no_standstill(self):
-        self.expect(None, Cluster(checkpoint=flushes(2, discarded_at=20), starts=RESTART_AT_20))
+        self.expect(None, Cluster(checkpoint=flushes(2, 20), starts=RESTART_AT_20))
+        self.expect(None, rolling_restart(flushes(2, 20, 21, 22)), step=0.5)
 
     def test_a_repaired_hang_does_not_put_off_the_next(self):
         self.expect((23, 39), Cluster(checkpoint=stands_still((2, 15), (20, 40)), starts=RESTART_AT_20))
@@ -245,6 +249,9 @@ class StandingCheckpoint(ChangefeedAlert):
         status = {0: NORMAL, 2: STOPPED, 25: NORMAL}
         self.expect(None, Cluster(status, stands_still((1, 28)), starts=RESTART_AT_20))
         self.expect((28, 39), Cluster(status, stands_still((1, 40)), starts=RESTART_AT_20))
+
+    def test_so_does_that_of_a_failed_changefeed(self):
+        self.expect(None, Cluster({0: FAILED, 25: NORMAL}, lambda now: now * (now >= 26), starts=RESTART_AT_20))
 
     def test_a_hang_that_a_pause_has_cured_does_not_put_it_off(self):
         checkpoint = stands_still((1, 18), (20, 30))

@@ -12,8 +12,8 @@ import tempfile
 import unittest
 
 from check_alert_labels import ALWAYS_1, SIDECAR_LOST, containers, series
-from check_changefeed_alerts import (END, HANGS_AT_20, NORMAL, PAUSED_AT_10, RESTART_AT_20, STOPPED, Cluster,
-                                     failing_sink, flushes, input_series, stands_still)
+from check_changefeed_alerts import (END, FAILED, HANGS_AT_20, NORMAL, PAUSED_AT_10, RESTART_AT_20, STOPPED, Cluster,
+                                     failing_sink, flushes, input_series, rolling_restart, stands_still)
 from check_monitoring import ALERTS, PLANNED_WORK, Alerts, promtool
 from rendering import parse, read
 
@@ -81,11 +81,13 @@ class OtherRulers(unittest.TestCase):
         former_owner = {"owner": {0: 0, 20: 1}, "keeps_series": True}
         clusters = {
             "healthy": Cluster(starts=RESTART_AT_20),
-            "a flush every two minutes": Cluster(checkpoint=flushes(2, discarded_at=21), starts={1: {0: 0, 21: 21}}),
+            "a flush every two minutes": rolling_restart(flushes(2, 20, 21, 22)),
             "a hang and its repair": Cluster(checkpoint=stands_still((20, 35)), starts=RESTART_AT_20),
             "a hang of over an hour": Cluster(checkpoint=HANGS_AT_20, starts=RESTART_AT_20),
             "a hang without a stop": Cluster(checkpoint=HANGS_AT_20),
             "a failing sink and its repair": failing_sink(repaired_at=45),
+            "TiCDC gives up on that sink": failing_sink(repaired_at=70, later={50: FAILED}),
+            "a failed changefeed is resumed": Cluster({0: FAILED, 25: NORMAL}, starts=RESTART_AT_20),
             "a long pause": Cluster({**PAUSED_AT_10, 85: NORMAL}, starts=RESTART_AT_20),
             "a former owner's pause": Cluster({0: NORMAL, 10: STOPPED, 30: NORMAL}, **former_owner),
         }
