@@ -1,6 +1,9 @@
 /* Reads from the metrics of all captures which changefeeds they still run, and how far they are.
  * TiCDC shows the state "stopped" when a pause begins, so only an inventory shows that it has
- * finished. And only an inventory shows that a changefeed's checkpoint has jumped past a table. */
+ * finished. And only an inventory shows that a changefeed's checkpoint has jumped past a table.
+ *
+ * Three jumps go unseen: a jump after the inventory, a jump outside the keyspace "default", and a
+ * jump of a changefeed that TiCDC already shows as "stopped". */
 #ifndef TD_AUTOPAUSE_INVENTORY_H
 #define TD_AUTOPAUSE_INVENTORY_H
 

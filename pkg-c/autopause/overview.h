@@ -5,7 +5,9 @@
 #include "api/context.h"
 #include "api/drainrequest.h"
 
-/* A resume is due at the latest this long after the last pod has gone. */
+/* A resume is due at the latest this long after the last pod has gone. If the replacement comes
+ * later, TiCDC moves tables and maintainers while the resumed changefeed may still lag. That can
+ * lose rows without the event RowsAtRisk. */
 #define TD_RESUME_LIMIT_MS 120000
 /* A resume that is overdue by this much fires the alert, and may take days. */
 #define TD_RESUME_STUCK_MS 300000

@@ -3,7 +3,12 @@
  * for a moment, and the pod selector can match a second TiCDC cluster.
  *
  * The pods of one workload belong to one cluster. So a pod of each selected workload must deny the
- * changefeed, in each visit for TD_REMOVAL_MS. This module does no I/O. */
+ * changefeed, in each visit for TD_REMOVAL_MS. This module does no I/O.
+ *
+ * The rule has two blind spots. While a selected workload has no pod that responds, the pause of a
+ * removed changefeed stays open, unless its report is deleted. And a second selected cluster can
+ * end a pause without a resume, if the changefeed's own cluster has no pod at all, and is no
+ * StatefulSet. */
 #ifndef TD_AUTOPAUSE_REMOVALS_H
 #define TD_AUTOPAUSE_REMOVALS_H
 

@@ -4,7 +4,11 @@
  *
  * A round waits for the drain's next list of the changefeeds, and reads the sinks of those that
  * stall. It never fails: what TiCDC does not tell in time counts as not blocked, so the resignation
- * goes ahead. */
+ * goes ahead.
+ *
+ * An idle changefeed does not lag, and so hides a blocked broker. A drain can also pass the
+ * ownership to a pod whose send has just become blocked. If another program asks that pod to
+ * resign, the resignation hangs, and the controller stops no owner that is in no drain. */
 #ifndef TD_HEALTH_SINK_PROBE_H
 #define TD_HEALTH_SINK_PROBE_H
 

@@ -1,5 +1,8 @@
 /* Probes a whole TiCDC cluster: lists its captures, and then reads the status of each capture from
- * its own process. A capture that does not respond delays the result by timeout_ms at most. */
+ * its own process. A capture that does not respond delays the result by timeout_ms at most.
+ *
+ * A service mesh's proxy can respond in place of a pod that has failed. The probe then sees no
+ * refused connection, and so cannot tell that the capture is down. */
 #ifndef TD_TICDC_CAPTURES_H
 #define TD_TICDC_CAPTURES_H
 

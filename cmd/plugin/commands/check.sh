@@ -1,4 +1,5 @@
 # The command check lists what is wrong, how to fix it, and the next step.
+# It can miss a pod that another program has drained.
 #
 # Sets these shared variables: findings, pause_findings.
 

@@ -1,5 +1,8 @@
 /* The timing of the prechecks (prechecks.h): when each check is repeated, how long its result stays
- * valid, and how long an error must persist before the check fails. This module does no I/O. */
+ * valid, and how long an error must persist before the check fails. This module does no I/O.
+ *
+ * The rarest checks are repeated every 15 minutes (check_table.c), so a reported result can be that
+ * old. The results are current only while the controller is Ready. */
 #ifndef TD_CONTROLLER_CHECK_SCHEDULE_H
 #define TD_CONTROLLER_CHECK_SCHEDULE_H
 

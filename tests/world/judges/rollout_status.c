@@ -64,7 +64,8 @@ static bool has_started_without_api_server(const struct pod *controller)
 	return is_recent(served_ms, WATCH_RECOVERY_MS) && controller->created_ms > served_ms - OUTAGE_MS;
 }
 
-/* True if the pod with this uid was empty at its eviction, and a stale watch may have hidden that. */
+/* True if the pod with this uid was empty at its eviction, and a stale watch may have hidden that. The controller then
+ * evicts it up to a minute late, with the false Warning RestartedForStall. */
 static bool may_have_missed_drain_end(const char *uid)
 {
 	const struct pod *pod = pod_with_uid(uid);
