@@ -73,7 +73,7 @@ static bool counts_all_changefeeds(const struct td_core *core)
 }
 
 /* True if TiCDC's last response confirms the drain, and is none of the zeros that are known to come
- * too early (docs/internals/ticdc.md). */
+ * too early (tests/e2e/false_finishes.py). */
 static bool is_confirmed(const struct td_core *core)
 {
 	if (!core->proof.first_zero_ms || core->family == TD_FAMILY_MANAGED)

@@ -7,7 +7,21 @@
  *
  * While a metric of work is missing, the drain goes by TiCDC's count. That count stands in for the
  * tables, and the capture may hide work until TiCDC confirms the drain. The rest of the core sees
- * only the completed counts, so no proof needs a case of its own. */
+ * only the completed counts, so no proof needs a case of its own.
+ *
+ * Each missing metric has this effect, here or in health/ and autopause/:
+ *  - Tables, classic: TiCDC's 0 is a proof only while TiCDC lists changefeeds, and none of them is
+ *    in the state "warning". A pause lasts until the witness has gone.
+ *  - Tables, new architecture: the checkpoints show which changefeeds have tables.
+ *  - Maintainers: the witnesses count them, and TiCDC must confirm the drain.
+ *  - Triggers: a maintainer is assumed to have its trigger.
+ *  - Managers: a pause lasts until the manager's other series have gone. A closed manager that was
+ *    not removed stays unseen.
+ *  - Checkpoints: only TiCDC's list shows stalls, no jump is seen, and each lagging changefeed
+ *    counts as at risk.
+ *  - DDLs: a changefeed that stands still is assumed to run a DDL.
+ *  - Moves: a changefeed that stands still is assumed to have unfinished moves, and each lagging
+ *    changefeed counts as at risk. */
 #ifndef TD_COORDINATOR_MISSING_METRICS_H
 #define TD_COORDINATOR_MISSING_METRICS_H
 

@@ -16,7 +16,12 @@ void td_stalls_watch(struct td_core *core);
 /* True if the pod does not wait for a changefeed that has stood still since before its drain
  * (health/checkpoints.h). That holds for a terminating classic pod: its stop loses no rows, and
  * each second of waiting puts off the restart of a sick pod, to which drains move healthy tables.
- */
+ *
+ * Such a changefeed lags by 10 s, and its checkpoint has stood still for 1.5 s. A sink that is slow
+ * or flushes rarely, a long DDL or a long transaction looks like that too. So can a redo log, which
+ * advances every 2 s, if its changefeed lags by 10 s or the node's clock is ahead. A checkpoint
+ * that has advanced since the deletion counts only when it is stalled, because the pod's own moves
+ * may have stopped it. */
 bool td_core_leaves_still_work(const struct td_core *core);
 
 /* True while such a pod puts off its resignation, which stops all checkpoints for a while. Healthy

@@ -7,7 +7,8 @@
  *
  * TiCDC keeps no trace of that. A start is therefore proven only if nothing can have come between
  * the request and the first sign of running tables. For this, the changefeed is read each second,
- * whatever else the command is waiting for. */
+ * whatever else the command is waiting for. An election that the same capture wins between two
+ * reads goes unseen. */
 #ifndef TD_INCIDENT_REPLAY_START_H
 #define TD_INCIDENT_REPLAY_START_H
 

@@ -12,6 +12,8 @@
  *
  * No step pauses a running changefeed whose checkpoint has jumped.
  * Only a read of the changefeed shows that a request has worked, never its response.
+ * A pause that has met an election is repeated. A pause that is only slow is not, because TiCDC
+ * would lose track of the closing maintainer.
  * docs/internals/upstream.md has the faults of TiCDC that the steps allow for. */
 #ifndef TD_PAUSE_STEPS_H
 #define TD_PAUSE_STEPS_H

@@ -1,6 +1,22 @@
-"""The ways in which a drain looks finished when it is not (docs/internals/ticdc.md, last table), as a table. Each is played like this: a pod
+"""The ways in which a drain looks finished when it is not (docs/internals/ticdc.md), as a table. Each is played like this: a pod
 is deleted while TiCDC, or something in front of it, lies; for some seconds truth holds work, and the gate must be shut; then everything
 heals, and the pod must stop with a proof. Some have several faces. Those with a story of their own are in scenarios_false_finishes.py.
+
+The sidecar prevents each kind of false finish in this way:
+
+- A drain call only counts calls. The family is then undrainable or managed. While it is unknown, the next rule applies.
+- An older build is in the cluster, so TiCDC says 0 at once, and moves nothing. The process must say Draining or
+  Stopping. After 11 to 15 s a terminating pod stops as Undrainable, and only allAtOnce=true moves its tables first.
+- An error's body, or a 404, could be read as 0. Only the status 202 with a number counts.
+- The list of captures is empty. That is an error, because the process that responds is itself a capture.
+- Another process responds at the old address. The ID must be the same before and after the metrics.
+- Captures share data, which is off by default, and event brokers still serve dispatchers. The drain waits for their
+  gauge, which TiCDC updates every 5 s. A missing gauge is zero only if nothing was ever registered.
+- A gauge drifts below zero. The sidecar reads another gauge.
+- The drain does not count some changefeeds. The process's own metrics show them, and the sidecar moves their tables.
+- The coordinator changes after the 0, or a new maintainer is not counted yet. The drain is requested again.
+- A classic capture that held nothing does not become draining, and a new coordinator says 0 just before it places all
+  tables. The process is read again at least 1 s after the first 0, and TiCDC is asked again after that read.
 """
 
 from dataclasses import dataclass

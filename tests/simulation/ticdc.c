@@ -136,7 +136,8 @@ bool ticdc_is_move_stuck(const struct ticdc *t, const struct piece *table)
 }
 
 /* A table that was told to close keeps closing when its maintainer goes. The next maintainer restores only that half of
- * the move (handleCurrentWorkingRemove), and a removal does not hold the checkpoint back. See docs/internals/upstream.md. */
+ * the move (handleCurrentWorkingRemove), and a removal does not hold the checkpoint back.
+ * tests/fakes/ticdc_sim/removals.py says how that loses rows. */
 static void start_maintainer(struct ticdc *t, struct piece *maintainer, struct feed *feed)
 {
 	feed->cannot_start = feed->is_queue_blocked;

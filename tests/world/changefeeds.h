@@ -1,6 +1,18 @@
 /* Pauses and resumes in TiCDC's new architecture, with the faults of docs/internals/upstream.md#pauses-and-resumes. The
  * faults that depend on chance are far more frequent here than in TiCDC.
  *
+ * A pause changes no epoch and stores no author, so a second pause cannot be told from the first. A paused changefeed
+ * holds garbage collection (NeedBlockGC in pkg/config/changefeed.go).
+ *
+ * A pause that works clears maintainer_addr at once. If its write comes just before an election, the new coordinator
+ * keeps that field, and shows "stopped" for about a second, and then "normal". The old coordinator may still serve the
+ * first reads.
+ *
+ * Only a closing maintainer's repeated request removes a closed dispatcher manager (handleCloseRequest). If that
+ * maintainer goes first, the manager stays, because it drops the requests of a second pause as stale. Only the metric
+ * event_dispatcher_manager_count shows it. After a resume, the next maintainer on that capture never starts. But it
+ * takes the manager over, so a further pause and resume cure that.
+ *
  * Not simulated: failed changefeeds, garbage collection, a table that does not start after a resume (also beside a closed dispatcher manager), and the limit of six
  * unfinished pauses. */
 #ifndef TD_WORLD_CHANGEFEEDS_H

@@ -3,6 +3,8 @@
  *
  * A MySQL sink has a record of the last sync point, and starts no table before it. A replay sets a flag that makes the
  * next start clear that record. A failed start, an election and a plain resume each drop the flag.
+ * In TiCDC, the record is a row in tidb_cdc.ddl_ts_v1, which also has a table's last DDL (GetTableRecoveryInfo). A resume
+ * with overwrite_checkpoint_ts sets the flag, isNew. That an election and a plain resume drop it follows from the source.
  *
  * Not simulated: DDLs that a replay repeats, and garbage collection. */
 #ifndef TD_WORLD_REPLAYS_H

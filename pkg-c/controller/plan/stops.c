@@ -1,8 +1,7 @@
 /* The table of the causes for which the controller stops a pod, after the tests of its rows.
  *
  * To add a cause, write one test function and one row in this file, and no other code. stops.h
- * explains the columns. Then repeat the row's comment in the table of docs/drains.md, which has the
- * same order, and add a case to tests/unit/test_controller_stops.c.
+ * explains the columns. Then add a case to tests/unit/test_controller_stops.c.
  *
  * Only the first row that applies decides, so a row hides the terms of the rows below it. A pod
  * with a cause counts as being replaced: it is stopped in any mode, and does not wait for other
@@ -88,6 +87,9 @@ static bool has_restart_blocked_by_silence(const struct td_snapshot *snapshot,
 	return pod->restart.is_blocked && !pod->drain.is_open;
 }
 
+/* True if the drain has made no progress for restartAfterSeconds, and for at least a minute, and
+ * the pod's hook can take over. In the new architecture, the pod's own tables must be stalled. A
+ * hook takes over from a TiCDC that does not respond only in the classic architecture. */
 static bool has_blocked_restart(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *pod)
 {

@@ -7,6 +7,10 @@ is in the maintainer's memory, so a maintainer that moves forgets it. The coordi
 So after an undrained stop, the replacement first gets tables, and then maintainers whose tables may still be moving.
 That can lose rows (removals.py). After a drain, it first gets maintainers, and then the tables of only those.
 
+After a capture has joined, tables move within 5 s, and maintainers within 15 s. v8.5.7 and master have the drain's
+pause, too. To repeat the loss with a real TiCDC, give each changefeed one busy table among idle tables, because even
+writes hide it. Let MySQL's commits hang, and restart three pods with 20 s between them.
+
 Not simulated: splits, merges, and the balance of split tables by their traffic.
 """
 

@@ -21,6 +21,12 @@ Two more faults can disguise a hang:
   This was only read, in v8.5.7's handleSingleMaintainerStatus.
 
 Not simulated: a maintainer that finishes closing while no coordinator asks it to. It waits for the next move.
+Nor are two faults of v8.5.7, whose closing maintainer has dropped table 0 (tryCloseChangefeed), but goes on working:
+
+- calCheckpointTs goes on, so the checkpoint can pass a DDL that has not run, and the next maintainer starts after it.
+  An election prolongs the closing, but the loss needs none, and TiCDC's own balancer can cause it, too. In release-8.5
+  at 799216ba3, the coordinator discards such checkpoints.
+- It still repeats its barriers, so during a slow sync point resend (maintainer/barrier_event.go) panics.
 """
 
 BARRIERS = ("long_ddl", "long_sync_point")

@@ -10,6 +10,19 @@ tables of its changefeed have reached it (shouldBlock in basic_dispatcher.go), s
 The fault checkpoint_jumps moves a changefeed's checkpoint `ms` ahead, past its hung tables (connection_hangs in
 stalls.py). Only their process still shows how far they are, until they flush or restart. In TiCDC, a stale copy of a
 watermark does that (collectComponentStatusWhenChanged in dispatcher_manager.go).
+
+That function copies the capture's watermark before it waits for a status, also in master. The copy omits a dispatcher
+that starts between two heartbeats, and the next new or moved table's status carries it to the maintainer. That loses
+rows in two ways, of which only the first is simulated:
+
+- If the copy omits a hung table, the checkpoint jumps, and onHeartbeatRequest then ignores the lower, true values.
+  The race needs a table that starts within 200 ms, so a real TiKV may make it rare. To repeat it, let a busy table's
+  commits hang in each of several changefeeds, keep creating tables, and kill one TiCDC.
+- If it omits table 0, which runs the DDLs, the checkpoint passes the waiting DDLs, and new tables start too late.
+  Waiting for running DDLs does not help, because a DDL can begin just after the drain request. To repeat it, delay
+  MySQL's commits by 1 s. Create four tables in each changefeed whose maintainer is on one capture, and write to them.
+  Drain that capture while the DDLs wait. A table must follow its maintainer to the same capture, so use many
+  changefeeds. A lagging older table can lose rows likewise, if it moves, and restarts before it has caught up.
 """
 
 from . import stalls

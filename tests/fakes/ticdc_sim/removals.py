@@ -5,6 +5,21 @@ restores the move as a removal, after which the table is absent (handleCurrentWo
 maintainer_controller_bootstrap.go). A removal does not hold the checkpoint back, so the table can restart beyond rows
 that it never wrote.
 
+In TiCDC that is a race, which begins when the capture exits or the sink recovers. The checkpoint, computed every
+100 ms, can pass the table before the removal is finalized, every 200 ms or more. NewAddDispatcherMessage
+(maintainer/replica/replication_span.go) then raises the table's start to that checkpoint, and logs that only at the
+debug level. v8.5.7 and master (b813e76f9) have the same logic, and v8.5.6 lacks the raised start. An unfinished split
+is restored in the same way. A pause before SIGTERM prevents the loss. A redo log, safe-mode=true and a balance
+interval of ten hours do not.
+
+To repeat it with a real TiCDC, write to all tables of a changefeed throughout these steps:
+
+1. Hold the MySQL connections of the maintainer's capture in a proxy, and wait 8 s.
+2. Move that capture's tables with POST /api/v2/changefeeds/ID/move_table. Their dispatchers cannot close.
+3. Drain the capture with PUT /api/v1/captures/drain. The maintainer restarts on another capture.
+4. Send SIGTERM 3 s after the maintainer has left, or let the connections go on. Compare the rows when the changefeed
+   has caught up.
+
 This was seen on release-8.5 with a hung MySQL connection. It is no claim of tests/contract, which cannot make a sink
 hang. Not simulated: the race that decides whether rows are lost. restarts.py records each chance of it.
 """
