@@ -18,6 +18,9 @@ from results import Run, count_runs, read_runs, span
 
 _COMMAND = "tests/bench/restart/publish.py"
 _RUNS = "tests/bench/restart/runs.csv"
+_BEGIN, _END = f"<!-- {_COMMAND} writes these figures. -->", "<!-- The figures end here. -->"
+_FLATTERY = ("The new architecture's figures flatter the drain, because runs ended before TiCDC had returned "
+             "the tables to all pods.")
 _SIDES = {NO_HOOK: "no hook", CURL_LOOP: "curl loop", TICDC_DRAIN: "**ticdc-drain**"}
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
@@ -61,11 +64,14 @@ _COLUMNS: dict[str, Callable[[list[Run]], str]] = {
 }
 
 
+def _includes_return(runs: list[Run]) -> bool:
+    return all(run.return_s is not None for side in (NO_HOOK, TICDC_DRAIN) for run in _select(runs, "new", side))
+
+
 def _describe_return(runs: list[Run]) -> str:
+    if not _includes_return(runs):
+        return _FLATTERY
     plain, drained = (_select(runs, "new", side) for side in (NO_HOOK, TICDC_DRAIN))
-    if any(run.return_s is None for run in plain + drained):
-        return ("The new architecture's figures flatter the drain, because runs ended before TiCDC had returned "
-                "the tables to all pods.")
     return ("The new architecture's figures include the return of the tables to all pods. It ended "
             f"{span(run.return_s for run in plain)} s after the first deletion without a hook, and "
             f"{span(run.return_s for run in drained)} s after it with ticdc-drain.")
@@ -79,22 +85,28 @@ def main_table(runs: list[Run]) -> str:
     return "\n".join([*lines, "", _describe_return(runs)])
 
 
-def _describe_picture(runs: list[Run]) -> str:
-    sentences = ["The rows' delay over time in a rolling restart."]
-    for architecture, name in (("classic", "classic TiCDC"), ("new", "the new architecture")):
-        plain, drained = (_select(runs, architecture, side) for side in (NO_HOOK, TICDC_DRAIN))
-        delay, duration = _COLUMNS["worst delay"], _COLUMNS["the restart takes"]
-        sentences.append(f"In {name}, it peaks at {delay(plain)} s without ticdc-drain, and at {delay(drained)} s "
-                         f"with it. The restart then takes {duration(drained)} s instead of {duration(plain)} s.")
-    return " ".join(sentences)
+def _compare(runs: list[Run], architecture: str, column: str) -> str:
+    plain, drained = (_COLUMNS[column](_select(runs, architecture, side)) for side in (NO_HOOK, TICDC_DRAIN))
+    return f"{drained} s instead of {plain} s"
 
 
-def _replace_between(path: pathlib.Path, before: str, after: str, figures: str) -> str:
-    """Returns the file's text, with the figures between `after` and the nearest `before`."""
-    pattern = f"{re.escape(before)}((?!{re.escape(before)}).)*?{re.escape(after)}"
-    text, count = re.subn(pattern, lambda _: before + figures + after, path.read_text(encoding="utf-8"), flags=re.S)
+def headline(runs: list[Run]) -> str:
+    """Returns the README's figures. The words claim no gain, so they stay true whatever the runs show."""
+    text = ("In [our rolling restarts](docs/evaluate.md#what-it-saves) with ticdc-drain, the worst delay of rows was "
+            f"**{_compare(runs, 'classic', 'worst delay')}** in classic TiCDC, and "
+            f"**{_compare(runs, 'new', 'worst delay')}** in the new architecture. "
+            f"A restart took {_compare(runs, 'classic', 'the restart takes')} in classic TiCDC, and "
+            f"{_compare(runs, 'new', 'the restart takes')} in the new architecture.")
+    return text if _includes_return(runs) else f"{text} {_FLATTERY}"
+
+
+def _with_figures(path: pathlib.Path, figures: str) -> str:
+    """Returns the file's text, with these figures between its markers."""
+    pattern = f"{re.escape(_BEGIN)}((?!{re.escape(_BEGIN)}).)*?{re.escape(_END)}"
+    marked = f"{_BEGIN}\n\n{figures}\n\n{_END}"
+    text, count = re.subn(pattern, lambda _: marked, path.read_text(encoding="utf-8"), flags=re.S)
     if count != 1:
-        raise ValueError(f"{path.name} has {count} places between {before!r} and {after!r}. Give it exactly one")
+        raise ValueError(f"{path.name} has {count} places between {_BEGIN!r} and {_END!r}. Give it exactly one")
     return text
 
 
@@ -103,9 +115,8 @@ def outdated_files(root: pathlib.Path) -> dict[pathlib.Path, str]:
     runs = main_runs(read_runs(root / _RUNS))
     readme, manual = root / "README.md", root / "docs/evaluate.md"
     texts = {
-        readme: _replace_between(readme, "![", "](docs/restart.svg)", _describe_picture(runs)),
-        manual: _replace_between(manual, f"<!-- {_COMMAND} writes these figures. -->", "<!-- The figures end here. -->",
-                                 f"\n\n{main_table(runs)}\n\n"),
+        readme: _with_figures(readme, headline(runs)),
+        manual: _with_figures(manual, main_table(runs)),
         root / "docs/restart.svg": draw(pictured_runs(runs)) + "\n",
     }
     return {path: text for path, text in texts.items() if path.read_text(encoding="utf-8") != text}

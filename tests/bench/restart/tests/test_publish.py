@@ -5,7 +5,7 @@ import shutil
 
 from cases import CURL_LOOP, NO_HOOK, TICDC_DRAIN
 from command import ROOT
-from publish import main_runs, main_table, outdated_files
+from publish import headline, main_runs, main_table, outdated_files
 from results import append_run
 from test_results import UNMEASURED, measured
 from waiting import expect
@@ -23,6 +23,22 @@ def test_the_main_table_has_the_curl_loop_and_hides_no_bad_run():
 def test_the_main_table_says_whether_it_includes_the_return():
     assert "flatter" in main_table(RUNS)
     assert "It ended 170 s after" in main_table([dataclasses.replace(run, return_s=170) for run in RUNS])
+
+
+def test_the_headline_gives_each_side_its_figures_even_if_the_drain_is_worse():
+    text = headline([measured(architecture="classic", side=NO_HOOK, worst_delay_s=6, restart_s=31),
+                     measured(architecture="classic", side=CURL_LOOP, worst_delay_s=99, restart_s=99),
+                     measured(architecture="classic", side=TICDC_DRAIN, worst_delay_s=1, restart_s=44),
+                     measured(architecture="new", side=NO_HOOK, worst_delay_s=8, restart_s=32),
+                     measured(architecture="new", side=TICDC_DRAIN, worst_delay_s=3, restart_s=55),
+                     measured(architecture="new", side=TICDC_DRAIN, worst_delay_s=9, restart_s=55)])
+    assert "**1.0 s instead of 6.0 s** in classic TiCDC, and **3.0–9.0 s instead of 8.0 s** in the new" in text, text
+    assert "took 44 s instead of 31 s in classic TiCDC, and 55 s instead of 32 s in the new" in text, text
+
+
+def test_the_headline_warns_only_if_it_lacks_the_return():
+    assert "flatter" in headline(RUNS)
+    assert "flatter" not in headline([dataclasses.replace(run, return_s=170) for run in RUNS])
 
 
 def test_a_missing_side_is_named():
