@@ -260,9 +260,9 @@ class OnCallPage(unittest.TestCase):
             self.assertRegex(command, r"^(kubectl |helm |SELECT |ADMIN |TSO=)")
             self.assertNotRegex(command, r"&&|[|]|sh -c|go-template|\\$")
 
-    def test_six_lines_lead_from_garbage_collection_to_the_replay(self):
-        steps = rendering.read("docs", "operations.md").partition("### Compare the data")[0]
+    def test_nine_lines_lead_from_garbage_collection_to_the_replay(self):
+        steps = rendering.read("docs", "operations.md").partition("\n### ")[0]
         commands = self.commands(steps)
-        self.assertLessEqual(len(commands), 6)
+        self.assertLessEqual(len(commands), 9)
         self.assertIn("SET GLOBAL tidb_gc_life_time", commands[0])
         self.assertIn("ticdc-drain replay", commands[-1])

@@ -21,7 +21,7 @@ CHANGEFEED = "changefeed-000"
 CERTS = "/var/lib/ticdc-tls"
 USER, PASSWORD = "drain", "a password"
 LAG_MS = 120000
-REPAIR, SAFE_ORDER = "Find and repair lost rows", "The safe order"
+REPAIR = "Find and repair lost rows"
 
 
 class Secured(World):
@@ -80,7 +80,7 @@ def block_with(heading, words, page="operations.md"):
 
 def listed(world):
     """Returns the changefeed's line in the plugin's list."""
-    said = paste(world, block_with(SAFE_ORDER, "changefeeds"))
+    said = paste(world, block_with(REPAIR, "changefeeds"))
     line, = [line for line in said.splitlines() if CHANGEFEED in line]
     return line
 
