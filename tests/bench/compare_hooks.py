@@ -127,14 +127,13 @@ def print_table(played):
 
 
 def bars_of(way, rounds):
-    figures = ("stall_s", "lag_s", "took_s")
+    figures = ("stall_s", "took_s")
     medians = [statistics.median(getattr(results[way], figure) for results in rounds) for figure in figures]
     return Bars(way, COLORS[way], medians)
 
 
 def write_picture(path, played):
     panels = [("Longest interruption", "its rows wait this long"),
-              ("Worst checkpoint lag", "TiCDC's dashboards show this"),
               ("Time until the last pod stops", "the price of a drain")]
     groups = {trouble.title.capitalize(): [bars_of(way, played[trouble]) for way in WAYS]
               for trouble in map(TROUBLES.get, PICTURED)}
