@@ -199,6 +199,9 @@ class StandingCheckpoint(ChangefeedAlert):
     def test_further_stops_put_it_off_by_two_minutes_at_most(self):
         self.expect((25, END), Cluster(checkpoint=HANGS_AT_20, starts={1: {0: 0, 20: 20, 22: 22, 24: 24}}))
 
+    def test_a_hang_at_the_first_stop_of_a_rolling_restart(self):
+        self.expect((24.5, END), rolling_restart(HANGS_AT_20), step=0.5)
+
     def test_the_three_minutes_begin_at_the_later_of_stop_and_standstill(self):
         self.expect((23, 49), Cluster(checkpoint=stands_still((10, 50)), starts=RESTART_AT_20))
         self.expect((28, 49), Cluster(checkpoint=stands_still((25, 50)), starts=RESTART_AT_20))
