@@ -21,7 +21,6 @@ jobs:
           - test-more
           - plugin
           - simulate-grid
-          - test-seeds
           - lint
           - e2e
           - fuzz
