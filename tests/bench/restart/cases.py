@@ -1,4 +1,31 @@
-"""What a run can play: the sides, and the named cases."""
+"""What a run can play: the sides, and the named cases.
+
+Compared with no hook:
+
+    healthy                Four changefeeds replicate 120 tables. The curl loop plays too.
+    first-pod-hangs-2s     The writes of that pod have hung for so long. Also with middle or last, and with 60s.
+    changefeed-hangs       One of four changefeeds hangs.
+    changefeed-backlog     Its sink is too slow.
+    slow-flush             It writes once a minute.
+    long-ddl               It waits for an ADD INDEX.
+    bursts                 After each deletion, 20 tables are created in 5 s.
+    bursts-slow            Each of them takes 0.3 s longer downstream.
+    bursts-long-ddls       Each takes 3 s longer.
+    sync-points            Each pod is deleted when a sync point of 6 s begins. Sync points need a TiDB as DOWNSTREAM.
+    bursts-sync-points     The same beside bursts-slow, with sync points of 3 s.
+
+Compared with no-pause, which is ticdc-drain without pauseLaggingSeconds:
+
+    hangs-gap-1s           Nine of twelve changefeeds have a sick table, and so much time passes between pods. Also
+                           with backlogs, and with 20s or 150s.
+    hangs-two-pods         Beside those faults, two pods are deleted together. Also with backlogs.
+    late-replacement       Beside those hangs, a pod's replacement is 300 s late.
+    crash                  Beside those hangs and new tables, a TiCDC is killed. A minute later, another pod is deleted.
+    new-tables             Two tables a second are created during a healthy restart.
+
+Slow scans and a steady lag come from TiKV, so they have no case: play healthy beside such a TiKV. A lag in the sink
+does not stay steady when its table moves.
+"""
 
 import dataclasses
 

@@ -1,4 +1,19 @@
-"""Plays one run: a new cluster, the case's fault, the restart, the repair, and the comparison of all rows."""
+"""Plays one run: a new cluster, the case's fault, the restart, the repair, and the comparison of all rows.
+
+- The rows. writer.py makes the changes. At the end, all rows are compared, and the comparison must also find a planted
+  missing, stale and extra row. A row that differs is lost once its changefeed's checkpoint has passed it. If that takes
+  over seven minutes, the run is undecided.
+- The delays. The worst delay covers the changefeeds that were healthy at the first stop, from 10 s before it. It is
+  that of the old tables, and the single rows of new tables are reported apart.
+- The restart. The next pod is deleted when the new pod is Ready, which without a sidecar is as soon as TiCDC's API
+  responds. The coordinator stops first, second and last in turn, and each round begins with another side.
+- The end. A healthy run of classic TiCDC ends 10 s after the restart. In the new architecture, it ends 10 s after each
+  pod has a third of each changefeed's tables again, on every side. If that return takes over five minutes, the run is
+  undecided. The other cases do not wait for it.
+- Hangs. In a case without a sick sink, a running changefeed is hung if its checkpoint stands still for 30 s after the
+  last write. The run then ends undecided, and that changefeed's rows are not compared.
+- The reports. The hook saves TiCDC's metrics right before SIGTERM, and a Drained pod must have no work in them.
+"""
 
 import contextlib
 import time

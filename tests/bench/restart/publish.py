@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the figures of this folder's runs.csv into README.md, docs/evaluate.md and docs/restart.svg.
+"""Writes the figures of this folder's runs.csv into the README, the manual and docs/restart.svg.
 
 usage: tests/bench/restart/publish.py [--check]
 
@@ -51,7 +51,13 @@ def _waits_s(runs: list[Run]) -> list[float]:
     return [sigterm - deletion for run in runs for deletion, sigterm in zip(run.deletions_s, run.sigterms_s)]
 
 
-_COLUMNS: dict[str, Callable[[list[Run]], str]] = {
+def _count_undrained(runs: list[Run]) -> str:
+    reports = [report for run in runs for report in run.reports]
+    return f"{sum(report.startswith('Undrained') for report in reports)} of {len(reports)}" if reports else ""
+
+
+_Columns = dict[str, Callable[[list[Run]], str]]
+_COLUMNS: _Columns = {
     "architecture": lambda runs: runs[0].architecture,
     "side": lambda runs: _SIDES[runs[0].side],
     "runs": count_runs,
@@ -62,6 +68,24 @@ _COLUMNS: dict[str, Callable[[list[Run]], str]] = {
     "a pod waits for SIGTERM": lambda runs: span(_waits_s(runs)),
     "the restart takes": lambda runs: span(run.restart_s for run in runs),
 }
+_CASE_COLUMNS: _Columns = {
+    "case": lambda runs: f"{runs[0].architecture}, `{runs[0].case}`",
+    "side": _COLUMNS["side"],
+    "runs": count_runs,
+    "worst delay of old tables": _COLUMNS["worst delay"],
+    "of new tables": lambda runs: span((run.new_delay_s for run in runs), 1),
+    "late tables": lambda runs: span(run.late_tables for run in runs),
+    "the cure comes after": lambda runs: span(run.cure_s for run in runs),
+    "undrained pods": _count_undrained,
+    "lost rows": _COLUMNS["lost rows"],
+}
+
+
+def _format_table(columns: _Columns, groups: list[list[Run]]) -> str:
+    rows = [list(columns), *([cell(group) for cell in columns.values()] for group in groups if group)]
+    lines = [f"| {' | '.join(row)} |" for row in rows]
+    lines.insert(1, "|---" * len(columns) + "|")
+    return "\n".join(lines)
 
 
 def _includes_return(runs: list[Run]) -> bool:
@@ -79,10 +103,15 @@ def _describe_return(runs: list[Run]) -> str:
 
 def main_table(runs: list[Run]) -> str:
     groups = [_select(runs, architecture, side) for architecture in ARCHITECTURES for side in _SIDES]
-    rows = [list(_COLUMNS), *([cell(group) for cell in _COLUMNS.values()] for group in groups if group)]
-    lines = [f"| {' | '.join(row)} |" for row in rows]
-    lines.insert(1, "|---" * len(_COLUMNS) + "|")
-    return "\n".join([*lines, "", _describe_return(runs)])
+    return f"{_format_table(_COLUMNS, groups)}\n\n{_describe_return(runs)}"
+
+
+def case_table(runs: list[Run]) -> str:
+    """Returns a line for each side of each case but the healthy restart."""
+    cases = dict.fromkeys((run.architecture, run.case) for run in runs if run.case != HEALTHY)
+    groups = [[run for run in _select(runs, architecture, side) if run.case == case]
+              for architecture, case in cases for side in _SIDES]
+    return _format_table(_CASE_COLUMNS, groups)
 
 
 def _compare(runs: list[Run], architecture: str, column: str) -> str:
@@ -112,11 +141,13 @@ def _with_figures(path: pathlib.Path, figures: str) -> str:
 
 def outdated_files(root: pathlib.Path) -> dict[pathlib.Path, str]:
     """Returns the right text of each file that differs from the runs."""
-    runs = main_runs(read_runs(root / _RUNS))
-    readme, manual = root / "README.md", root / "docs/evaluate.md"
+    all_runs = read_runs(root / _RUNS)
+    runs = main_runs(all_runs)
+    readme, manual, benchmarks = root / "README.md", root / "docs/evaluate.md", root / "docs/internals/benchmarks.md"
     texts = {
         readme: _with_figures(readme, headline(runs)),
         manual: _with_figures(manual, main_table(runs)),
+        benchmarks: _with_figures(benchmarks, case_table(all_runs)),
         root / "docs/restart.svg": draw(pictured_runs(runs)) + "\n",
     }
     return {path: text for path, text in texts.items() if path.read_text(encoding="utf-8") != text}

@@ -5,7 +5,7 @@ import shutil
 
 from cases import CURL_LOOP, NO_HOOK, TICDC_DRAIN
 from command import ROOT
-from publish import headline, main_runs, main_table, outdated_files
+from publish import case_table, headline, main_runs, main_table, outdated_files
 from results import append_run
 from test_results import UNMEASURED, measured
 from waiting import expect
@@ -41,6 +41,16 @@ def test_the_headline_warns_only_if_it_lacks_the_return():
     assert "flatter" not in headline([dataclasses.replace(run, return_s=170) for run in RUNS])
 
 
+def test_the_other_cases_have_a_line_for_each_side():
+    stopped = ["Drained/ProvenEmpty", "Undrained/Undrainable"]
+    bursts = [measured(case="bursts", side=NO_HOOK, new_delay_s=7, reports=[]),
+              measured(case="bursts", new_delay_s=12, late_tables=3, reports=stopped),
+              measured(case="bursts", new_delay_s=3, late_tables=0, reports=stopped)]
+    expect("the lines", case_table(RUNS + bursts).splitlines()[2:],
+           ["| new, `bursts` | no hook | 1 | 1.5 | 7.0 |  |  |  | 0 |",
+            "| new, `bursts` | **ticdc-drain** | 2 | 1.5 | 3.0–12.0 | 0–3 |  | 2 of 4 | 0 |"])
+
+
 def test_a_missing_side_is_named():
     try:
         main_runs(RUNS[1:])
@@ -50,13 +60,13 @@ def test_a_missing_side_is_named():
         raise AssertionError("the runs were accepted")
 
 
-def test_other_runs_outdate_all_three_files_until_they_are_written(folder):
-    names = ["README.md", "docs/evaluate.md", "docs/restart.svg"]
-    for name in ("docs", "tests/bench/restart"):
+def test_other_runs_outdate_all_files_until_they_are_written(folder):
+    names = ["README.md", "docs/evaluate.md", "docs/internals/benchmarks.md", "docs/restart.svg"]
+    for name in ("docs/internals", "tests/bench/restart"):
         (folder / name).mkdir(parents=True)
     for name in names:
         shutil.copy(ROOT / name, folder / name)
-    for run in RUNS:
+    for run in [*RUNS, measured(case="bursts")]:
         append_run(folder / "tests/bench/restart/runs.csv", run)
     outdated = outdated_files(folder)
     expect("the outdated files", list(outdated), [folder / name for name in names])
