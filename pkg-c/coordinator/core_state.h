@@ -372,8 +372,8 @@ struct td_core {
 	bool initial_known;
 	/* The changefeed whose maintainer is stuck on the capture, or "". */
 	char stuck_changefeed[TD_NAME_MAX];
-	/* Names the changefeeds that are left if all of them are stalled, and is "" otherwise. */
-	char stalled_changefeeds[TD_TEXT_MAX];
+	/* Names the changefeeds that are left if waiting helps none of them, or is "". */
+	char hopeless_changefeeds[TD_TEXT_MAX];
 	/* What the metrics and the lists of checkpoints have shown, until the drain ended. */
 	struct td_capture_health health;
 	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from

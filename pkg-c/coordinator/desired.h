@@ -65,8 +65,8 @@ struct td_desired {
 	int64_t exit_timer_ms;
 	/* The value of --pause-lagging-seconds, or 0 if it is unset. */
 	int64_t lag_limit_ms;
-	/* True with --on-timeout=Hold: a terminating pod also waits for work that has stalled. */
-	bool waits_for_stalled;
+	/* True with --on-timeout=Hold: a terminating pod also waits for hopeless work (lag.h). */
+	bool waits_for_hopeless;
 	/* True if no hook will hold the pod once it is deleted, so that it may stop at any moment.
 	 */
 	bool stops_at_once;

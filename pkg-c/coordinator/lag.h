@@ -8,7 +8,14 @@
  *
  * Other subjects have other words. A drain from which no work leaves "makes no progress". A
  * maintainer, a move, a resume or a pod that does not finish is "stuck". The SidecarTemplate's
- * condition Stalled is Kubernetes' name for a rollout that needs attention. */
+ * condition Stalled is Kubernetes' name for a rollout that needs attention.
+ *
+ * Work is "hopeless" if waiting for it is of no use: its changefeed is stalled, paused or failed.
+ * For a terminating classic pod, it is enough that it has stood still since before the drain. A
+ * changefeed "seems hung" if it has stalled, or if a lag from before the drain stands still.
+ *
+ * Released names cover more than a stall: the ending work_stalled, the condition ChangefeedStalled,
+ * the Events Stalled and RestartedForStall, and the identifiers that stand for them. */
 #ifndef TD_COORDINATOR_LAG_H
 #define TD_COORDINATOR_LAG_H
 

@@ -271,8 +271,8 @@ static void store_response(struct td_core *core, const struct td_response *respo
 			(void)td_strlcpy_utf8(core->stuck_changefeed, TD_NAME_MAX,
 					      response->changefeed);
 		if (core->ending != TD_ENDING_WORK_STALLED)
-			(void)td_strlcpy_utf8(core->stalled_changefeeds, TD_TEXT_MAX,
-					      response->stalled_changefeeds);
+			(void)td_strlcpy_utf8(core->hopeless_changefeeds, TD_TEXT_MAX,
+					      response->hopeless_changefeeds);
 		break;
 	case TD_REQUEST_SHARING:
 		core->shares_data = response->shares_data;

@@ -179,9 +179,9 @@ struct td_response {
 	 * (health/stuck_probe.h). For TD_REQUEST_SINKS: a changefeed with a blocked Kafka sink.
 	 * NULL or "" if there is none. */
 	const char *changefeed;
-	/* For TD_REQUEST_COUNTS: if only stalled work is left (health/remaining_work.h), a text
+	/* For TD_REQUEST_COUNTS: if only hopeless work is left (lag.h), a text
 	 * that names its changefeeds. Otherwise NULL. */
-	const char *stalled_changefeeds;
+	const char *hopeless_changefeeds;
 	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS returns it, too. */
 	struct td_capture_health health;
 	/* For TD_REQUEST_CHECKPOINTS: the states of the listed changefeeds. */

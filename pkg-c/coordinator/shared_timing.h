@@ -12,7 +12,7 @@
 #define TD_PROBE_MS 1800
 /* Moving, TimedOut: a drain makes no progress if no work has left for this long. */
 #define TD_NO_PROGRESS_MS 60000
-/* Moving: work of a stalled changefeed gets this long to leave. */
+/* Moving: work of a stalled or paused changefeed gets this long to leave. */
 #define TD_LEAVE_MS 20000
 /* MovingOwnership, Moving: a checkpoint that advances differs between two lists that are this far
  * apart, because TiKV advances it every second. */

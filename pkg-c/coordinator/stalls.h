@@ -26,10 +26,10 @@ bool td_core_leaves_still_work(const struct td_core *core);
 
 /* True while such a pod puts off its resignation, which stops all checkpoints for a while. Healthy
  * changefeeds must advance first, or they would seem to have stood still since before the drain. */
-bool td_stalls_delay_resignation(const struct td_core *core);
+bool td_core_delays_resignation(const struct td_core *core);
 
-/* True if all work that is left belongs to stalled, paused or failed changefeeds, and has had its
- * time to leave. */
+/* True if all work that is left is hopeless (lag.h), and has had its time to
+ * leave. This ending has the released name work_stalled. */
 bool td_stalls_hold_all_work(const struct td_core *core);
 
 /* True if the capture's own tables have stalled, or the guard withholds its drain for good. Only
@@ -40,8 +40,9 @@ bool td_stalls_hold_tables(const struct td_core *core);
  * While work keeps leaving, only changefeeds with tables on the capture count. */
 bool td_stalls_cost_too_much(const struct td_core *core);
 
-/* Names the stalled changefeeds that hold the drain back, or have ended it. Returns "" if TiCDC
- * has not listed them, and NULL if there is no such stall. */
+/* Names the changefeeds for the condition ChangefeedStalled: a stalled changefeed that holds the
+ * drain back, or those that have led to one of the three endings above. Returns "" if TiCDC has not
+ * listed them, and NULL if the condition does not apply. */
 const char *td_core_stall(const struct td_core *core);
 
 /* True if the first reads of a terminating pod's checkpoints are still under way in its own TiCDC.

@@ -26,7 +26,7 @@ struct td_core_status td_core_status(const struct td_core *core)
 		.last_cause = core->last_cause,
 		.refusal_cause = core->refusal.cause,
 		.stuck_changefeed = core->stuck_changefeed,
-		.stalled_changefeeds = core->stalled_changefeeds,
+		.hopeless_changefeeds = core->hopeless_changefeeds,
 		.blocked_changefeed = core->blocked_changefeed,
 		.unregistered_winner = core->unregistered_winner,
 		.lacks_destination = core->since.no_destination_ms != 0,

@@ -36,7 +36,7 @@ struct td_core_status {
 	enum td_error_cause refusal_cause;
 
 	const char *stuck_changefeed;
-	const char *stalled_changefeeds;
+	const char *hopeless_changefeeds;
 	const char *blocked_changefeed;
 	const char *unregistered_winner;
 	/* True while no other capture is available to take work. */

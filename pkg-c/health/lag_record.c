@@ -31,7 +31,8 @@ struct td_recorded_changefeed {
 	/* True if the last read has shown its tables on a capture that TiCDC drains. */
 	bool is_leaving;
 	bool has_lagged;
-	bool has_stalled;
+	/* True if the changefeed has stalled, or if has_lasting_hang() has held. */
+	bool seems_hung;
 	/* True if the changefeed was stopped before the drain began, and has not run since. */
 	bool was_paused_first;
 	struct prior_lag prior;
@@ -304,7 +305,7 @@ static bool hangs_since_before_drain(const struct td_recorded_changefeed *change
 {
 	if (!changefeed->prior.exists)
 		return false;
-	if (changefeed->has_stalled)
+	if (changefeed->seems_hung)
 		return true;
 	if (changefeed->prior.has_replicated)
 		return false;
@@ -326,10 +327,9 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */
 	if (!changefeed->listed_tso && (has_stopped || !changefeed->own_wall_ms))
 		return;
-	changefeed->has_stalled |=
-		is_stalled(&watch->listed, name) || is_stalled(&watch->own, name);
-	changefeed->has_stalled |= has_lasting_hang(changefeed, &watch->listed);
-	is_still = changefeed->has_stalled || stands_still(changefeed, &watch->listed) ||
+	changefeed->seems_hung |= is_stalled(&watch->listed, name) || is_stalled(&watch->own, name);
+	changefeed->seems_hung |= has_lasting_hang(changefeed, &watch->listed);
+	is_still = changefeed->seems_hung || stands_still(changefeed, &watch->listed) ||
 		   stands_still(changefeed, &watch->own);
 	/* If this node's clock is behind PD's, only the still checkpoint shows the lag. */
 	if (!changefeed->has_lagged && !is_still)
@@ -342,7 +342,7 @@ static void judge(const struct td_lag_record *record, struct td_recorded_changef
 	if (hangs_since_before_drain(changefeed, watch) || has_missed_pause(record, changefeed)) {
 		entry->is_at_risk = true;
 		/* An entry that can leave this list could not take its verdict back. */
-		entry->is_undecided = !changefeed->has_lagged && !changefeed->has_stalled;
+		entry->is_undecided = !changefeed->has_lagged && !changefeed->seems_hung;
 	} else if (is_blind || stops_amid_work) {
 		entry->is_at_risk = true;
 		entry->is_undecided = true;

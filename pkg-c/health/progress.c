@@ -7,7 +7,7 @@
 
 /* An advance is evidence for this long. That covers two of the controller's polls. */
 #define RECENT_MS 15000
-/* The rollout is stalled once a checkpoint has stood still for this long. */
+/* The rollout gets the condition Stalled once a checkpoint has stood still for this long. */
 #define OVERDUE_MS 30000
 /* A checkpoint that advances in steps is given the time of a step in addition, up to this limit.
  * Otherwise two such changefeeds might never have advanced recently at the same time. */

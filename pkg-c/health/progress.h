@@ -31,7 +31,7 @@ struct td_progress_input {
 struct td_progress {
 	/* True if a recent advance has yet to be seen for some changefeed. */
 	bool is_awaited;
-	/* True if some changefeed has stood still for so long that the rollout is stalled. */
+	/* True if some changefeed has stood still for so long that the rollout is Stalled. */
 	bool is_overdue;
 	/* The changefeeds that stand still. */
 	struct td_name_list still;

@@ -59,7 +59,7 @@ static void add_changefeed(struct td_remaining_work *remaining, const char *name
 
 	td_name_list_add(&remaining->left, name);
 	if (!checkpoints || !is_hopeless(checkpoints, name, drain))
-		remaining->is_all_stalled = false;
+		remaining->is_all_hopeless = false;
 	if (!is_still)
 		return;
 	td_name_list_add(&remaining->still, name);
@@ -97,7 +97,7 @@ void td_remaining_work_assess(struct td_remaining_work *remaining,
 	size_t count = load->changefeed_counts[TD_WORK_DISPATCHERS];
 
 	*remaining = (struct td_remaining_work){.since_wall_ms = remaining->since_wall_ms,
-						.is_all_stalled = names_all_work(load)};
+						.is_all_hopeless = names_all_work(load)};
 	for (size_t i = 0; i < count; i++)
 		add_changefeed(remaining, with_tables[i], load, checkpoints, drain);
 	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {

@@ -1,5 +1,6 @@
 /* Only the details of a changefeed name its sink, so a round needs a request for each changefeed
- * that stalls. Each round waits for the next list, because a resignation rests on its result. */
+ * that stands still. Each round waits for the next list, because a resignation rests on its
+ * result. */
 #include "health/sink_probe.h"
 
 #include "base/memory.h"
@@ -34,7 +35,7 @@ struct td_sink_probe {
 	/* The round in progress. */
 	int64_t began_ms, began_wall_ms;
 	bool awaits_list;
-	struct td_strv stalled;
+	struct td_strv still;
 	/* The number of those whose sink has been requested, and has been read. */
 	size_t requested, answered;
 	struct lookup lookups[LOOKUPS_MAX];
@@ -46,7 +47,7 @@ static void end_round(struct td_sink_probe *probe)
 	probe->awaits_list = false;
 	for (size_t i = 0; i < LOOKUPS_MAX; i++)
 		probe->lookups[i].call = td_ticdc_cancel(probe->lookups[i].call);
-	td_strv_done(&probe->stalled);
+	td_strv_done(&probe->still);
 	probe->requested = 0;
 	probe->answered = 0;
 }
@@ -68,10 +69,10 @@ static void look_up_next(struct td_sink_probe *probe, struct lookup *lookup)
 {
 	const struct td_context *context = probe->context;
 
-	if (probe->requested == probe->stalled.count)
+	if (probe->requested == probe->still.count)
 		return;
 	lookup->probe = probe;
-	lookup->changefeed = probe->stalled.at[probe->requested++];
+	lookup->changefeed = probe->still.at[probe->requested++];
 	lookup->call = td_ticdc_check_kafka(context->ticdc, &context->process, lookup->changefeed,
 					    on_sink, lookup);
 }
@@ -86,13 +87,13 @@ static void on_sink(bool is_kafka, const struct td_error *err, void *userdata)
 	probe->answered++;
 	if (is_kafka)
 		(void)td_strlcpy_utf8(probe->blocked, sizeof(probe->blocked), lookup->changefeed);
-	if (is_kafka || probe->answered == probe->stalled.count)
+	if (is_kafka || probe->answered == probe->still.count)
 		finish(probe);
 	else
 		look_up_next(probe, lookup);
 }
 
-static void find_stalled(struct td_sink_probe *probe, const struct td_checkpoints *listed)
+static void find_still(struct td_sink_probe *probe, const struct td_checkpoints *listed)
 {
 	for (size_t i = 0; i < td_checkpoints_current_count(listed); i++) {
 		const struct td_checkpoint *checkpoint = &listed->at[i];
@@ -101,13 +102,13 @@ static void find_stalled(struct td_sink_probe *probe, const struct td_checkpoint
 		if (checkpoint->lacks_sink)
 			continue;
 		if (!td_checkpoint_replicated_since(checkpoint, probe->began_wall_ms))
-			td_strv_add(&probe->stalled, &name, 1);
+			td_strv_add(&probe->still, &name, 1);
 	}
 }
 
 void td_sink_probe_add_list(struct td_sink_probe *probe, const struct td_checkpoints *listed)
 {
-	const struct td_strv *stalled = &probe->stalled;
+	const struct td_strv *still = &probe->still;
 
 	if (!probe->awaits_list)
 		return;
@@ -116,12 +117,12 @@ void td_sink_probe_add_list(struct td_sink_probe *probe, const struct td_checkpo
 		finish(probe);
 		return;
 	}
-	find_stalled(probe, listed);
+	find_still(probe, listed);
 	probe->blocked_ms = probe->began_ms;
-	if (!td_strv_contains((const char *const *)stalled->at, stalled->count, probe->blocked))
+	if (!td_strv_contains((const char *const *)still->at, still->count, probe->blocked))
 		probe->blocked[0] = '\0';
 	/* The sink of a running changefeed cannot change, so it is not read again. */
-	if (probe->blocked[0] || !stalled->count) {
+	if (probe->blocked[0] || !still->count) {
 		finish(probe);
 		return;
 	}

@@ -3,8 +3,8 @@
  * owner that resigns waits for such a sink, and stops all changefeeds meanwhile.
  *
  * A round waits for the drain's next list of the changefeeds, and reads the sinks of those that
- * stall. It never fails: what TiCDC does not tell in time counts as not blocked, so the resignation
- * goes ahead.
+ * stand still. It never fails: what TiCDC does not tell in time counts as not blocked, so the
+ * resignation goes ahead.
  *
  * An idle changefeed does not lag, and so hides a blocked broker. A drain can also pass the
  * ownership to a pod whose send has just become blocked. If another program asks that pod to

@@ -16,9 +16,8 @@ struct td_remaining_work {
 	struct td_name_list still;
 	/* Those in `still` for which the capture is executing a DDL. */
 	struct td_name_list in_ddl;
-	/* True if all work that is left is stalled (health/checkpoints.h), paused or failed. For a
-	 * drain that leaves still work, work that has stood still since before it counts, too. */
-	bool is_all_stalled;
+	/* True if all work that is left is hopeless (coordinator/lag.h). */
+	bool is_all_hopeless;
 	/* True if a checkpoint in `still` is older than the drain, perhaps only by its lag. */
 	bool has_old_checkpoint;
 	/* For how long a changefeed that is left, and had stopped replicating before the drain, has

@@ -168,7 +168,7 @@ bool td_wave_plan_has_tables(const struct td_wave_plan *plan)
 /* ---- the limit ---- */
 
 /* Returns how much of the limit the waves can use if each gets at most `share`. A wave that waits
- * for its maintainer counts, too, because a stalled wave cannot give moves back. */
+ * for its maintainer counts, too, because a stuck wave cannot give moves back. */
 static size_t demand(const struct td_wave_plan *plan, size_t share)
 {
 	size_t sum = 0;

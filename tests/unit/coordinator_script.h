@@ -26,7 +26,7 @@ struct script {
 	struct td_metric_gaps gaps;
 	struct td_changefeed_states states;
 	bool has_wave_tables;
-	const char *stuck_changefeed, *blocked_changefeed, *stalled_changefeeds;
+	const char *stuck_changefeed, *blocked_changefeed, *hopeless_changefeeds;
 	struct td_capture_health health;
 	const char *winner;
 	struct td_peers others;
@@ -87,7 +87,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.states = s->states,
 		.has_wave_tables = s->has_wave_tables,
 		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
-		.stalled_changefeeds = s->stalled_changefeeds,
+		.hopeless_changefeeds = s->hopeless_changefeeds,
 		.health = s->health,
 		.winner = s->winner,
 		.peers = s->others,

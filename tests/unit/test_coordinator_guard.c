@@ -141,7 +141,7 @@ static void a_stall_releases_only_a_terminating_pod_without_hold(void **state)
 		s.goal = (struct td_desired){.since_ms = s.now_ms,
 					     .requested = i % CASES == REQUEST,
 					     .pod_terminating = i % CASES != REQUEST,
-					     .waits_for_stalled = i % CASES == HOLD};
+					     .waits_for_hopeless = i % CASES == HOLD};
 		script_want(&s);
 		script_pass(&s, 100000);
 		assert_int_equal(s.core.ending, i % CASES == DELETED ? TD_ENDING_TABLES_STALLED : TD_ENDING_NONE);
@@ -229,7 +229,7 @@ static void hold_keeps_no_half_drained_sick_pod_beyond_the_deadline_of_another(v
 	(void)state;
 	begin(&s, &sick);
 	s.status.liveness = TD_DRAINING;
-	s.goal.waits_for_stalled = true;
+	s.goal.waits_for_hopeless = true;
 	add_terminating_pod(&s, 0);
 	script_delete(&s);
 	script_pass(&s, 100000);
@@ -370,7 +370,7 @@ static void a_ddl_releases_neither_the_last_pod_nor_a_pod_with_hold(void **state
 	(void)state;
 	for (int is_last_pod = 0; is_last_pod <= 1; is_last_pod++) {
 		begin(&s, &in_ddl);
-		s.goal.waits_for_stalled = !is_last_pod;
+		s.goal.waits_for_hopeless = !is_last_pod;
 		if (is_last_pod)
 			s.others = (struct td_peers){
 				.registered = true, .coordinator = "other", .starting = 1, .new_pod = "ticdc-1"};

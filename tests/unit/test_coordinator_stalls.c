@@ -6,7 +6,7 @@
 static void drain_stalled(struct script *s)
 {
 	script_begin(s, TD_FAMILY_NATIVE);
-	s->stalled_changefeeds = "default/orders";
+	s->hopeless_changefeeds = "default/orders";
 	script_drain(s);
 }
 
@@ -19,9 +19,9 @@ static void the_wait_counts_from_when_work_last_left(void **state)
 	script_pass(&s, 15000);
 	s.counts.dispatchers--;
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 30000), 20000, 22500);
-	s.stalled_changefeeds = NULL;
+	s.hopeless_changefeeds = NULL;
 	script_pass(&s, 10000);
-	assert_string_equal(s.core.stalled_changefeeds, "default/orders");
+	assert_string_equal(s.core.hopeless_changefeeds, "default/orders");
 }
 
 static void other_waits_go_on_beside_stalled_work(void **state)
@@ -32,7 +32,7 @@ static void other_waits_go_on_beside_stalled_work(void **state)
 	(void)state;
 	for (int i = 0; i < CASES; i++) {
 		drain_stalled(&s);
-		s.goal.waits_for_stalled = i == HOLD;
+		s.goal.waits_for_hopeless = i == HOLD;
 		s.goal.requested = i == REQUEST;
 		s.goal.pod_terminating = s.goal.hook_waits = i != REQUEST;
 		s.left = 1;
@@ -61,7 +61,7 @@ static void delete_classic_pod_beside_standstill(struct script *s)
 {
 	script_begin(s, TD_FAMILY_CLASSIC);
 	s->health = (struct td_capture_health){.is_classic = true, .has_still_tables = true, .may_any_be_still = true};
-	s->stalled_changefeeds = "default/orders";
+	s->hopeless_changefeeds = "default/orders";
 }
 
 static void a_classic_pod_leaves_a_standstill_when_no_table_has_left_for_3_s(void **state)
@@ -89,8 +89,8 @@ static void with_hold_or_for_a_request_a_classic_pod_waits_for_a_standstill(void
 	(void)state;
 	for (int is_request = 0; is_request <= 1; is_request++) {
 		delete_classic_pod_beside_standstill(&s);
-		s.goal =
-			(struct td_desired){.since_ms = s.now_ms, .requested = is_request, .waits_for_stalled = !is_request};
+		s.goal = (struct td_desired){
+			.since_ms = s.now_ms, .requested = is_request, .waits_for_hopeless = !is_request};
 		s.goal.pod_terminating = s.goal.hook_waits = !is_request;
 		script_want(&s);
 		script_pass(&s, 60000);
@@ -187,7 +187,7 @@ static void an_owner_goes_3_s_after_its_healthy_tables_have_left(void **state)
 	delete_owner(&s);
 	for (; s.counts.dispatchers > 10; s.counts.dispatchers -= 10)
 		script_pass(&s, 1500);
-	s.stalled_changefeeds = "default/orders";
+	s.hopeless_changefeeds = "default/orders";
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 6000), 3000, 5000);
 }
 
@@ -393,7 +393,7 @@ static void the_report_awaits_new_reads_after_a_request_but_only_for_two_seconds
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health.listed = (struct td_stall){"default/orders", true};
+	s.health.listed = (struct td_worst_checkpoint){"default/orders", true};
 	s.goal = (struct td_desired){.requested = true, .since_ms = s.now_ms};
 	script_want(&s);
 	script_pass(&s, 100500);

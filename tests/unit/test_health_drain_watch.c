@@ -360,15 +360,15 @@ static void a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier(void **st
 	for (int64_t local_lag_ms = 0; local_lag_ms <= 120000; local_lag_ms += 60000) {
 		struct td_changefeed later_hang = {.name = ORDERS};
 		struct td_checkpoints peer = {0};
-		struct td_stall stall;
+		struct td_worst_checkpoint worst;
 
 		begin(180000);
 		test.own_lead_ms = 180000 - local_lag_ms;
 		later_hang.checkpoint_wall_ms = test.now_ms - 120000;
 		td_checkpoints_add_list(&peer, &later_hang, 1, test.now_ms, test.now_ms);
 		observe(1, 0);
-		td_drain_watch_judge_own(&test.watch, &peer, &stall);
-		assert_string_equal(stall.changefeed, local_lag_ms ? "" : ORDERS);
+		td_drain_watch_judge_own(&test.watch, &peer, &worst);
+		assert_string_equal(worst.changefeed, local_lag_ms ? "" : ORDERS);
 		td_checkpoints_done(&peer);
 	}
 }

@@ -129,7 +129,7 @@ static void all_work_is_stalled_only_if_each_part_is_known_to_be(void **state)
 			td_checkpoints_add_list(&checkpoints, list, i == UNLISTED ? 1 : 2, at_ms, at_ms);
 		}
 		td_remaining_work_assess(&remaining, &load, &checkpoints, request);
-		assert_int_equal(remaining.is_all_stalled, i == STALLED);
+		assert_int_equal(remaining.is_all_hopeless, i == STALLED);
 		td_checkpoints_done(&checkpoints);
 	}
 }
@@ -167,7 +167,7 @@ static void paused_and_failed_work_counts_as_stalled_but_not_after_a_single_empt
 	const struct td_changefeed other = {.name = "default/search", .checkpoint_wall_ms = DRAIN_MS};
 	const struct {
 		const struct td_changefeed *listed;
-		bool is_all_stalled;
+		bool is_all_hopeless;
 	} lists[] = {{&running, false}, {NULL, false}, {NULL, true}, {&running, false}, {&failed, true}, {&other, true}};
 	struct td_checkpoints checkpoints = {0};
 	struct td_remaining_work remaining = {0};
@@ -176,7 +176,7 @@ static void paused_and_failed_work_counts_as_stalled_but_not_after_a_single_empt
 	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
 		td_checkpoints_add_list(&checkpoints, lists[i].listed, lists[i].listed != NULL, DRAIN_MS, DRAIN_MS);
 		td_remaining_work_assess(&remaining, &load, &checkpoints, request);
-		assert_int_equal(remaining.is_all_stalled, lists[i].is_all_stalled);
+		assert_int_equal(remaining.is_all_hopeless, lists[i].is_all_hopeless);
 	}
 	td_checkpoints_done(&checkpoints);
 }
@@ -202,11 +202,11 @@ static int64_t stalled_after_ms(int64_t first_lag_ms, int64_t advances_until_ms,
 
 		td_checkpoints_add_list(&checkpoints, &listed, is_listed, now_ms, now_ms);
 		td_remaining_work_assess(&remaining, &load, &checkpoints, deletion);
-		if (remaining.is_all_stalled)
+		if (remaining.is_all_hopeless)
 			break;
 	}
 	td_checkpoints_done(&checkpoints);
-	return remaining.is_all_stalled ? after_ms : -1;
+	return remaining.is_all_hopeless ? after_ms : -1;
 }
 
 static void a_classic_deletion_leaves_only_what_has_stood_still_since_before_it(void **state)

@@ -82,7 +82,7 @@ static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		script_begin(&s, TD_FAMILY_NATIVE);
 		s.health = cases[i].health;
-		s.goal.waits_for_stalled = true;
+		s.goal.waits_for_hopeless = true;
 		s.goal.peers_terminating = 1;
 		s.others.has_terminating = true;
 		delete_pod(&s, 5000);
@@ -151,7 +151,7 @@ static void a_timeout_beside_a_stall_does_not_blame_the_time(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health.own = (struct td_stall){ORDERS, false};
+	s.health.own = (struct td_worst_checkpoint){ORDERS, false};
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
 	s.goal.deadline_ms = s.now_ms + 4000;

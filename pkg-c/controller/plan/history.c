@@ -286,7 +286,7 @@ void td_history_follow_preview(struct td_pod_history *history, enum td_rollout_m
 
 	/* Remember whether the finished dry run found TiCDC unresponsive, so that the result can
 	 * still be reported while the next dry run is in progress. If no dry run follows,
-	 * forget the result, or it would stall the rollout forever. */
+	 * forget the result, or it would block the rollout forever. */
 	if (!makes_previews)
 		history->preview = TD_PREVIEW_NOT_NEEDED;
 	else if (has_ended)

@@ -235,7 +235,7 @@ void td_ledger_update(struct td_ledger *ledger, struct td_snapshot *snapshot,
 	if (ledger->target.uid[0] && !ledger->start_wall_ms)
 		ledger->start_wall_ms = ledger->target.drain_wall_ms ? ledger->target.drain_wall_ms
 								     : clock->wall_ms;
-	/* Forget the rollout's times once it has finished. Otherwise a changefeed that stalls
+	/* Forget the rollout's times once it has finished. Otherwise a changefeed that stands still
 	 * much later would be blamed on the rollout. */
 	if (snapshot->was_ready) {
 		ledger->start_wall_ms = 0;

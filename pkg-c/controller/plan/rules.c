@@ -245,7 +245,7 @@ bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod
 	/* A resignation rightly waits for the drain of a terminating pod. */
 	if (pod->drain.awaits_resignation)
 		return remaining->since_wall_ms && !td_hook_holds_any_pod(snapshot);
-	return remaining->is_all_stalled || remaining->blocked_ms >= TD_NO_PROGRESS_MS;
+	return remaining->is_all_hopeless || remaining->blocked_ms >= TD_NO_PROGRESS_MS;
 }
 
 /* ---- one disruption at a time ---- */
@@ -343,7 +343,7 @@ bool td_watch_is_confirmed(const struct td_snapshot *snapshot)
 	return snapshot->checks.watch_matches && snapshot->checks.watch_age_ms <= TD_FRESH_CHECK_MS;
 }
 
-/* ---- rules 5 and 6: stop if replacing pods does not help, or stalls changefeeds ---- */
+/* ---- rules 5 and 6: stop if replacing pods does not help, or stops changefeeds ---- */
 
 bool td_replacing_is_futile(const struct td_snapshot *snapshot)
 {
@@ -354,8 +354,8 @@ bool td_replacing_is_futile(const struct td_snapshot *snapshot)
 
 bool td_must_await_progress(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
 {
-	/* Stalled changefeeds normally pause the rollout, but not when it removes the sidecar or
-	 * replaces a broken pod. The sidecar or the broken pod may be why they have stalled. */
+	/* Still changefeeds normally pause the rollout, but not when it removes the sidecar or
+	 * replaces a broken pod. The sidecar or the broken pod may be why they stand still. */
 	bool is_way_out = snapshot->mode == TD_ROLLOUT_REMOVE || (pod && td_pod_is_broken(pod));
 
 	return snapshot->ticdc.progress.is_awaited && !is_way_out;

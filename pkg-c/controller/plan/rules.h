@@ -79,8 +79,8 @@ bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
 bool td_hook_holds_any_pod(const struct td_snapshot *snapshot);
 
 /* True if the pod's drain has made no progress for a minute, and slow moves do not explain that.
- * Its capture has not resigned, or all of its work is stalled, or some of it had stalled before the
- * drain. This only changes what the status says. */
+ * Its capture has not resigned, or all of its work is hopeless, or some of it had stopped
+ * replicating before the drain. This only changes what the status says. */
 bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */
@@ -110,7 +110,7 @@ bool td_repair_is_harmless(const struct td_snapshot *snapshot, const struct td_p
 /* True if a recent LIST has confirmed that the pod watch is up to date. */
 bool td_watch_is_confirmed(const struct td_snapshot *snapshot);
 
-/* ---- rules 5 and 6: stop if replacing pods does not help, or stalls changefeeds ---- */
+/* ---- rules 5 and 6: stop if replacing pods does not help, or stops changefeeds ---- */
 
 /* True if the rollout must not replace a pod now, because the last new pod still did not match the
  * SidecarTemplate. The rollout tries again after a backoff, and gives up after TD_REPLACEMENTS_MAX

@@ -9,7 +9,7 @@
 /* Decides which pod goes first. Any stop but an ordinary stop also gets an Event. */
 enum td_stop_urgency {
 	TD_URGENCY_ORDINARY,
-	/* The pod's drain makes no progress, and its restart may cure the stall. */
+	/* The pod's drain makes no progress, and its restart may cure that. */
 	TD_URGENCY_BLOCKED,
 	/* Replication goes on only when the pod has restarted. The pod is replaced even if the new
 	 * pod gets no working sidecar. */

@@ -1,5 +1,5 @@
 /* Reads and writes the status of the release's SidecarTemplate, and records an Event each time that
- * the rollout stalls.
+ * the rollout becomes Stalled.
  *
  * Each write has the resourceVersion that the controller last saw as a precondition, so a late
  * write never replaces a newer status. A status that another controller has written is overwritten
