@@ -9,7 +9,6 @@
 #include "autopause/inventory.h"
 #include "autopause/overview.h"
 #include "autopause/relay.h"
-#include "autopause/store.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "coordinator/facts.h"
@@ -18,6 +17,7 @@
 #include "coordinator/status.h"
 #include "messages/message.h"
 #include "pause/steps.h"
+#include "reports/pause_store.h"
 
 #include <stdlib.h>
 

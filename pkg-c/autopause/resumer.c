@@ -14,10 +14,10 @@
 #include "autopause/inventory.h"
 #include "autopause/overview.h"
 #include "autopause/removals.h"
-#include "autopause/store.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "reports/pause_store.h"
 
 /* The first daemon's interval between rounds. Each further daemon adds as much. */
 #define INTERVAL_MS 3000

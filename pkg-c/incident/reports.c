@@ -2,10 +2,10 @@
 #include "incident/reports.h"
 
 #include "api/drainrequest.h"
-#include "autopause/store.h"
 #include "base/json.h"
 #include "incident/arguments.h"
 #include "incident/console.h"
+#include "reports/pause_store.h"
 
 #define RISK_MS ((int64_t)24 * 3600 * 1000)
 

@@ -1,7 +1,7 @@
 /* Loads the record of pauses from a report, and saves it. A save succeeds only if no other daemon
  * has changed the record meanwhile, so the API server decides between two daemons. */
-#ifndef TD_AUTOPAUSE_STORE_H
-#define TD_AUTOPAUSE_STORE_H
+#ifndef TD_REPORTS_PAUSE_STORE_H
+#define TD_REPORTS_PAUSE_STORE_H
 
 #include "api/context.h"
 #include "messages/lagging.h"

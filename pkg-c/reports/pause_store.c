@@ -1,7 +1,7 @@
 /* The drain's progress is written to the same report, so a conflict alone does not fail a save. Nor
  * does a lost response: a pause that is recorded but never requested could pass for ours when a
  * user makes it. */
-#include "autopause/store.h"
+#include "reports/pause_store.h"
 
 #include "api/drainrequest.h"
 #include "api/lagging_field.h"

@@ -5,8 +5,8 @@
  * Every sidecar runs this collector, and so does the controller. They take turns 10 s apart, in the
  * order of their pod names (td_pod_rank()). Normally the first does the work and the others find
  * nothing left to do, so no leader election is needed. */
-#ifndef TD_REMOTE_REQUEST_GC_H
-#define TD_REMOTE_REQUEST_GC_H
+#ifndef TD_REPORTS_REQUEST_GC_H
+#define TD_REPORTS_REQUEST_GC_H
 
 #include "api/context.h"
 

@@ -7,7 +7,7 @@
  *
  * If the local clock is ahead of the API server's, new objects look older than they are. The
  * collector estimates the difference between the clocks, and corrects for it. */
-#include "remote/request_gc.h"
+#include "reports/request_gc.h"
 
 #include "api/drainrequest.h"
 #include "api/pod.h"

@@ -4,7 +4,7 @@
 #include "kube_peer.h"
 
 #include "api/pause_field.h"
-#include "autopause/store.h"
+#include "reports/pause_store.h"
 
 struct interference {
 	/* The response to the first patch, and whether that patch takes effect. */

@@ -6,7 +6,7 @@
 #include "base/date.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "remote/request_gc.h"
+#include "reports/request_gc.h"
 
 #define POD(name, container)                                                                                                \
 	"{\"metadata\":{\"name\":\"" name "\",\"uid\":\"u-" name "\"},\"spec\":{\"containers\":[{\"name\":\"" container     \
