@@ -9,12 +9,14 @@
 
 #include "reports/outcome.h"
 #include "reports/risk_warning.h"
-#include "reports/target_requests.h"
+#include "reports/status_writer.h"
 #include "kube/reflector.h"
 
 struct td_publisher {
-	const struct td_target_facts *facts;
-	const struct td_target_requests *requests;
+	const struct td_context *context;
+	/* The writers of the report and of the user's DrainRequest. The target points them at their
+	 * objects, and the publisher gives them the status. */
+	struct td_status_writer *report, *request;
 	/* Rejects a second DrainRequest for the pod. */
 	struct td_status_writer *duplicate;
 	struct td_risk_warning risk_warning;
@@ -34,6 +36,19 @@ struct td_publisher {
 	bool must_step_back;
 };
 
+/* The user's DrainRequest that the target carries out. */
+struct td_followed_request {
+	/* The DrainRequest, or NULL if there is none or it is finished. */
+	const struct td_drainrequest *open;
+	const char *name;
+	/* True if the DrainRequest has shown Drained. */
+	bool was_drained;
+	/* True if `open` refers to a capture from before a restart of TiCDC. */
+	bool is_capture_gone;
+	/* A second, redundant DrainRequest for the pod, or NULL. */
+	const struct td_kube_object *duplicate;
+};
+
 /* What the last reconcile has found. */
 struct td_publisher_input {
 	const struct td_outcome *outcome;
@@ -42,10 +57,19 @@ struct td_publisher_input {
 	bool is_refilled;
 	/* The changefeeds that have lagged while the pod was terminating. */
 	const struct td_lagging_list *lagging;
+	/* The drain's state now. The state that is shown can be older. */
+	const struct td_core *core;
+	const struct td_pod *pod;
+	const struct td_termination *termination;
+	struct td_followed_request request;
+	/* True if the report's status dates from before a restart of TiCDC. */
+	bool is_report_outdated;
+	/* The DrainRequest with the last written status of this drain, or NULL. */
+	const struct td_drainrequest *previous;
 };
 
-/* `requests` must outlive the publisher. `changed` runs when td_publisher_sync() is due again. */
-void td_publisher_init(struct td_publisher *publisher, const struct td_target_requests *requests,
+/* `context` must outlive the publisher. `changed` runs when td_publisher_sync() is due again. */
+void td_publisher_init(struct td_publisher *publisher, const struct td_context *context,
 		       void (*changed)(void *userdata), void *userdata);
 void td_publisher_done(struct td_publisher *publisher);
 
@@ -59,8 +83,9 @@ void td_publisher_sync(struct td_publisher *publisher, const struct td_publisher
 /* Gives the writers no further status. A write that is under way goes on. */
 void td_publisher_stop(struct td_publisher *publisher);
 
-/* Returns the worst state of all writes. The first reads of the checkpoints, and the Warning about
- * them, count as pending. */
-enum td_flush td_publisher_flush_state(const struct td_publisher *publisher);
+/* Returns the worst state of all writes. The first reads of the checkpoints by `core`, and the
+ * Warning about them, count as pending. */
+enum td_flush td_publisher_flush_state(const struct td_publisher *publisher,
+				       const struct td_core *core);
 
 #endif

@@ -1,7 +1,7 @@
-/* What a target knows of its pod. Only target.c writes these facts. target_requests.c and
- * publisher.c read them, and know nothing else of the target. */
-#ifndef TD_REPORTS_TARGET_FACTS_H
-#define TD_REPORTS_TARGET_FACTS_H
+/* What a target knows of its pod. Only target.c writes these facts. target_requests.c reads
+ * them, and knows nothing else of the target. */
+#ifndef TD_DRAIN_TARGET_FACTS_H
+#define TD_DRAIN_TARGET_FACTS_H
 
 #include "api/context.h"
 #include "api/pod.h"

@@ -1,12 +1,12 @@
 /* Chooses the DrainRequests that a target follows. A pod can have several. Users create them to ask
  * for a drain. When the pod terminates, ticdc-drain creates one more, the "report", to show how the
  * drain goes. */
-#ifndef TD_REPORTS_TARGET_REQUESTS_H
-#define TD_REPORTS_TARGET_REQUESTS_H
+#ifndef TD_DRAIN_TARGET_REQUESTS_H
+#define TD_DRAIN_TARGET_REQUESTS_H
 
 #include "api/drainrequest.h"
-#include "reports/status_writer.h"
-#include "reports/target_facts.h"
+#include "drain/target_facts.h"
+#include "reports/publisher.h"
 
 /* The DrainRequest that is currently being carried out for the pod. */
 struct td_active_request {
@@ -24,19 +24,14 @@ struct td_active_request {
 	int64_t kept_since_wall_ms;
 };
 
+/* To initialize the struct, set the first three members, and zero the rest. */
 struct td_target_requests {
 	const struct td_target_facts *facts;
-	/* The writers of the report and of the active request. This module points them at their
-	 * objects, and publisher.c gives them the status. */
+	/* The publisher's writers of the report and of the active request. This module points them
+	 * at their objects. */
 	struct td_status_writer *report, *request;
 	struct td_active_request active;
 };
-
-/* `facts` must outlive `requests`. The writers call `changed`: see td_status_writer_new(). */
-void td_target_requests_init(struct td_target_requests *requests,
-			     const struct td_target_facts *facts, void (*changed)(void *userdata),
-			     void *userdata);
-void td_target_requests_done(struct td_target_requests *requests);
 
 /* Points the writer `report` at the DrainRequest of the terminating pod. */
 void td_target_requests_select_report(struct td_target_requests *requests);
@@ -57,10 +52,9 @@ void td_target_requests_set_kept_since(struct td_target_requests *requests, int6
 const struct td_drainrequest *
 td_target_requests_get_open(const struct td_target_requests *requests);
 
-/* Returns a second unfinished DrainRequest for the pod, or NULL. It is redundant, because the first
- * DrainRequest already drains the pod. */
-const struct td_kube_object *
-td_target_requests_find_duplicate(const struct td_target_requests *requests);
+/* Describes the active request for the publisher. */
+struct td_followed_request
+td_target_requests_get_followed(const struct td_target_requests *requests);
 
 /* True if the DrainRequest refers to a capture that no longer exists, because TiCDC has restarted
  * with a new capture ID. */

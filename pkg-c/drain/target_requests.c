@@ -1,5 +1,5 @@
 /* Implements target_requests.h. */
-#include "reports/target_requests.h"
+#include "drain/target_requests.h"
 
 #include "base/text.h"
 #include "coordinator/polling.h"
@@ -10,21 +10,6 @@
 /* A DrainRequest may already be past its deadline when the sidecar picks it up. The sidecar then
  * gets this long to check whether the pod is empty anyway. */
 #define LATE_PROOF_MS 10000
-
-void td_target_requests_init(struct td_target_requests *requests,
-			     const struct td_target_facts *facts, void (*changed)(void *userdata),
-			     void *userdata)
-{
-	*requests = (struct td_target_requests){.facts = facts};
-	requests->report = td_status_writer_new(facts->context, changed, userdata);
-	requests->request = td_status_writer_new(facts->context, changed, userdata);
-}
-
-void td_target_requests_done(struct td_target_requests *requests)
-{
-	td_status_writer_free(requests->report);
-	td_status_writer_free(requests->request);
-}
 
 void td_target_requests_select_report(struct td_target_requests *requests)
 {
@@ -107,8 +92,9 @@ void td_target_requests_set_kept_since(struct td_target_requests *requests, int6
 	requests->active.kept_since_wall_ms = wall_ms;
 }
 
-const struct td_kube_object *
-td_target_requests_find_duplicate(const struct td_target_requests *requests)
+/* Returns a second unfinished DrainRequest for the pod, or NULL. It is redundant, because the first
+ * DrainRequest already drains the pod. */
+static const struct td_kube_object *find_duplicate(const struct td_target_requests *requests)
 {
 	const struct td_core *core = requests->facts->core;
 	const struct td_drainrequest *request = td_target_requests_get_open(requests);
@@ -123,6 +109,20 @@ td_target_requests_find_duplicate(const struct td_target_requests *requests)
 		return NULL;
 	(void)choose_request(requests, &other);
 	return other;
+}
+
+struct td_followed_request
+td_target_requests_get_followed(const struct td_target_requests *requests)
+{
+	const struct td_drainrequest *request = td_target_requests_get_open(requests);
+
+	return (struct td_followed_request){
+		.open = request,
+		.name = requests->active.name,
+		.was_drained = requests->active.drained_capture[0] != '\0',
+		.is_capture_gone = request && td_target_requests_capture_is_gone(requests, request),
+		.duplicate = find_duplicate(requests),
+	};
 }
 
 bool td_target_requests_capture_is_gone(const struct td_target_requests *requests,
