@@ -7,6 +7,7 @@
 #include "controller/dry_run.h"
 #include "controller/changefeed_watch.h"
 #include "controller/draining_watch.h"
+#include "controller/load_probe.h"
 #include "controller/metrics_watch.h"
 #include "controller/previewer.h"
 #include "controller/plan/history.h"
@@ -22,6 +23,7 @@ struct td_observer {
 	const struct td_informer *templates;
 	struct td_prechecks *prechecks;
 	const struct td_ticdc_probe *probe;
+	const struct td_load_probe *load_probe;
 	const struct td_draining_watch *draining_watch;
 	const struct td_changefeed_watch *changefeed_watch;
 	const struct td_metrics_watch *metrics_watch;

@@ -1,11 +1,9 @@
-/* The controller's read-only requests to TiCDC. They do not rely on any sidecar's report.
- *
- * There are two kinds. A "survey" gets the status of every pod's TiCDC process, and the lists of
- * captures and changefeeds. A "load read" gets the metrics of a drained process, to verify that it
- * is empty, or of a process whose drain makes no progress. */
+/* The controller's surveys of TiCDC. A "survey" gets the status of every pod's TiCDC process, and
+ * the lists of captures and changefeeds. It only reads, and relies on no sidecar's report. */
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
+#include "api/pod_endpoint.h"
 #include "controller/plan/history.h"
 #include "controller/queue/queue.h"
 #include "controller/plan/snapshot.h"
@@ -13,8 +11,7 @@
 
 struct td_ticdc_probe;
 
-/* Creates the probe, which sends the controller's requests to TiCDC. The probe queues a reconcile
- * after each result. */
+/* Creates the probe, which queues a reconcile after each survey. */
 struct td_ticdc_probe *td_ticdc_probe_new(struct td_queue *queue);
 
 /* What one pod's TiCDC process responded in the last survey (round of status requests). */
@@ -37,13 +34,8 @@ struct td_process {
 };
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid);
 
-/* Reports whether a drained TiCDC process still held work when its metrics were last read. Sets
- * ret->load and ret->load_age_ms, but only if that read was for the drain that proof_key
- * identifies. Returns false if the probe does not read the metrics for that drain. */
-bool td_ticdc_probe_load(const struct td_ticdc_probe *probe, uint64_t proof_key, int64_t now_ms,
-			 struct td_drain_snapshot *ret);
-
-/* Tells the probe which pods' TiCDC to query, and when its cached responses are out of date. */
+/* Tells this probe and that of load_probe.h which pods' TiCDC to query, and when their results are
+ * out of date. */
 struct td_probe_scope {
 	const struct td_snapshot *snapshot;
 	/* The pod to query about a drain, planned or under way. It is normally the next pod to
@@ -55,8 +47,8 @@ struct td_probe_scope {
 	/* Identifies the drain of `subject` that has finished, or is 0 if none has. A proof that
 	 * the capture is empty belongs to one drain, so a new value discards the old proof. */
 	uint64_t proof_key;
-	/* Set while no work has left `subject` for a minute of its drain, or else NULL. The probe
-	 * then finds out which changefeeds remain there, and whether they replicate. */
+	/* Set while no work has left `subject` for a minute of its drain, or else NULL. The load
+	 * probe then finds out which changefeeds remain there, and whether they replicate. */
 	const struct td_work_history *without_progress;
 	bool lists_changefeeds;
 	/* True if the rollout waits only for the changefeeds' next advance. */
@@ -93,8 +85,17 @@ bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t sin
 /* True if TiCDC's coordinator is known to have taken over directly from this capture. */
 bool td_ticdc_probe_saw_handover(const struct td_ticdc_probe *probe, const char *capture);
 
-/* Starts the requests to TiCDC that are due: for the status of all processes, and for the work that
- * a drained process holds. */
+/* A TiCDC endpoint, with the storage for its name and address. */
+struct td_probe_endpoint {
+	struct td_pod_endpoint storage;
+	struct td_ticdc_endpoint peer;
+};
+
+/* Fills in the endpoint of the pod's TiCDC. Returns false if the pod has no address. */
+bool td_ticdc_probe_find_endpoint(const struct td_ticdc_probe *probe,
+				  const struct td_pod_snapshot *pod, struct td_probe_endpoint *ret);
+
+/* Starts a survey if one is due. */
 void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,
 			enum td_pace pace, struct td_clock *clock);
 

@@ -93,6 +93,7 @@ static struct td_pod_snapshot observe_after(enum td_action action, const char *t
 	const struct td_draining_watch watch = {0};
 	const struct td_changefeed_watch changefeed_watch = {0};
 	const struct td_metrics_watch metrics_watch = {0};
+	const struct td_load_probe load_probe = {0};
 	const struct td_previewer previewer = {.queue = &queue};
 	struct td_observer observer = {
 		.context = &caches.context, .draining_watch = &watch, .previewer = &previewer, .made_with = "drain/1"};
@@ -110,6 +111,7 @@ static struct td_pod_snapshot observe_after(enum td_action action, const char *t
 	observer.templates = caches.templates;
 	observer.prechecks = td_prechecks_new(&queue, caches.templates, "");
 	observer.probe = td_ticdc_probe_new(&queue);
+	observer.load_probe = &load_probe;
 	clock = td_loop_clock(caches.peer.loop);
 	td_observe(&observer, &object, &stored, &clock);
 	assert_true(observer.snapshot.count > 0);

@@ -18,6 +18,7 @@
 static struct fixture {
 	struct caches caches;
 	struct td_queue queue;
+	struct td_load_probe load_probe;
 	struct td_draining_watch draining_watch;
 	struct td_changefeed_watch changefeed_watch;
 	struct td_metrics_watch metrics_watch;
@@ -55,6 +56,7 @@ static void start(const char *report)
 		.templates = fixture.caches.templates,
 		.prechecks = td_prechecks_new(&fixture.queue, fixture.caches.templates, ""),
 		.probe = td_ticdc_probe_new(&fixture.queue),
+		.load_probe = &fixture.load_probe,
 		.draining_watch = &fixture.draining_watch,
 		.changefeed_watch = &fixture.changefeed_watch,
 		.metrics_watch = &fixture.metrics_watch,

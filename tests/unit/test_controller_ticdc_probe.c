@@ -61,20 +61,6 @@ struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, cons
 	return NULL;
 }
 
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
-					const char *capture, td_ticdc_load_fn done, void *userdata)
-{
-	(void)client, (void)endpoint, (void)capture, (void)done, (void)userdata;
-	return NULL;
-}
-
-struct td_ticdc_call *td_ticdc_put_drain(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
-					 const char *capture, td_ticdc_response_fn done, void *userdata)
-{
-	(void)client, (void)endpoint, (void)capture, (void)done, (void)userdata;
-	return NULL;
-}
-
 struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
 {
 	(void)call;
