@@ -79,25 +79,6 @@ static int compare_names(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Adds up the series of each changefeed that has tables. */
-static void sum_dispatchers(struct load_call *op)
-{
-	const struct td_dispatcher_counts *series = (const void *)op->metrics.dispatchers.data;
-	size_t series_count = op->metrics.dispatchers.len / sizeof(*series);
-	const char *name = td_buf_str(&op->metrics.names[TD_WORK_DISPATCHERS]);
-	const char **names = op->names[TD_WORK_DISPATCHERS];
-	size_t count = op->load.changefeed_counts[TD_WORK_DISPATCHERS];
-
-	op->dispatchers = td_alloc(count * sizeof(*op->dispatchers));
-	for (size_t i = 0; i < series_count; i++, name += strlen(name) + 1) {
-		const char **found = bsearch(&name, names, count, sizeof(*names), compare_names);
-
-		op->dispatchers[found - names].all += series[i].all;
-		op->dispatchers[found - names].redo += series[i].redo;
-	}
-	op->load.dispatchers = op->dispatchers;
-}
-
 /* Returns NULL if the changefeed has no tables here. */
 static struct td_dispatcher_counts *find_dispatchers(const struct load_call *op, const char *name)
 {
@@ -108,31 +89,47 @@ static struct td_dispatcher_counts *find_dispatchers(const struct load_call *op,
 	return found ? &op->dispatchers[found - names] : NULL;
 }
 
-static void add_checkpoints(struct load_call *op)
+/* Adds up the series of each changefeed that has tables. */
+static void sum_dispatchers(struct load_call *op)
 {
-	const int64_t *series = (const void *)op->metrics.checkpoints.data;
-	size_t series_count = op->metrics.checkpoints.len / sizeof(*series);
-	const char *name = td_buf_str(&op->metrics.checkpoint_names);
+	const struct td_dispatcher_counts *series = (const void *)op->metrics.dispatchers.data;
+	size_t series_count = op->metrics.dispatchers.len / sizeof(*series);
+	const char *name = td_buf_str(&op->metrics.names[TD_WORK_DISPATCHERS]);
+	size_t count = op->load.changefeed_counts[TD_WORK_DISPATCHERS];
 
+	op->dispatchers = td_alloc(count * sizeof(*op->dispatchers));
 	for (size_t i = 0; i < series_count; i++, name += strlen(name) + 1) {
 		struct td_dispatcher_counts *dispatchers = find_dispatchers(op, name);
 
-		if (dispatchers)
-			dispatchers->checkpoint_wall_ms = series[i];
+		dispatchers->all += series[i].all;
+		dispatchers->redo += series[i].redo;
 	}
+	op->load.dispatchers = op->dispatchers;
 }
 
-static void add_lags(struct load_call *op)
+static void set_checkpoint(struct td_dispatcher_counts *dispatchers, int64_t wall_ms)
 {
-	const int64_t *series = (const void *)op->metrics.lags.data;
-	size_t series_count = op->metrics.lags.len / sizeof(*series);
-	const char *name = td_buf_str(&op->metrics.lag_names);
+	dispatchers->checkpoint_wall_ms = wall_ms;
+}
+
+static void set_lag(struct td_dispatcher_counts *dispatchers, int64_t lag_ms)
+{
+	dispatchers->lag_ms = lag_ms;
+}
+
+/* Gives each changefeed with tables its time. `times` has an int64_t for each of the names. */
+static void add_times(struct load_call *op, const struct td_buf *names, const struct td_buf *times,
+		      void (*set_time)(struct td_dispatcher_counts *dispatchers, int64_t time_ms))
+{
+	const int64_t *series = (const void *)times->data;
+	size_t series_count = times->len / sizeof(*series);
+	const char *name = td_buf_str(names);
 
 	for (size_t i = 0; i < series_count; i++, name += strlen(name) + 1) {
 		struct td_dispatcher_counts *dispatchers = find_dispatchers(op, name);
 
 		if (dispatchers)
-			dispatchers->lag_ms = series[i];
+			set_time(dispatchers, series[i]);
 	}
 }
 
@@ -236,8 +233,8 @@ static void finish(struct load_call *op, bool is_classic, struct td_error *err)
 	op->load.slowest_table_count =
 		op->metrics.slowest_tables.len / sizeof(*op->load.slowest_tables);
 	sum_dispatchers(op);
-	add_checkpoints(op);
-	add_lags(op);
+	add_times(op, &op->metrics.checkpoint_names, &op->metrics.checkpoints, set_checkpoint);
+	add_times(op, &op->metrics.lag_names, &op->metrics.lags, set_lag);
 	op->load.counts.paired = count_pairs(&op->load);
 }
 
