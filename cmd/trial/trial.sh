@@ -120,7 +120,22 @@ require_number() {
   die "$1: \"$2\" is not valid. Use a whole number from 1 to $3."
 }
 
+print_usage() {
+  cat <<'END'
+usage: make trial UPSTREAM=up.cnf DOWNSTREAM=down.cnf [NAME=VALUE ...]
+
+  UPSTREAM    An option file of the mysql client for the database that TiCDC reads.
+  DOWNSTREAM  An option file for the database that a changefeed writes.
+  DURATION    Writes for this many seconds, or until you press Ctrl-C. The default is 300.
+  WAIT        Then waits at most this many seconds for late rows. The default is 300.
+  TABLES      Each table gets about a row a second. The default is 12.
+  DATABASE    This database must not exist yet. The default is ticdc_drain_trial_TIME.
+
+END
+}
+
 check_input() {
+  [ -n "$upstream$downstream" ] || print_usage >&2
   require_option_file UPSTREAM "$upstream"
   require_option_file DOWNSTREAM "$downstream"
   require_number DURATION "$duration_s" 86400

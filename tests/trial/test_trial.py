@@ -282,6 +282,11 @@ def test_includes(trial):
     trial.expect(0, "rows lost: 0", "PASSED")
 
 
+def test_usage(trial):
+    trial.start("sh", UPSTREAM="", DOWNSTREAM="")
+    trial.expect(2, "usage: make trial", "DURATION", "WAIT", "TABLES", "DATABASE")
+
+
 def test_bad_includes(trial):
     inner = trial.log.with_suffix(".inner")
     outer = trial.options_with(trial.upstream, f"!include {inner}\n")

@@ -4,12 +4,31 @@ import dataclasses
 import pathlib
 
 from cases import CASES, HEALTHY, SIDES
+from console import say
 from option_file import Login, read_login
 from results import read_runs
 from targets import Program, Unusable
 
 _ROUNDS_MAX = 100
 _DEFAULT_OUT = "build/bench-restart"
+_USAGE = f"""\
+usage: make bench-restart CDC=path PD=host:port UPSTREAM=up.cnf [NAME=VALUE ...]
+
+  CDC         TiCDC's program. docs/evaluate.md says where to get it, a PD and a TiDB.
+  PD          A PD of that TiDB, without TLS.
+  UPSTREAM    An option file of the mysql client that names TiDB. It can have a line password="...".
+              Its user needs CREATE, DROP, ALTER, INDEX, SELECT, INSERT, UPDATE and DELETE
+              on the databases ticdc_drain_bench_*.
+  DOWNSTREAM  An option file that names a MySQL-compatible server without TLS. Its user needs
+              those rights, also on tidb_cdc. TiCDC never gets its password.
+              By default, the command starts a MariaDB of its own.
+  NEWARCH     With 1, TiCDC runs its new architecture.
+  CASE        A case of tests/bench/restart/cases.py, such as a hung sink. The default is {HEALTHY}.
+  SIDES       Some of {','.join(SIDES)}. The default depends on the case.
+  RUNS        Plays so many rounds, however long they take.
+              The default is 3, or 1 for {HEALTHY} with NEWARCH=1.
+  OUT         The folder for the results and logs. The default is {_DEFAULT_OUT}.
+  KEEP        With 1, the logs of all runs stay."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -62,8 +81,8 @@ def read_arguments(words: list[str]) -> Arguments:
     """words: NAME=VALUE. An empty value is no value."""
     values = {name: value for name, _, value in (word.partition("=") for word in words) if value}
     if missing := [name for name in ("CDC", "PD", "UPSTREAM") if name not in values]:
-        raise Unusable(f"Give {', '.join(missing)}: make bench-restart CDC=path PD=host:port UPSTREAM=up.cnf. "
-                       "docs/evaluate.md says where to get them.")
+        say(f"{_USAGE}\n")
+        raise Unusable(f"Give {', '.join(missing)}.")
     newarch = values.get("NEWARCH", "0")
     if newarch not in ("0", "1"):
         raise Unusable(f"NEWARCH={newarch} is not 0 or 1. Give 1 for the new architecture.")

@@ -78,6 +78,12 @@ def test_ctrl_c_at_the_warning_creates_nothing_and_ends_its_mariadb(command):
 
 # ---- a wrong setup
 
+def test_a_missing_variable_is_named_with_the_usage(command):
+    command.start(PD="")
+    command.expect_message("Give PD.")
+    assert "usage: make bench-restart" in command.said(), command.said()
+
+
 def test_a_wrong_cdc_path_is_named(command):
     command.start(CDC=command.folder / "absent")
     command.expect_message(f"CDC={command.folder}/absent is not an executable file")
