@@ -135,7 +135,9 @@ END
 }
 
 check_input() {
-  [ -n "$upstream$downstream" ] || print_usage >&2
+  if [ -z "$upstream" ] || [ -z "$downstream" ]; then
+    print_usage >&2
+  fi
   require_option_file UPSTREAM "$upstream"
   require_option_file DOWNSTREAM "$downstream"
   require_number DURATION "$duration_s" 86400

@@ -283,8 +283,9 @@ def test_includes(trial):
 
 
 def test_usage(trial):
-    trial.start("sh", UPSTREAM="", DOWNSTREAM="")
-    trial.expect(2, "usage: make trial", "DURATION", "WAIT", "TABLES", "DATABASE")
+    for missing in ({"UPSTREAM": "", "DOWNSTREAM": ""}, {"UPSTREAM": ""}, {"DOWNSTREAM": ""}):
+        trial.start("sh", **missing)
+        trial.expect(2, "usage: make trial", "DURATION", "WAIT", "TABLES", "DATABASE")
 
 
 def test_bad_includes(trial):
