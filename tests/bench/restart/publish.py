@@ -19,8 +19,6 @@ from results import Run, count_runs, read_runs, span
 _COMMAND = "tests/bench/restart/publish.py"
 _RUNS = "tests/bench/restart/runs.csv"
 _BEGIN, _END = f"<!-- {_COMMAND} writes these figures. -->", "<!-- The figures end here. -->"
-_FLATTERY = ("The new architecture's figures flatter the drain, because runs ended before TiCDC had returned "
-             "the tables to all pods.")
 _SIDES = {NO_HOOK: "no hook", CURL_LOOP: "curl loop", TICDC_DRAIN: "**ticdc-drain**"}
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
@@ -31,15 +29,20 @@ def _select(runs: list[Run], architecture: str, side: str) -> list[Run]:
 
 def main_runs(runs: list[Run]) -> list[Run]:
     """Returns all healthy runs of the pictured commands, so also those that have not passed."""
-    pictured = pictured_runs(runs)
+    commands = {(run.architecture, run.began) for run in pictured_runs(runs)}
+    selected = [run for run in runs
+                if run.case == HEALTHY and run.side in _SIDES and (run.architecture, run.began) in commands]
+    measured = [run for run in selected if run.worst_delay_s is not None]
     for architecture in ARCHITECTURES:
-        for side in (NO_HOOK, TICDC_DRAIN):
-            if not _select(pictured, architecture, side):
+        for side in _SIDES:
+            if not _select(measured, architecture, side):
                 raise ValueError(f"the last healthy runs of the {architecture} architecture lack the side {side}. "
                                  "Play all sides with one command")
-    commands = {(run.architecture, run.began) for run in pictured}
-    return [run for run in runs
-            if run.case == HEALTHY and run.side in _SIDES and (run.architecture, run.began) in commands]
+    for side in (NO_HOOK, TICDC_DRAIN):
+        if all(run.return_s is None for run in _select(measured, "new", side)):
+            raise ValueError(f"the last healthy runs of the new architecture's side {side} ended before TiCDC had "
+                             "returned the tables, which flatters that side. Play them again")
+    return selected
 
 
 def _usual_delay_s(run: Run) -> float | None:
@@ -88,13 +91,7 @@ def _format_table(columns: _Columns, groups: list[list[Run]]) -> str:
     return "\n".join(lines)
 
 
-def _includes_return(runs: list[Run]) -> bool:
-    return all(run.return_s is not None for side in (NO_HOOK, TICDC_DRAIN) for run in _select(runs, "new", side))
-
-
 def _describe_return(runs: list[Run]) -> str:
-    if not _includes_return(runs):
-        return _FLATTERY
     plain, drained = (_select(runs, "new", side) for side in (NO_HOOK, TICDC_DRAIN))
     return ("The new architecture's figures include the return of the tables to all pods. It ended "
             f"{span(run.return_s for run in plain)} s after the first deletion without a hook, and "
@@ -121,12 +118,11 @@ def _compare(runs: list[Run], architecture: str, column: str) -> str:
 
 def headline(runs: list[Run]) -> str:
     """Returns the README's figures. The words claim no gain, so they stay true whatever the runs show."""
-    text = ("In [our rolling restarts](docs/evaluate.md#what-it-saves) with ticdc-drain, the worst delay of rows was "
+    return ("In [our rolling restarts](docs/evaluate.md#what-it-saves) with ticdc-drain, the worst delay of rows was "
             f"**{_compare(runs, 'classic', 'worst delay')}** in classic TiCDC, and "
             f"**{_compare(runs, 'new', 'worst delay')}** in the new architecture. "
             f"A restart took {_compare(runs, 'classic', 'the restart takes')} in classic TiCDC, and "
             f"{_compare(runs, 'new', 'the restart takes')} in the new architecture.")
-    return text if _includes_return(runs) else f"{text} {_FLATTERY}"
 
 
 def _with_figures(path: pathlib.Path, figures: str) -> str:

@@ -10,7 +10,7 @@ from results import append_run
 from test_results import UNMEASURED, measured
 from waiting import expect
 
-RUNS = [measured(architecture=architecture, side=side)
+RUNS = [measured(architecture=architecture, side=side, return_s=170 if architecture == "new" else None)
         for architecture in ("classic", "new") for side in (NO_HOOK, CURL_LOOP, TICDC_DRAIN)]
 
 
@@ -20,9 +20,8 @@ def test_the_main_table_has_the_curl_loop_and_hides_no_bad_run():
     assert "| new | **ticdc-drain** | 3, 1 undecided | 0.5 | 1.5 | 0 | 0–2 | 4 | 50 |" in text, text
 
 
-def test_the_main_table_says_whether_it_includes_the_return():
-    assert "flatter" in main_table(RUNS)
-    assert "It ended 170 s after" in main_table([dataclasses.replace(run, return_s=170) for run in RUNS])
+def test_the_main_table_says_when_the_return_has_ended():
+    assert "It ended 170 s after" in main_table(RUNS)
 
 
 def test_the_headline_gives_each_side_its_figures_even_if_the_drain_is_worse():
@@ -36,11 +35,6 @@ def test_the_headline_gives_each_side_its_figures_even_if_the_drain_is_worse():
     assert "took 44 s instead of 31 s in classic TiCDC, and 55 s instead of 32 s in the new" in text, text
 
 
-def test_the_headline_warns_only_if_it_lacks_the_return():
-    assert "flatter" in headline(RUNS)
-    assert "flatter" not in headline([dataclasses.replace(run, return_s=170) for run in RUNS])
-
-
 def test_the_other_cases_have_a_line_for_each_side():
     stopped = ["Drained/ProvenEmpty", "Undrained/Undrainable"]
     bursts = [measured(case="bursts", side=NO_HOOK, new_delay_s=7, reports=[]),
@@ -51,13 +45,24 @@ def test_the_other_cases_have_a_line_for_each_side():
             "| new, `bursts` | **ticdc-drain** | 2 | 1.5 | 3.0–12.0 | 0–3 |  | 2 of 4 | 0 |"])
 
 
-def test_a_missing_side_is_named():
+def expect_refusal(words, runs):
     try:
-        main_runs(RUNS[1:])
+        main_runs(runs)
     except ValueError as error:
-        assert "classic architecture lack the side no-hook" in str(error), error
+        assert words in str(error), error
     else:
         raise AssertionError("the runs were accepted")
+
+
+def test_a_missing_side_is_named():
+    expect_refusal("classic architecture lack the side no-hook", RUNS[1:])
+    expect_refusal("new architecture lack the side curl-loop", RUNS[:4] + RUNS[5:])
+
+
+def test_runs_without_the_return_are_refused():
+    for side in (NO_HOOK, TICDC_DRAIN):
+        runs = [dataclasses.replace(run, return_s=None) if run.side == side else run for run in RUNS]
+        expect_refusal(f"side {side} ended before TiCDC had returned the tables", runs)
 
 
 def test_other_runs_outdate_all_files_until_they_are_written(folder):
