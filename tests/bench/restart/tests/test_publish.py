@@ -21,7 +21,7 @@ def test_the_main_table_has_the_curl_loop_and_hides_no_bad_run():
 
 
 def test_the_main_table_says_when_the_return_has_ended():
-    assert "It ended 170 s after" in main_table(RUNS)
+    assert "The return ended 170 s after" in main_table(RUNS)
 
 
 def test_the_headline_gives_each_side_its_figures_even_if_the_drain_is_worse():
