@@ -166,6 +166,17 @@ static void a_lagging_table_that_arrives_and_catches_up_is_no_stall(void **state
 	assert_string_equal(test.health.own.changefeed, "");
 }
 
+/* This fall is too small to begin a new history, and the table stays below the earlier value. */
+static void a_table_that_arrives_slightly_behind_and_advances_is_not_still(void **state)
+{
+	(void)state;
+	begin(0);
+	observe(1, 0);
+	observe(1, -5000);
+	observe(20, 100);
+	assert_string_equal(test.health.own.changefeed, "");
+}
+
 static void a_gap_in_the_observation_is_no_stall(void **state)
 {
 	(void)state;
@@ -421,6 +432,7 @@ int main(void)
 		cmocka_unit_test(a_fall_by_over_10_s_begins_a_new_history),
 		cmocka_unit_test(the_return_from_a_smaller_fall_is_no_advance),
 		cmocka_unit_test(a_failed_changefeed_without_a_checkpoint_has_not_fallen),
+		cmocka_unit_test(a_table_that_arrives_slightly_behind_and_advances_is_not_still),
 		cmocka_unit_test(a_gap_in_the_observation_is_no_stall),
 		cmocka_unit_test(the_clock_counts_from_the_lowest_lag_of_this_drain),
 		cmocka_unit_test(a_paused_or_failed_changefeed_holds_nothing_up),
