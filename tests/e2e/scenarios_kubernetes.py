@@ -153,8 +153,11 @@ def scenario_many_requests():
     with cluster_of("N1", grace=120) as cluster:
         for number in range(150):
             cluster.apply(f"r{number}", podName="nobody", reason="x" * (200000 if number % 10 == 0 else 10))
+        stop = Stop(cluster)
+        cluster.apply("dry", podName=stop.pod, dryRun=True)  # its answer shows that the sidecar has seen the others
+        wait_for("the dry run is answered", lambda: cluster.status("dry").get("phase"), 30)
         assert not [event for event in cluster.judge()["timeline"] if event["event"] == "drain_answer"], "a drain has begun"
-        Stop(cluster).delete().drained(60)
+        stop.delete().drained(60)
 
 
 def scenario_lease_is_forged():
