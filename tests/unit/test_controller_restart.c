@@ -211,6 +211,25 @@ static void a_request_can_go_before_its_capture_is_known(void **state)
 	assert_int_equal(decide_at(test, 1), DUE);
 }
 
+/* The request's last status names c-1, but the sidecar has just begun to drain c-2. */
+static void a_request_can_go_before_its_status_names_the_next_process(void **state)
+{
+	enum { RESTARTED_BEFORE, RESTARTED_AFTER, TAKES_WORK, CASES };
+	struct test *test = *state;
+
+	for (int i = 0; i < CASES; i++) {
+		start_standstill(test, HOLD_S);
+		test->input.restarts += i != RESTARTED_AFTER;
+		assert_int_equal(decide_at(test, 1), NOT_DUE);
+		test->input = (struct td_restart_input){.capture = "c-2", .restarts = 1};
+		assert_int_equal(decide_at(test, 2), NOT_DUE);
+		if (i == TAKES_WORK)
+			assert_int_equal(decide_at(test, 20), NOT_DUE);
+		test->pods[0].process = TD_PROCESS_DRAINED;
+		assert_int_equal(decide_at(test, 21), i == RESTARTED_BEFORE ? DUE : NOT_DUE);
+	}
+}
+
 static void a_later_process_inherits_nothing(void **state)
 {
 	struct test *test = *state;
@@ -449,6 +468,7 @@ int main(void)
 		cmocka_unit_test_setup(a_clock_that_is_ahead_does_not_prolong_the_hold, set_up),
 		cmocka_unit_test_setup(a_deleted_request_counts_if_its_mark_follows_soon, set_up),
 		cmocka_unit_test_setup(a_request_can_go_before_its_capture_is_known, set_up),
+		cmocka_unit_test_setup(a_request_can_go_before_its_status_names_the_next_process, set_up),
 		cmocka_unit_test_setup(a_later_process_inherits_nothing, set_up),
 		cmocka_unit_test_setup(a_request_that_gave_up_unseen_counts_if_ticdc_had_begun, set_up),
 		cmocka_unit_test_setup(a_ticdc_out_of_reach_is_known_by_its_restart_count, set_up),

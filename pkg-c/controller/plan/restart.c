@@ -92,6 +92,20 @@ static bool has_trace_of_drain(const struct td_restart_input *input,
 	       strcmp(input->request->process, input->capture) == 0;
 }
 
+/* True if the process that runs now is the process that the ended request was about. Until a
+ * request has drained its pod, it passes to the pod's next process. So it can be gone while its
+ * status still names an earlier capture, or none. */
+static bool has_missed_capture(const struct td_drained_process *drained,
+			       const struct td_restart_input *input)
+{
+	bool is_fresh = input->capture[0] && input->asked_ms >= drained->closed.since_ms;
+	bool may_have_passed_on = drained->restart_is_requested && !drained->kept.is_running;
+
+	if (drained->restarts != input->restarts)
+		return false;
+	return !drained->capture[0] || (may_have_passed_on && is_fresh);
+}
+
 static void follow_closed_request(struct td_drained_process *drained,
 				  const struct td_restart_input *input,
 				  const struct td_pod_snapshot *pod, const struct td_clock *clock)
@@ -109,10 +123,9 @@ static void follow_closed_request(struct td_drained_process *drained,
 		note_drain(drained, NULL, input);
 	if (!drained->is_followed)
 		return;
-	/* A request can be gone before the controller has learned which capture it was about. */
-	if (!drained->capture[0] && drained->restarts == input->restarts)
-		(void)td_strlcpy_utf8(drained->capture, sizeof(drained->capture), input->capture);
 	td_streak_update(&drained->closed, true, clock->now_ms);
+	if (has_missed_capture(drained, input))
+		(void)td_strlcpy_utf8(drained->capture, sizeof(drained->capture), input->capture);
 	takes_work = pod->process == TD_PROCESS_ALIVE && !input->lacks_coordinator &&
 		     input->asked_ms >= drained->closed.since_ms + LATE_MARK_MS;
 	is_other_process = input->capture[0] && strcmp(input->capture, drained->capture) != 0 &&
