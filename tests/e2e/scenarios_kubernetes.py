@@ -155,7 +155,7 @@ def scenario_many_requests():
             cluster.apply(f"r{number}", podName="nobody", reason="x" * (200000 if number % 10 == 0 else 10))
         stop = Stop(cluster)
         cluster.apply("dry", podName=stop.pod, dryRun=True)  # its answer shows that the sidecar has seen the others
-        wait_for("the dry run is answered", lambda: cluster.status("dry").get("phase"), 30)
+        cluster.wait_phase("dry", "DryRun", timeout=30)
         assert not [event for event in cluster.judge()["timeline"] if event["event"] == "drain_answer"], "a drain has begun"
         stop.delete().drained(60)
 
