@@ -16,6 +16,7 @@ struct test {
 	struct td_drainrequest request;
 	struct td_restart_input input;
 	struct td_drained_process drained;
+	int64_t response_age_ms;
 };
 
 static void start(struct test *test)
@@ -36,7 +37,7 @@ static void start(struct test *test)
 
 enum verdict { NOT_DUE, AWAITS_REPLACEMENT, DUE, BLOCKED };
 
-/* Reconciles at this time, with a fresh response from TiCDC. */
+/* Reconciles at this time. TiCDC's response is fresh, unless the test has set its age. */
 static enum verdict decide_at(struct test *test, int64_t seconds)
 {
 	struct td_clock clock = {.now_ms = seconds * 1000, .wall_ms = WALL_MS + seconds * 1000, .wake_ms = INT64_MAX};
@@ -44,7 +45,7 @@ static enum verdict decide_at(struct test *test, int64_t seconds)
 
 	pod->restart = (struct td_restart_snapshot){0};
 	pod->stop_cause = NULL;
-	test->input.asked_ms = clock.now_ms;
+	test->input.asked_ms = clock.now_ms - test->response_age_ms;
 	td_restart_follow(&test->drained, &test->input, pod, &clock);
 	td_restart_report(&test->drained, &test->snapshot, pod);
 	pod->stop_cause = td_stop_find_cause(&test->snapshot, pod);
@@ -228,6 +229,21 @@ static void a_request_can_go_before_its_status_names_the_next_process(void **sta
 		test->pods[0].process = TD_PROCESS_DRAINED;
 		assert_int_equal(decide_at(test, 21), i == RESTARTED_BEFORE ? DUE : NOT_DUE);
 	}
+}
+
+/* The request has passed to c-2, but TiCDC's last response is still that of the drained c-1. */
+static void a_response_from_before_the_deletion_decides_nothing(void **state)
+{
+	struct test *test = *state;
+
+	test->request = (struct td_drainrequest){.restarts_pod = true, .restart_s = HOLD_S, .process = "c-2"};
+	assert_int_equal(decide_at(test, 10), NOT_DUE);
+	test->input.request = NULL;
+	test->response_age_ms = 2000;
+	assert_int_equal(decide_at(test, 11), NOT_DUE);
+	test->input.capture = "c-2";
+	test->response_age_ms = 0;
+	assert_int_equal(decide_at(test, 12), DUE);
 }
 
 static void a_later_process_inherits_nothing(void **state)
@@ -469,6 +485,7 @@ int main(void)
 		cmocka_unit_test_setup(a_deleted_request_counts_if_its_mark_follows_soon, set_up),
 		cmocka_unit_test_setup(a_request_can_go_before_its_capture_is_known, set_up),
 		cmocka_unit_test_setup(a_request_can_go_before_its_status_names_the_next_process, set_up),
+		cmocka_unit_test_setup(a_response_from_before_the_deletion_decides_nothing, set_up),
 		cmocka_unit_test_setup(a_later_process_inherits_nothing, set_up),
 		cmocka_unit_test_setup(a_request_that_gave_up_unseen_counts_if_ticdc_had_begun, set_up),
 		cmocka_unit_test_setup(a_ticdc_out_of_reach_is_known_by_its_restart_count, set_up),

@@ -92,18 +92,25 @@ static bool has_trace_of_drain(const struct td_restart_input *input,
 	       strcmp(input->request->process, input->capture) == 0;
 }
 
+/* True if TiCDC has named its capture in response to a question from after the request's end. */
+static bool knows_current_capture(const struct td_drained_process *drained,
+				  const struct td_restart_input *input)
+{
+	return input->capture[0] && input->asked_ms >= drained->closed.since_ms;
+}
+
 /* True if the process that runs now is the process that the ended request was about. Until a
  * request has drained its pod, it passes to the pod's next process. So it can be gone while its
  * status still names an earlier capture, or none. */
 static bool has_missed_capture(const struct td_drained_process *drained,
 			       const struct td_restart_input *input)
 {
-	bool is_fresh = input->capture[0] && input->asked_ms >= drained->closed.since_ms;
 	bool may_have_passed_on = drained->restart_is_requested && !drained->kept.is_running;
 
 	if (drained->restarts != input->restarts)
 		return false;
-	return !drained->capture[0] || (may_have_passed_on && is_fresh);
+	return !drained->capture[0] ||
+	       (may_have_passed_on && knows_current_capture(drained, input));
 }
 
 static void follow_closed_request(struct td_drained_process *drained,
@@ -128,8 +135,8 @@ static void follow_closed_request(struct td_drained_process *drained,
 		(void)td_strlcpy_utf8(drained->capture, sizeof(drained->capture), input->capture);
 	takes_work = pod->process == TD_PROCESS_ALIVE && !input->lacks_coordinator &&
 		     input->asked_ms >= drained->closed.since_ms + LATE_MARK_MS;
-	is_other_process = input->capture[0] && strcmp(input->capture, drained->capture) != 0 &&
-			   input->asked_ms >= drained->closed.since_ms;
+	is_other_process = knows_current_capture(drained, input) &&
+			   strcmp(input->capture, drained->capture) != 0;
 	/* A later drain of the pod is not the drain that has asked for the restart. */
 	if (takes_work || is_other_process)
 		*drained = (struct td_drained_process){0};
