@@ -1,4 +1,4 @@
-/* Writes the message of a drain or a dry run that has its result. */
+/* Writes the message of a drain that has its result. */
 #ifndef TD_MESSAGES_DRAIN_RESULT_H
 #define TD_MESSAGES_DRAIN_RESULT_H
 
@@ -11,15 +11,7 @@ void td_drain_describe_ending(const struct td_core *core, const char *pod,
 			      const char *const *changefeeds, int64_t now_ms,
 			      struct td_drain_status *ret);
 
-/* Writes the status of a dry run that got no result. Its phase is Failed. (The phase Undrained is
- * only for a real drain.) */
-void td_drain_describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
-				      struct td_drain_status *ret);
-
 void td_drain_describe_drained(const struct td_core *core, const char *pod,
-			       struct td_drain_status *ret);
-
-void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret);
 
 /* Writes that the drain has timed out, and how much work is left. It names no cause. */

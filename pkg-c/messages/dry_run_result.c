@@ -1,0 +1,97 @@
+/* A dry run moves nothing, so its messages say what a drain would do. */
+#include "messages/dry_run_result.h"
+
+#include "coordinator/guard.h"
+#include "coordinator/status.h"
+#include "coordinator/wait_reason.h"
+#include "messages/advice.h"
+#include "messages/drain_phrases.h"
+
+void td_drain_describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
+				      struct td_drain_status *ret)
+{
+	const struct td_core_status drain = td_core_status(core);
+
+	ret->phase = TD_PHASE_FAILED;
+	ret->is_fault = true;
+	if (drain.state == TD_STATE_GONE)
+		set_message(ret,
+			    "the dry run for %s failed: TiCDC has no capture in this pod. Check "
+			    "that its TiCDC runs and has joined its cluster",
+			    pod);
+	else if (drain.state == TD_STATE_TIMED_OUT)
+		set_message(ret,
+			    "the dry run for %s timed out after %lld s without a usable response "
+			    "from TiCDC",
+			    pod, (long long)(now_ms - drain.desired->since_ms) / 1000);
+	else
+		set_message(ret, "the dry run for %s failed: its TiCDC does not respond", pod);
+	if (drain.state != TD_STATE_GONE && drain.last_error[0])
+		td_drain_append_last_error(core, ret);
+}
+
+static void describe_dry_run_without_destination(const struct td_core *core, const char *pod,
+						 const char *work, struct td_drain_status *ret)
+{
+	set_message(ret,
+		    "a drain of %s would fail: no other TiCDC capture could take its work (%s)",
+		    pod, work);
+	if (td_core_waits_for_restart(core))
+		td_drain_append_slot_pod(core, ret);
+	else
+		set_message(ret, "%s. A drain needs a second TiCDC pod that is Ready",
+			    ret->message);
+}
+
+static void append_dry_run_warnings(const struct td_core *core, struct td_drain_status *ret)
+{
+	const struct td_core_status drain = td_core_status(core);
+	const struct td_worst_lag *lag = &drain.health->worst_lag;
+	bool has_high_lag = td_core_can_lose_rows(core) &&
+			    td_lag_deserves_warning(lag, drain.desired->lag_limit_ms);
+
+	if (has_high_lag)
+		set_message(ret, "%s. Changefeed %s lags by %lld s", ret->message, lag->changefeed,
+			    (long long)lag->lag_ms / 1000);
+	if (td_core_is_guarded(core)) {
+		set_message(ret, "%s. A request or a rollout would have to wait", ret->message);
+		td_drain_append_guard(core, ret);
+	} else if (has_high_lag) {
+		set_message(ret, "%s. " TD_SAFE_ORDER, ret->message);
+	}
+}
+
+static void describe_needless_drain(const struct td_core *core, const char *pod,
+				    struct td_drain_status *ret)
+{
+	set_message(ret, "%s holds no work: a drain would move nothing", pod);
+	if (td_core_waits_for_lag(core))
+		append_dry_run_warnings(core, ret);
+}
+
+static void describe_possible_drain(const struct td_core *core, const char *pod, const char *work,
+				    struct td_drain_status *ret)
+{
+	set_message(ret, "a drain would move %s off %s. This dry run moved nothing", work, pod);
+	append_dry_run_warnings(core, ret);
+}
+
+void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
+			       struct td_drain_status *ret)
+{
+	const struct td_core_status drain = td_core_status(core);
+	char work[64];
+
+	(void)td_drain_format_work(drain.family, &drain.counts, work);
+	if (!td_work_counts_nonzero(&drain.counts))
+		describe_needless_drain(core, pod, ret);
+	else if (drain.family == TD_FAMILY_UNDRAINABLE)
+		set_message(ret,
+			    "this version of TiCDC cannot be drained: %s would be left in "
+			    "%s. " TD_UPGRADE_TICDC,
+			    work, pod);
+	else if (!drain.peers->available)
+		describe_dry_run_without_destination(core, pod, work, ret);
+	else
+		describe_possible_drain(core, pod, work, ret);
+}
