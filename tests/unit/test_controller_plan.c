@@ -558,7 +558,7 @@ static void a_healthy_table_fits_a_terminal(void **state)
 		char message[TD_PLAN_MESSAGE_MAX];
 		bool is_emergency = plan.situation == TD_SITUATION_EVICTING_FOR_COORDINATOR ||
 				    plan.situation == TD_SITUATION_EVICTING_FOR_MAINTAINER ||
-				    plan.situation == TD_SITUATION_EVICTING_FOR_STALL;
+				    plan.situation == TD_SITUATION_EVICTING_FOR_CAUSE;
 		const char *note;
 		size_t columns;
 

@@ -384,7 +384,7 @@ static void describe_refused_action(const struct facts *facts, char *message)
 	append_deletion(pod, message);
 }
 
-static void describe_stop_for_stall(const struct facts *facts, char *message)
+static void describe_stop_for_cause(const struct facts *facts, char *message)
 {
 	append(message, "%s is replaced: ", facts->pod->name);
 	expand(td_stop_terms(facts->pod)->sentence, facts, message);
@@ -678,8 +678,8 @@ static const struct {
 	[TD_SITUATION_EVICTING_FOR_MAINTAINER] =
 		{"Replacing", TD_HEALTH_PROGRESSING,
 		 .text = "$pod is replaced undrained: the maintainer of $changefeed is stuck"},
-	[TD_SITUATION_EVICTING_FOR_STALL] = {"Replacing", TD_HEALTH_PROGRESSING,
-					     .describe = describe_stop_for_stall},
+	[TD_SITUATION_EVICTING_FOR_CAUSE] = {"Replacing", TD_HEALTH_PROGRESSING,
+					     .describe = describe_stop_for_cause},
 	[TD_SITUATION_ACTION_REFUSED] = {"Refused", TD_HEALTH_STALLED,
 					 .describe = describe_refused_action},
 	[TD_SITUATION_LOOKING] = {"Looking", TD_HEALTH_READY, .describe = describe_look},

@@ -57,7 +57,7 @@ enum td_situation {
 	TD_SITUATION_EVICTING_FOR_COORDINATOR,
 	TD_SITUATION_EVICTING_FOR_MAINTAINER,
 	/* The message is the sentence of the pod's row in stops.c, so any cause can use this. */
-	TD_SITUATION_EVICTING_FOR_STALL,
+	TD_SITUATION_EVICTING_FOR_CAUSE,
 	TD_SITUATION_ACTION_REFUSED,
 
 	/* In the remaining situations, the rollout changes no more pods. Either all pods are up to

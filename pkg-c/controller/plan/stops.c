@@ -167,7 +167,7 @@ static const struct td_stop_cause causes[] = {
 		.evidence = TD_EVIDENCE_FRESH_WATCH,
 		.budget = TD_BUDGET_BYPASSED,
 		.grace = TD_GRACE_NEVER_SHORT,
-		.situation = TD_SITUATION_EVICTING_FOR_STALL,
+		.situation = TD_SITUATION_EVICTING_FOR_CAUSE,
 		.sentence = "its TiCDC does not respond, and a terminating pod waits for it",
 	},
 	/* Emergency: a terminating pod waits for the pod, which is half drained and stalled. */
@@ -177,7 +177,7 @@ static const struct td_stop_cause causes[] = {
 		.evidence = TD_EVIDENCE_FRESH_WATCH,
 		.budget = TD_BUDGET_BYPASSED,
 		.grace = TD_GRACE_NEVER_SHORT,
-		.situation = TD_SITUATION_EVICTING_FOR_STALL,
+		.situation = TD_SITUATION_EVICTING_FOR_CAUSE,
 		.sentence = "its tables have stalled in the middle of its drain, and a terminating "
 			    "pod waits for it",
 	},
@@ -198,7 +198,7 @@ static const struct td_stop_cause causes[] = {
 		.evidence = TD_EVIDENCE_FRESH_WATCH,
 		.budget = TD_BUDGET_RESPECTED,
 		.grace = TD_GRACE_FULL,
-		.situation = TD_SITUATION_EVICTING_FOR_STALL,
+		.situation = TD_SITUATION_EVICTING_FOR_CAUSE,
 		.sentence = "its restart was requested, and its TiCDC does not respond, so its "
 			    "preStop hook takes over",
 	},
@@ -209,7 +209,7 @@ static const struct td_stop_cause causes[] = {
 		.evidence = TD_EVIDENCE_FRESH_WATCH,
 		.budget = TD_BUDGET_RESPECTED,
 		.grace = TD_GRACE_FULL,
-		.situation = TD_SITUATION_EVICTING_FOR_STALL,
+		.situation = TD_SITUATION_EVICTING_FOR_CAUSE,
 		.sentence =
 			"the drain for its restart (DrainRequest $drain) makes no progress, so its "
 			"preStop hook takes over",
