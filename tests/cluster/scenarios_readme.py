@@ -195,6 +195,8 @@ def follow_the_released_readme(name, helm):
     with Reader(name, helm) as world:
         world.deploy_bare()
         assert "Looking" in world.paste(dry_run).split()
+        # Today's block for the plugin runs `check`, and follows a dry run that also waits for the controller's pod.
+        world.kubectl("rollout", "status", "deployment/ticdc-drain-preflight", "--timeout=120s", timeout=130)
         world.paste(guide.blocks()["The plugin"][0])
 
         world.interrupt(rollout, "condition met")
