@@ -246,6 +246,19 @@ static void a_response_from_before_the_deletion_decides_nothing(void **state)
 	assert_int_equal(decide_at(test, 12), DUE);
 }
 
+/* The request was about c-1, so the hung resignation of c-2 is not ours to end. */
+static void a_deleted_plain_request_does_not_pass_to_the_next_process(void **state)
+{
+	struct test *test = *state;
+
+	test->request = (struct td_drainrequest){.process = "c-1"};
+	test->pods[0].process = TD_PROCESS_ALIVE;
+	assert_int_equal(decide_at(test, 0), NOT_DUE);
+	test->input = (struct td_restart_input){.capture = "c-2"};
+	test->pods[0].stays_in_office = true;
+	assert_int_equal(decide_at(test, 1), NOT_DUE);
+}
+
 static void a_later_process_inherits_nothing(void **state)
 {
 	struct test *test = *state;
@@ -486,6 +499,7 @@ int main(void)
 		cmocka_unit_test_setup(a_request_can_go_before_its_capture_is_known, set_up),
 		cmocka_unit_test_setup(a_request_can_go_before_its_status_names_the_next_process, set_up),
 		cmocka_unit_test_setup(a_response_from_before_the_deletion_decides_nothing, set_up),
+		cmocka_unit_test_setup(a_deleted_plain_request_does_not_pass_to_the_next_process, set_up),
 		cmocka_unit_test_setup(a_later_process_inherits_nothing, set_up),
 		cmocka_unit_test_setup(a_request_that_gave_up_unseen_counts_if_ticdc_had_begun, set_up),
 		cmocka_unit_test_setup(a_ticdc_out_of_reach_is_known_by_its_restart_count, set_up),
