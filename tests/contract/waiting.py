@@ -22,6 +22,15 @@ def check_interrupt():
         raise Interrupted()
 
 
+def sleep(seconds: float) -> None:
+    """Lets this time pass in short steps, because a signal that another thread receives does not wake this thread."""
+    end = time.monotonic() + seconds
+    check_interrupt()
+    while (remaining := end - time.monotonic()) > 0:
+        time.sleep(min(remaining, POLL_S))
+        check_interrupt()
+
+
 def until(what, probe, seconds=60):
     """Returns the first true result of probe(). A bad response is tried again, as elections cause them."""
     deadline = time.monotonic() + seconds

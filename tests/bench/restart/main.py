@@ -30,7 +30,7 @@ from replication import SYNC_POINT_INTERVAL_S, Setup, new_replication
 from results import FAILED, PASSED, UNDECIDED, Run, append_run, read_runs, span, table
 from sql import SqlError
 from targets import Unusable
-from waiting import BadResponse, Interrupted, check_interrupt, interrupted
+from waiting import BadResponse, Interrupted, check_interrupt, interrupted, sleep
 
 _WARNING_S = 10
 _DEFAULT_ROUNDS = 3
@@ -69,8 +69,7 @@ def _announce(arguments: Arguments) -> None:
     say("WARNING: each run creates a database ticdc_drain_bench_* upstream, and drops it at its end.\n"
         "Every other changefeed with the default filter gets its tables, and could fail because of them.\n"
         f"Use a test cluster. To stop before anything is created, press Ctrl-C within {_WARNING_S} s.")
-    interrupted.wait(_WARNING_S)
-    check_interrupt()
+    sleep(_WARNING_S)
 
 
 def _measure(setup: Setup, run: Run, logs: pathlib.Path) -> None:

@@ -28,7 +28,7 @@ from pods import Pods
 from proxy import Sickness
 from replication import SYNC_POINT_INTERVAL_S, Replication, changefeed_name
 from sql import run_sql
-from waiting import BadResponse, check_interrupt, interrupted, until
+from waiting import BadResponse, sleep, until
 from writer import Writer
 
 _CATCH_UP_S = 420  # an automatic resume can wait for 150 s, and then need a second pause
@@ -80,8 +80,7 @@ class Play:
 
     def _sleep(self, seconds: float) -> None:
         """The case's own times pass here, while the writer writes."""
-        interrupted.wait(seconds)
-        check_interrupt()
+        sleep(seconds)
         self._writer.check()
 
     def _start_replication(self) -> None:

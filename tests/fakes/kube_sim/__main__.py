@@ -5,8 +5,9 @@ import os
 import signal
 import ssl
 import sys
-import threading
 import time
+
+from ticdc_sim.signals import catch_signals
 
 from .clock import Clock
 from .sim import Sim
@@ -35,9 +36,7 @@ def tls_context(arguments):
 
 
 def main():
-    stop = threading.Event()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: stop.set())
+    signals = catch_signals(signal.SIGTERM, signal.SIGINT)
     arguments = parse_arguments()
     if arguments.log_dir:
         os.makedirs(arguments.log_dir, exist_ok=True)
@@ -50,7 +49,7 @@ def main():
     sim.kubelet.breaks_hooks_off = arguments.breaks_hooks_off
     sim.start()
     print(f"kube-sim listening on {'https' if tls else 'http'}://{host}:{sim.server.server_port}", flush=True)
-    stop.wait()
+    signals.recv(1)
     sim.processes.close()
     sys.stderr.flush()
     os._exit(0)  # the threads left only wait for sockets and processes

@@ -3,10 +3,10 @@
 import argparse
 import os
 import signal
-import threading
 
 from . import relay
 from .families import FAMILIES, Durations
+from .signals import catch_signals
 
 
 def _address(text):
@@ -79,16 +79,14 @@ def _run_cluster(args):
                                splits=index < args.split)
     for changefeed, uri in zip(cluster.changefeeds.values(), args.sink_uri):
         changefeed.sink_uri = uri
-    done = threading.Event()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: done.set())
+    signals = catch_signals(signal.SIGTERM, signal.SIGINT)
     listener = gateway.listen(args.control)
     for _ in range(args.captures):
         gateway.start_local_capture(cluster)
     gateway.spawn(cluster.run)
     gateway.spawn(gateway.accept_forever, listener, gateway.serve_control, cluster)
     print("ticdc-sim control %s:%d" % listener.getsockname()[:2], flush=True)
-    done.wait()
+    signals.recv(1)
     os._exit(0)  # the threads hold nothing that must be saved
 
 

@@ -16,6 +16,8 @@ import struct
 import sys
 import threading
 
+from .signals import catch_signals
+
 _CHUNK = 64 * 1024
 
 
@@ -31,12 +33,7 @@ class _Relay:
         self._replies = self._session.makefile("r")
         hello = json.loads(self._replies.readline())
         self._token = hello["token"]
-        self._wakeup, wakeup_end = socket.socketpair()
-        wakeup_end.setblocking(False)
-        self._wakeup_end = wakeup_end
-        signal.set_wakeup_fd(wakeup_end.fileno())
-        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGQUIT):
-            signal.signal(number, lambda *args: None)
+        self._wakeup = catch_signals(signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGQUIT)
         print(f"ticdc-sim capture {hello['id']} {advertise}", flush=True)
 
     def run(self):
