@@ -22,7 +22,7 @@ sys.path.append(str(HERE.parent / "e2e"))
 from registry import TESTS  # noqa: E402
 from targets import FAMILIES, SQL_FILE, TABLES, Program, Simulator, Unusable  # noqa: E402
 from ticdc import CHANGEFEED, Ticdc, family_of  # noqa: E402
-from waiting import BadResponse, Interrupted, interrupted, until  # noqa: E402
+from waiting import BadResponse, Interrupted, interrupted, results_of, until  # noqa: E402
 
 _JOBS_MAX = 32
 _SIMULATOR_JOBS = 16  # the tests mostly wait
@@ -114,7 +114,7 @@ def run_suite(arguments):
     selected = select(targets, arguments.claim)
     jobs = int(arguments.jobs or (_PROGRAM_JOBS if arguments.cdc else _SIMULATOR_JOBS))
     with ThreadPoolExecutor(jobs) as pool:
-        results = list(pool.map(lambda pair: run_test(*pair), selected))
+        results = results_of([pool.submit(run_test, target, test) for target, test in selected])
     print(f"{sum(results)} of {len(results)} tests hold")
     return 0 if all(results) else 1
 

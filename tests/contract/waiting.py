@@ -1,11 +1,14 @@
-"""Waiting for a condition, and watching that one lasts. Both end early when the run is interrupted."""
+"""Waiting for a time, for workers or for a condition. Each wait ends early when the run is interrupted."""
 
+import concurrent.futures
 import contextlib
 import threading
 import time
+from typing import TypeVar
 
 POLL_S = 0.05
 interrupted = threading.Event()
+Result = TypeVar("Result")
 
 
 class Interrupted(Exception):
@@ -29,6 +32,13 @@ def sleep(seconds: float) -> None:
     while (remaining := end - time.monotonic()) > 0:
         time.sleep(min(remaining, POLL_S))
         check_interrupt()
+
+
+def results_of(futures: list[concurrent.futures.Future[Result]]) -> list[Result]:
+    """Waits for all workers, in short steps as sleep() does. The workers notice an interrupt themselves."""
+    while concurrent.futures.wait(futures, POLL_S).not_done:
+        pass
+    return [future.result() for future in futures]
 
 
 def until(what, probe, seconds=60):

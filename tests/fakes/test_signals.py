@@ -1,4 +1,4 @@
-"""The simulators and the harness obey a signal that another thread than the main thread has received.
+"""The simulators, make bench-restart and make contract obey a signal that any of their threads receives.
 
 On a busy machine, a thread that starts a thread or a process can take a signal before the main thread wakes up. These
 tests send the signal to such a thread directly.
@@ -19,14 +19,14 @@ sys.path.append(str(HERE.parent / "contract"))
 from waiting import until  # noqa: E402
 
 DEADLINE_S = 30
-# A run of make bench-restart that sleeps while its writer's thread lives.
-SLEEPING_RUN = """
-import signal, threading, waiting
+# A run whose main thread waits with the given statement, while a worker sleeps until the interrupt.
+WAITING_RUN = """
+import concurrent.futures, signal, waiting
 signal.signal(signal.SIGINT, lambda *_: waiting.interrupted.set())
-threading.Thread(target=threading.Event().wait, daemon=True).start()
+worker = concurrent.futures.ThreadPoolExecutor().submit(waiting.sleep, 600)
 print("started", flush=True)
 try:
-    waiting.sleep(600)
+    {}
 except waiting.Interrupted:
     raise SystemExit(130)
 """
@@ -57,7 +57,12 @@ class SignalToAnotherThread(unittest.TestCase):
         self.assertEqual(self.exit_status_after(signal.SIGTERM, "-m", "ticdc_sim", "cluster", "--family", "C"), 0)
 
     def test_ctrl_c_ends_the_sleep_of_a_run(self):
-        self.assertEqual(self.exit_status_after(signal.SIGINT, "-c", SLEEPING_RUN), 130)
+        run = WAITING_RUN.format("waiting.sleep(600)")
+        self.assertEqual(self.exit_status_after(signal.SIGINT, "-c", run), 130)
+
+    def test_ctrl_c_ends_the_wait_for_workers(self):
+        run = WAITING_RUN.format("waiting.results_of([worker])")
+        self.assertEqual(self.exit_status_after(signal.SIGINT, "-c", run), 130)
 
 
 if __name__ == "__main__":

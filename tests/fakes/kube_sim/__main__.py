@@ -36,7 +36,7 @@ def tls_context(arguments):
 
 
 def main():
-    signals = catch_signals(signal.SIGTERM, signal.SIGINT)
+    stop_signals = catch_signals(signal.SIGTERM, signal.SIGINT)
     arguments = parse_arguments()
     if arguments.log_dir:
         os.makedirs(arguments.log_dir, exist_ok=True)
@@ -49,7 +49,7 @@ def main():
     sim.kubelet.breaks_hooks_off = arguments.breaks_hooks_off
     sim.start()
     print(f"kube-sim listening on {'https' if tls else 'http'}://{host}:{sim.server.server_port}", flush=True)
-    signals.recv(1)
+    stop_signals.recv(1)
     sim.processes.close()
     sys.stderr.flush()
     os._exit(0)  # the threads left only wait for sockets and processes

@@ -79,14 +79,14 @@ def _run_cluster(args):
                                splits=index < args.split)
     for changefeed, uri in zip(cluster.changefeeds.values(), args.sink_uri):
         changefeed.sink_uri = uri
-    signals = catch_signals(signal.SIGTERM, signal.SIGINT)
+    stop_signals = catch_signals(signal.SIGTERM, signal.SIGINT)
     listener = gateway.listen(args.control)
     for _ in range(args.captures):
         gateway.start_local_capture(cluster)
     gateway.spawn(cluster.run)
     gateway.spawn(gateway.accept_forever, listener, gateway.serve_control, cluster)
     print("ticdc-sim control %s:%d" % listener.getsockname()[:2], flush=True)
-    signals.recv(1)
+    stop_signals.recv(1)
     os._exit(0)  # the threads hold nothing that must be saved
 
 

@@ -19,7 +19,7 @@ import traceback
 from command import Command
 from database import new_database
 from servers import start_servers
-from waiting import check_interrupt, interrupted
+from waiting import check_interrupt, interrupted, results_of
 
 
 def find_tests(word):
@@ -76,7 +76,7 @@ def main():
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(slow) or 1))
         futures = [pool.submit(passes, test, servers) for test in slow]
         results = [passes(test, servers) for test in tests if test not in slow]
-        results += [future.result() for future in futures]
+        results += results_of(futures)
     print(f"{results.count(True)} passed, {results.count(False)} failed")
     return 0 if results and all(results) else 1
 
