@@ -35,7 +35,7 @@ def cluster_of(family, early_allowed=False, kind=Cluster, **options):
         is_healthy = not early_allowed and not cluster.has_had_fault
         if is_healthy or alarms.are_named():
             assert_no_false_alarm(cluster)
-    except BaseException:
+    except Exception:
         cluster.keep = True
         raise
     finally:

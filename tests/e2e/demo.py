@@ -275,6 +275,9 @@ def main():
             play(family, scenes)
     except (AssertionError, TimeoutError) as error:
         sys.exit(f"\nDEMO FAILED: {error}")
+    except KeyboardInterrupt:
+        print("\nInterrupted.")
+        sys.exit(130)
     print(f"\nDEMO OK ({time.monotonic() - began:.0f} s)")
 
 
