@@ -25,8 +25,7 @@ def cluster_of(family, early_allowed=False, kind=Cluster, **options):
     """A Cluster; at its end nothing may have been released early, no rows may have been put at risk, and no sanitizer may have complained.
     Each alarm must be expected (alarms.py). After a fault, or if pods may stop with work, true Warnings depend on
     timing. Then the alarms are checked only if the scenario names them, as each with an automatic pause does."""
-    cluster = kind(family, **options)
-    try:
+    with kind(family, **options) as cluster:
         yield cluster
         early = cluster.early_releases()
         assert early_allowed or not early, f"early release: {early}"
@@ -35,11 +34,6 @@ def cluster_of(family, early_allowed=False, kind=Cluster, **options):
         is_healthy = not early_allowed and not cluster.has_had_fault
         if is_healthy or alarms.are_named():
             assert_no_false_alarm(cluster)
-    except Exception:
-        cluster.keep = True
-        raise
-    finally:
-        cluster.close()
     assert not cluster.complaints, "\n".join(cluster.complaints)
 
 
