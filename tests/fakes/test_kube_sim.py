@@ -1063,13 +1063,13 @@ class RolloutTest(PodCase):
 class LifeTest(unittest.TestCase):
     """kube-sim as a process."""
 
-    def start_pod(self):
+    def start_pod(self, command=("sleep", "300")):
         """A kube-sim with one running pod, and the pid of its container."""
         kube = subprocess.Popen([sys.executable, "-m", "kube_sim"], cwd=Path(__file__).parent, stdout=subprocess.PIPE, text=True)
         for end in (kube.stdout.close, kube.wait, kube.kill):
             self.addCleanup(end)
         client = Client(int(re.fullmatch(r"kube-sim listening on http://127\.0\.0\.1:(\d+)\n", kube.stdout.readline())[1]))
-        spec = {"containers": [{"name": "c", "command": ["sleep", "300"]}]}
+        spec = {"containers": [{"name": "c", "command": command}]}
         client.call("POST", PODS.format(ns="d"), {"metadata": {"name": "p"}, "spec": spec})
         end = time.monotonic() + DEADLINE
         while time.monotonic() < end:
@@ -1095,6 +1095,15 @@ class LifeTest(unittest.TestCase):
         kube.terminate()
         self.assertEqual(kube.wait(DEADLINE), 0)
         self.assert_dies(pid)
+
+    def test_sigterm_also_ends_the_child_of_a_container(self):
+        pid_file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "pid"
+        os.mkfifo(pid_file)  # reading it waits until the child exists
+        kube, _ = self.start_pod(["sh", "-c", 'sleep 300 & echo $! >"$0"; wait', str(pid_file)])
+        child = int(pid_file.read_text())
+        kube.terminate()
+        self.assertEqual(kube.wait(DEADLINE), 0)
+        self.assert_dies(child)
 
     def test_children_do_not_outlive_a_killed_kube_sim(self):
         kube, pid = self.start_pod()

@@ -1,4 +1,4 @@
-"""The simulators, make bench-restart and make contract obey a signal that any of their threads receives.
+"""The simulators, and the waits of tests/contract/waiting.py, obey a signal that any of their threads receives.
 
 On a busy machine, a thread that starts a thread or a process can take a signal before the main thread wakes up. These
 tests send the signal to such a thread directly.
