@@ -99,6 +99,31 @@ static void dispatchers_are_counted_for_each_changefeed(void **state)
 	peer_run(peer);
 }
 
+#define RESOLVED(changefeed, wall_ms)                                                                                       \
+	"ticdc_owner_resolved_ts{changefeed='" changefeed "',keyspace_name='default'} " wall_ms "\n"
+
+static void check_resolved_times(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	assert_int_equal(err->code, TD_OK);
+	assert_int_equal(load->resolved_count, 1);
+	assert_string_equal(load->resolved_times[0].changefeed, "default/elsewhere");
+	assert_int_equal(load->resolved_times[0].wall_ms, 1800000000123);
+	on_load(load, err, userdata);
+}
+
+static void a_resolved_time_counts_once_it_is_set(void **state)
+{
+	static const char metrics[] =
+		NEW RESOLVED("elsewhere", "1.800000000123e+12") RESOLVED("orders", "0") RESOLVED("search", "NaN");
+	const struct rule rules[] = {METRICS_OF(metrics), AFTER(ID, ",'liveness':0"), {0}};
+	struct peer *peer = *state;
+
+	peer->rules = rules;
+	assert_non_null(td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID,
+					  check_resolved_times, peer));
+	peer_run(peer);
+}
+
 static void a_process_may_hold_10000_changefeeds(void **state)
 {
 	struct peer *peer = *state;
@@ -258,6 +283,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		peer_test(a_process_is_read_whole_or_not_at_all),
 		peer_test(dispatchers_are_counted_for_each_changefeed),
+		peer_test(a_resolved_time_counts_once_it_is_set),
 		peer_test(an_absent_metric_is_missing_only_beside_a_witness),
 		peer_test(a_process_may_hold_10000_changefeeds),
 		peer_test(a_dispatcher_manager_counts_until_it_is_removed),
