@@ -21,7 +21,8 @@
  *    counts as at risk.
  *  - DDLs: a changefeed that stands still is assumed to run a DDL.
  *  - Moves: a changefeed that stands still is assumed to have unfinished moves, and each lagging
- *    changefeed counts as at risk. */
+ *    changefeed counts as at risk.
+ *  - Resolved times: after a short wait, a hold of TiKV counts as a hung sink. */
 #ifndef TD_COORDINATOR_MISSING_METRICS_H
 #define TD_COORDINATOR_MISSING_METRICS_H
 

@@ -41,6 +41,9 @@ enum td_request_kind {
 	TD_REQUEST_CHECKPOINTS,
 	/* Looks for an election's winner that has not joined the cluster. It does not fail. */
 	TD_REQUEST_WINNER,
+	/* Reads the metrics of all captures, to see whether TiKV holds lagging changefeeds back. It
+	 * does not fail. */
+	TD_REQUEST_HOLDS,
 	TD_REQUEST_COUNT
 };
 
@@ -182,8 +185,11 @@ struct td_response {
 	/* For TD_REQUEST_COUNTS: if only hopeless work is left (lag.h), a text
 	 * that names its changefeeds. Otherwise NULL. */
 	const char *hopeless_changefeeds;
-	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS returns it, too. */
+	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS and TD_REQUEST_HOLDS return it,
+	 * too. */
 	struct td_capture_health health;
+	/* For TD_REQUEST_HOLDS: a capture has shown the resolved times. */
+	bool has_resolved_times;
 	/* For TD_REQUEST_CHECKPOINTS: the states of the listed changefeeds. */
 	struct td_changefeed_states states;
 	/* The result of TD_REQUEST_WINNER: that winner's pod. NULL or "" if there is none. */

@@ -20,6 +20,8 @@ enum td_wait_reason {
 	TD_WAIT_REASON_CAPTURE_LIST,
 	/* Only a pod that has yet to start can take the work. */
 	TD_WAIT_REASON_NEW_POD,
+	/* TiKV holds a changefeed back, or may do so. */
+	TD_WAIT_REASON_TIKV,
 	/* The requests that would begin the drain fail. */
 	TD_WAIT_REASON_FAILING_CALLS,
 	/* The automatic pause of lagging changefeeds comes first. */

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "coordinator/display.h"
 #include "coordinator/facts.h"
+#include "coordinator/guard.h"
 #include "coordinator/wait_reason.h"
 #include "coordinator/marks.h"
 #include "coordinator/pace.h"
@@ -167,6 +168,8 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 
 		status->phase = TD_PHASE_DRAINED;
 		status->reason = "ProvenEmpty";
+		if (td_core_wait_reason(input->core) == TD_WAIT_REASON_TIKV)
+			return;
 		set_message(status,
 			    "%s was drained, and is checked again to confirm that it is still "
 			    "empty. %s%s",
@@ -341,7 +344,7 @@ static bool lacks_progress(const struct td_outcome_input *input,
 	if (!no_progress_ms || !input->remaining.since_wall_ms)
 		return false;
 	/* The message has named the cause already. */
-	if (td_core_has_version_conflict(core))
+	if (td_core_has_version_conflict(core) || td_core_waits_for_tikv(core))
 		return false;
 	if (status->obstacle == TD_OBSTACLE_SLOT_POD && td_core_moves_by_table(core))
 		return false;
