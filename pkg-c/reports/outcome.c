@@ -388,7 +388,7 @@ static void advise_on_remaining_work(const struct td_outcome_input *input,
 	if (remaining->in_ddl.count)
 		append(status, ", %s", "which a restart interrupts");
 	else if (remaining->still.count)
-		append(status, ": check %s",
+		append(status, ": check TiKV and %s",
 		       remaining->still.count == 1 ? "its sink" : "their sinks");
 	else
 		append(status, ". %s", "See TiCDC's log for why the work stays");

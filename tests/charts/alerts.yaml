@@ -327,7 +327,7 @@ tests:
                 A running changefeed's checkpoint has stood still for 3 minutes since a TiCDC pod stopped.
                 Labels: changefeed=orders namespace=db pod_prefix=ticdc
               description: >-
-                The changefeed orders may have a failing sink, or may hang. Stop no further pod.
+                The changefeed orders may wait for TiKV, have a failing sink, or hang. Stop no further pod.
                 In the new architecture, first hold TiDB's garbage collection: SET GLOBAL tidb_gc_life_time = '24h', unless it is longer.
                 A pause can cure a hang, but can also lose rows, so let this check decide: docs/operations.md#ticdccheckpointstandsstill
 
@@ -345,5 +345,5 @@ tests:
               runbook: docs/operations.md#ticdcmovesstuck
               summary: "A lagging changefeed has table moves that do not finish, so TiCDC could lose rows. Labels: changefeed=orders namespace=db"
               description: >-
-                The changefeed orders can lose rows if you stop a TiCDC pod or repair the sink.
+                The changefeed orders can lose rows if you stop a TiCDC pod or repair anything.
                 First run kubectl ticdc-drain pause --lagging in TiCDC's namespace, and then follow all steps of docs/operations.md#the-safe-order

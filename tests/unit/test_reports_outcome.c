@@ -257,11 +257,12 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	assert_ends_with(&test, "40 tables)");
 	stand_still(&test, 60000);
 	test.input.remaining.still = (struct td_name_list){.count = 1, .text = "b"};
-	assert_ends_with(&test,
-			 "the drain of ticdc-1 makes no progress. No work has left the pod since 1970-01-01T00:00:05Z. It "
-			 "holds work of 2 changefeeds: a, b. The checkpoint stands still for b: check its sink. If you "
-			 "cannot wait, let the pod stop undrained: kubectl delete pod ticdc-1 "
-			 "--grace-period=5. " TD_SLOW_EXIT_ADVICE);
+	assert_ends_with(
+		&test,
+		"the drain of ticdc-1 makes no progress. No work has left the pod since 1970-01-01T00:00:05Z. It "
+		"holds work of 2 changefeeds: a, b. The checkpoint stands still for b: check TiKV and its sink. If you "
+		"cannot wait, let the pod stop undrained: kubectl delete pod ticdc-1 "
+		"--grace-period=5. " TD_SLOW_EXIT_ADVICE);
 	test.core.desired.exit_timer_ms = 30000;
 	assert_ends_with(&test, "--grace-period=5");
 	assert_string_equal(summary(&test)->reason, "MovingTables");
