@@ -417,6 +417,52 @@ static void a_missing_metric_calls_no_lag_harmless(void **state)
 	}
 }
 
+/* The pod waits for TiKV, as the driver reports that before each verdict. */
+static void wait_for_tikv(int seconds)
+{
+	for (int i = 0; i < seconds; i++) {
+		td_drain_watch_excuse(&test.watch, ORDERS);
+		td_lag_record_excuse(&test.record, ORDERS);
+		observe(0);
+	}
+}
+
+static void a_held_changefeed_that_has_caught_up_is_not_at_risk(void **state)
+{
+	(void)state;
+	begin(20000);
+	/* The resolved times can be absent for this long. */
+	stand_still(14);
+	wait_for_tikv(70);
+	expect(TSO(START_MS - 20000) + LOGICAL, true);
+	observe(104000);
+	observe(1000);
+	begin_drain();
+	observe(1000);
+	expect(TSO(START_MS - 20000) + LOGICAL, false);
+}
+
+static void a_hung_sink_behind_a_hold_stays_at_risk(void **state)
+{
+	(void)state;
+	begin(20000);
+	wait_for_tikv(30);
+	stand_still(11);
+	observe(62000);
+	observe(1000);
+	expect(TSO(START_MS - 20000) + LOGICAL, true);
+}
+
+static void a_hold_that_outlasts_the_wait_stays_at_risk(void **state)
+{
+	(void)state;
+	begin(20000);
+	wait_for_tikv(100);
+	begin_drain();
+	finish_drain();
+	expect(TSO(START_MS - 20000) + LOGICAL, true);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -440,6 +486,9 @@ int main(void)
 		cmocka_unit_test(a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused),
 		cmocka_unit_test(a_steady_lag_may_rest_for_a_few_seconds_before_the_drain),
 		cmocka_unit_test(a_missing_metric_calls_no_lag_harmless),
+		cmocka_unit_test(a_held_changefeed_that_has_caught_up_is_not_at_risk),
+		cmocka_unit_test(a_hung_sink_behind_a_hold_stays_at_risk),
+		cmocka_unit_test(a_hold_that_outlasts_the_wait_stays_at_risk),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

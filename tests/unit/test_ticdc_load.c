@@ -264,6 +264,10 @@ static void an_absent_metric_is_missing_only_beside_a_witness(void **state)
 		 MARKERS(9) SERIES("dispatchermanager_table_event_dispatcher_count", 2) TRIGGERS(0) OWN_CHECKPOINT MANAGER,
 		 .managers = 1},
 		{"a move has begun", MARKERS(9) SERIES("maintainer_total_operator_count", 3), .missing = TD_METRIC_MOVES},
+		{"the log coordinator has both series",
+		 MARKERS(9) SERIES("owner_resolved_ts", 0) SERIES("owner_resolved_ts_lag", 0), .missing = 0},
+		{"or lacks the resolved times", MARKERS(9) SERIES("owner_resolved_ts_lag", 1),
+		 .missing = TD_METRIC_RESOLVED_TIMES},
 	};
 	struct peer *peer = *state;
 
