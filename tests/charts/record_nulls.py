@@ -16,7 +16,8 @@ from rendering import ROOT, parse, read, run
 
 RECORD = os.path.join(ROOT, "tests", "charts", "released_nulls.txt")
 RELEASES = {"0.6.0": "115d1ea0", "0.7.0": "aa73b648", "0.8.0": "e09af6b3", "0.9.0": "872cf948", "0.10.0": "d34a355b",
-            "0.11.0": "c65635c5", "0.12.0": "ffe39019", "0.13.0": "8fa4a00b", "0.14.0": "6ac434c9"}
+            "0.11.0": "c65635c5", "0.12.0": "ffe39019", "0.13.0": "8fa4a00b", "0.14.0": "6ac434c9",
+            "0.15.0": "012899f6"}
 OPTIONS = {"ticdc-drain": "--set=sidecarTemplate.rollout=AllPods",
            "ticdc-drain-system": "--set=certificate.issuer.name=ca"}
 
