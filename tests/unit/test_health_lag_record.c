@@ -459,7 +459,10 @@ static void a_hold_that_outlasts_the_wait_stays_at_risk(void **state)
 	begin(20000);
 	wait_for_tikv(100);
 	begin_drain();
-	finish_drain();
+	/* The drain ends before the next list. */
+	test.has_tables = false;
+	read_metrics();
+	td_lag_record_judge(&test.record, &test.watch, false, &test.lagging);
 	expect(TSO(START_MS - 20000) + LOGICAL, true);
 }
 
