@@ -188,8 +188,8 @@ struct td_response {
 	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS and TD_REQUEST_HOLDS return it,
 	 * too. */
 	struct td_capture_health health;
-	/* For TD_REQUEST_HOLDS: a capture has shown the resolved times. */
-	bool has_resolved_times;
+	/* For TD_REQUEST_HOLDS: the resolved times have shown a reason to wait. */
+	bool shows_hold;
 	/* For TD_REQUEST_CHECKPOINTS: the states of the listed changefeeds. */
 	struct td_changefeed_states states;
 	/* The result of TD_REQUEST_WINNER: that winner's pod. NULL or "" if there is none. */

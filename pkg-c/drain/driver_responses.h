@@ -33,9 +33,11 @@ void td_driver_on_election_probed(const char *winner, void *userdata);
 
 /* Handles the result of the network check. Any HTTP response from the API server, even an error,
  * shows that the network works. */
-void td_driver_on_holds_read(void *userdata);
 void td_driver_on_network_checked(json_t *object, const struct td_error *err, void *userdata);
 
 void td_driver_on_pods_listed(json_t *list, const struct td_error *err, void *userdata);
+
+/* Receives the end of driver->inventory. */
+void td_driver_on_holds_read(void *userdata);
 
 #endif

@@ -28,7 +28,7 @@ struct script {
 	bool has_wave_tables;
 	const char *stuck_changefeed, *blocked_changefeed, *hopeless_changefeeds;
 	struct td_capture_health health;
-	bool has_resolved_times;
+	bool shows_hold;
 	const char *winner;
 	struct td_peers others;
 	struct td_peer_probe peers;
@@ -90,7 +90,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
 		.hopeless_changefeeds = s->hopeless_changefeeds,
 		.health = s->health,
-		.has_resolved_times = s->has_resolved_times,
+		.shows_hold = s->shows_hold,
 		.winner = s->winner,
 		.peers = s->others,
 		.family = s->family,

@@ -9,7 +9,7 @@ static void show_hold(struct script *s)
 {
 	s->health.hold = (struct td_awaited_hold){.changefeed = "default/orders", .is_seen = true};
 	s->health.worst_lag = (struct td_worst_lag){"default/orders", 20000};
-	s->has_resolved_times = true;
+	s->shows_hold = true;
 }
 
 static void begin_with_hold(struct script *s)
@@ -142,20 +142,32 @@ static void the_wait_leaves_the_drain_half_of_its_time(void **state)
 	assert_in_range(script_until(&s, TD_STATE_MOVING, 32000), 30000, 31000);
 }
 
+/* TiKV may be in that namespace too, so its hold would never end. */
+static void a_pod_in_a_deleted_namespace_does_not_wait(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with_hold(&s);
+	s.goal.namespace_terminating = true;
+	script_delete(&s);
+	script_until(&s, TD_STATE_NOWHERE_TO_GO, 1000);
+}
+
 static void the_resolved_times_are_awaited_for_15_s(void **state)
 {
 	struct script s;
 
 	(void)state;
 	begin_with_hold(&s);
-	s.health.hold.is_seen = false;
+	s.shows_hold = false;
 	script_delete(&s);
 	assert_in_range(script_until(&s, TD_STATE_MOVING, 17000), 15000, 16000);
 
 	begin_with_hold(&s);
 	script_delete(&s);
 	script_pass(&s, 41000);
-	s.has_resolved_times = false;
+	s.shows_hold = false;
 	assert_in_range(script_until(&s, TD_STATE_MOVING, 17000), 13000, 16000);
 }
 
@@ -216,6 +228,7 @@ int main(void)
 		cmocka_unit_test(an_ending_waits_for_the_hold),
 		cmocka_unit_test(the_wait_does_not_count_as_a_withheld_drain),
 		cmocka_unit_test(the_wait_leaves_the_drain_half_of_its_time),
+		cmocka_unit_test(a_pod_in_a_deleted_namespace_does_not_wait),
 		cmocka_unit_test(the_resolved_times_are_awaited_for_15_s),
 		cmocka_unit_test(a_request_and_a_classic_pod_do_not_wait_for_tikv),
 		cmocka_unit_test(a_classic_pod_moves_its_tables_beside_a_still_checkpoint),
