@@ -1,5 +1,8 @@
 """Claims about the new architecture. Each docstring names the decision of ticdc-drain that rests on the claim."""
 
+import time
+
+from capture import samples
 from registry import holds_for
 from targets import MANAGED, NATIVE, UNDRAINABLE
 from ticdc import CHANGEFEED, DEFAULT_LEASE_S, SCOPE
@@ -66,6 +69,19 @@ def claim_captures_share_no_data_by_default(ticdc):
     """A drain waits for the event broker only if the configuration does not say so."""
     ticdc.configure()
     expect("enable_data_sharing", ticdc.start().get("/config")["debug"]["event_store"]["enable_data_sharing"], False)
+
+
+@holds_for(NATIVE, UNDRAINABLE, MANAGED)
+def claim_one_process_exports_an_advancing_resolved_ts(ticdc):
+    """A terminating pod reads it from any capture, as unix milliseconds, to tell a hold of TiKV from a hung sink."""
+    captures = ticdc.begin()
+
+    def resolved_ms(capture):
+        return samples(capture.metrics(), ["ticdc_owner_resolved_ts"])
+    exporter = until("a process exports it", lambda: next(filter(resolved_ms, captures), None))
+    expect("the processes that export it", [each for each in captures if resolved_ms(each)], [exporter])
+    now_ms = time.time() * 1000
+    until("it passes the present time", lambda: any(0 < ms - now_ms < 60000 for ms in resolved_ms(exporter)))
 
 
 @holds_for(UNDRAINABLE, MANAGED)

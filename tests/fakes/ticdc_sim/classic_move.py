@@ -67,6 +67,8 @@ class TableMove:
         elif not self._is_supervised():
             return False
         elif self._phase is Phase.PREPARE:
+            if self.cluster.holds.is_held(self.span.key, destination):
+                return False
             self._enter(Phase.STOP, now + _ORDER_MS)
         elif self._phase is Phase.PROMOTE:
             self.span.node = self.destination

@@ -7,7 +7,7 @@ import json
 from http.server import BaseHTTPRequestHandler
 from urllib.parse import urlsplit
 
-from . import faults, incidents, stalls
+from . import faults, holds, incidents, stalls
 
 
 def serve_connection(sock, cluster):
@@ -61,12 +61,19 @@ def set_fault(cluster, fault):
     if name in incidents.AT_ONCE:
         incidents.at_once(cluster, fault)
     elif enabled == (name != "basic_placement"):  # the one knob that is on by default, so its fault is to be off
-        cluster.faults.add(fault)
-        if fault.get("ago_ms"):
-            stalls.backdate(cluster, fault)
+        _begin(cluster, cluster.faults.add(fault))
     else:
         cluster.faults.remove(name)
     return {}
+
+
+def _begin(cluster, fault):
+    if fault["name"] in holds.FAULTS:
+        cluster.holds.begin(fault)
+    elif fault.get("ago_ms"):
+        stalls.backdate(cluster, fault)
+    if fault.get("ago_ms"):
+        cluster.log_coordinator.catch_up()
 
 
 class _Handler(BaseHTTPRequestHandler):

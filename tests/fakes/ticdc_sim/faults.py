@@ -46,6 +46,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
     "sink_hangs": {"changefeeds", "ago_ms"},  # it takes nothing, and says no error: their checkpoints stand still, but their tables can close
+    "tikv_holds": {"changefeeds", "tables", "ago_ms", "jumps"},  # this and the next: see holds.py
+    "puller_hangs": {"changefeeds", "tables", "ago_ms"},
     "connection_hangs": {"changefeeds", "ago_ms", "rate"},  # this and the next three: see stalls.py
     "close_hangs": set(),
     "queue_blocks": {"changefeeds"},
@@ -96,7 +98,10 @@ class Faults:
             raise ValueError(f"http needs an action out of {', '.join(HTTP_ACTIONS)}")
         if fault["name"] == "tidb" and fault.get("state") not in tidb.STATES:
             raise ValueError(f"tidb needs a state out of {', '.join(tidb.STATES)}")
+        if fault["name"] == "puller_hangs" and "capture" not in fault:
+            raise ValueError("puller_hangs needs a capture")
         self._faults.append({**fault, "since_ms": self._now(), "acted": 0})
+        return self._faults[-1]
 
     def remove(self, name):
         self._faults = [f for f in self._faults if f["name"] != name]

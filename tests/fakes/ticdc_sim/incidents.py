@@ -29,6 +29,7 @@ def at_once(cluster, fault):
         cluster.pause(cluster.changefeeds[fault["changefeed"]], fault.get("state", "stopped"), fault.get("ms"))
         return
     if fault["name"] == "checkpoint_jumps":
+        cluster.holds.note_jump(cluster.changefeeds[fault["changefeed"]])
         own_checkpoints.jump(cluster.changefeeds[fault["changefeed"]], fault["ms"])
         return
     if fault["name"] == "balance_together":

@@ -2,7 +2,7 @@
 
 Claims: what each capture truly held when its SIGTERM arrived or its crash was seen (a stop is not early for tables that
 were only being prepared: their origins still replicate them); the most moves at one time; moves towards a draining
-capture; work without a home, or with two, in truth, for longer than 5 s. Times are unix milliseconds.
+capture; work without a home, or with two, in truth, for longer than 5 s; rows that are lost behind a jump (holds.py). Times are unix milliseconds.
 """
 
 from collections import Counter, deque

@@ -27,6 +27,8 @@ def render(cluster, capture):
         families += _moves(cluster, capture)
     if capture.coordinator and not cluster.family.classic:
         families += _coordinator(cluster)
+    if capture is cluster.log_coordinator.capture:
+        families += _log_coordinator(cluster.log_coordinator)
     families += _noise(cluster, capture)
     if cluster.faults.find("metrics_noise", capture):
         families += _flood(cluster.faults.find("metrics_noise", capture))
@@ -157,13 +159,15 @@ def _classic(cluster, capture):
 
 
 def _slowest_tables(cluster):
-    """Returns a hung table of each changefeed, or else any table. TiCDC updates this only every 10 s (CollectMetrics)."""
+    """Returns a hung or held table of each changefeed, or else any table. TiCDC updates this only every 10 s (CollectMetrics)."""
     slowest = {}
     for capture in cluster.captures:
         hung = stalls.hung_in(cluster, capture)
         for name, table, *_ in capture.dispatchers:
             if name in hung or name not in slowest:
                 slowest[name] = table
+    for capture in cluster.captures:
+        slowest.update(key[:2] for key in cluster.holds.held_in(capture))
     return slowest
 
 
@@ -189,6 +193,14 @@ def _coordinator(cluster):
            [("", labels(cf.id), 0 if cf.running() else 3) for cf in cluster.changefeeds.values()])
     yield ("ticdc_owner_checkpoint_ts_lag", "gauge", "checkpoint ts lag of changefeeds in seconds",
            [("", labels(cf.id), (cluster.unix_ms() - cf.checkpoint_ms) / 1000) for cf in running])
+
+
+def _log_coordinator(office):
+    """The timestamp is in unix milliseconds, and no TSO. claim_one_process_exports_an_advancing_resolved_ts"""
+    resolved = sorted(office.resolved_ms.items())
+    yield "ticdc_owner_resolved_ts", "gauge", "resolved ts of changefeeds", [("", labels(name), ms) for name, ms in resolved]
+    yield ("ticdc_owner_resolved_ts_lag", "gauge", "resolved ts lag of changefeeds in seconds",
+           [("", labels(name), (office.exported_ms - ms) / 1000) for name, ms in resolved])
 
 
 def _flood(fault):

@@ -9,6 +9,7 @@ A process that is dead but still holds its key does not answer, so an operator w
 
 A table stands still for all of its move: the origin is told to stop first, and takes half of move_ms to close it. The move ends
 when the destination has scanned the table (scans.py), and the redo log, if any, has passed that moment (redo.py).
+A held table also waits for the end of its hold (holds.py).
 Until then it holds the checkpoint at the origin's last report.
 See claim_a_native_move_stops_the_table_before_it_arrives.
 """
@@ -63,6 +64,10 @@ class SpanOperator:
             self.span.node = self.destination
         return False
 
+    def is_scanning(self, now):
+        """True if the destination has the dispatcher, and TiKV has not finished its scan."""
+        return self._scanned_ms is not None and now < self._scanned_ms
+
     def as_removal(self):
         """Returns an operator that goes on closing the table, and then leaves it absent."""
         removal = copy.copy(self)
@@ -92,6 +97,8 @@ class SpanOperator:
         if self._scanned_ms is None:
             destination.add_dispatcher(self.span.key)
             self._scanned_ms = self.cluster.scans.book(self.span.table_id, now, self.span.part)
+        if self.cluster.holds.is_held(self.span.key, destination):
+            return False
         if self._redo_log:
             redo_lag_ms = self.cluster.unix_ms() - self._redo_log.position_ms()
             return now - redo_lag_ms >= self._scanned_ms

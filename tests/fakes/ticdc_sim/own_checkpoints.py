@@ -8,8 +8,8 @@ The fault waits_at_barrier puts a sync point, or a DDL over several tables, at `
 tables of its changefeed have reached it (shouldBlock in basic_dispatcher.go), so healthy processes stand still, too.
 
 The fault checkpoint_jumps moves a changefeed's checkpoint `ms` ahead, past its hung tables (connection_hangs in
-stalls.py). Only their process still shows how far they are, until they flush or restart. In TiCDC, a stale copy of a
-watermark does that (collectComponentStatusWhenChanged in dispatcher_manager.go).
+stalls.py) and its held tables (holds.py). Only their process still shows how far they are, until they flush or restart.
+In TiCDC, a stale copy of a watermark does that (collectComponentStatusWhenChanged in dispatcher_manager.go).
 
 That function copies the capture's watermark before it waits for a status, also in master. The copy omits a dispatcher
 that starts between two heartbeats, and the next new or moved table's status carries it to the maintainer. That loses
@@ -58,6 +58,9 @@ def without_barriers(cluster, capture):
         if is_scanning_here and not operator.span.mode:
             start_ms = max(operator.reported_ms, operator.changefeed.checkpoint_ms)
             found[key[0]] = min(found[key[0]], start_ms)
+    for (name, _, mode, *_), position_ms in cluster.holds.held_in(capture).items():
+        if not mode:
+            found[name] = min(found[name], position_ms)
     return found
 
 

@@ -48,4 +48,5 @@ class RedoLog:
         running = (capture.dispatchers for capture in cluster.captures if capture.obeys())
         if keys.difference(moving, *running):
             return 0
-        return min((moving[key].reported_ms for key in keys & moving.keys()), default=cluster.unix_ms())
+        limit_ms = cluster.holds.limits().get(self._changefeed.id, cluster.unix_ms())
+        return min([limit_ms, *(moving[key].reported_ms for key in keys & moving.keys())])

@@ -9,7 +9,7 @@ from collections import Counter
 from . import balancers, classic, closing, incidents, own_checkpoints, pauses, stalls
 
 LOOK_MS = 200  # between two calls of look_at_homes
-_LAG_MS = 400
+LAG_MS = 400  # of a healthy changefeed
 _CATCH_UP_MS = 2000  # in each look, 200 ms apart: what was missed is replicated ten times as fast as time passes
 
 
@@ -33,6 +33,7 @@ def place_first(cluster):
         changefeed.adopt_truth(nodes)
     for node in nodes:  # as in processes that have run for a while; a new one tells it up to 5 s late
         node.broker_gauge = node.brokers(cluster.now())
+    cluster.log_coordinator.catch_up()
     cluster.placed = True
     cluster.judge.event("placed", captures=len(nodes), changefeeds=len(cluster.changefeeds), spans=spans)
 
@@ -103,10 +104,12 @@ def look_at_homes(cluster):
     if classic.is_halted(cluster):
         halted.update(cluster.changefeeds)
     before = {cf.id: cf.checkpoint_ms for cf in running}
-    upstream_ms = cluster.unix_ms() - _LAG_MS
-    _advance_checkpoints(cluster, before.keys() - waiting - halted, _CATCH_UP_MS, moving.values())
+    upstream_ms = cluster.unix_ms() - LAG_MS
+    unhindered = before.keys() - waiting - halted
+    _advance_checkpoints(cluster, unhindered, _CATCH_UP_MS, moving.values())
+    cluster.holds.step(unhindered, halted, upstream_ms)
     advancing = {cf.id for cf in running if cf.checkpoint_ms > before[cf.id]}
-    own_checkpoints.step(cluster, waiting - halted, advancing, upstream_ms)
+    own_checkpoints.step(cluster, waiting.union(cluster.holds.limits()) - halted, advancing, upstream_ms)
     _advance_checkpoints(cluster, closing.creeping(cluster), most_ms=1)
     for name, rate in stalls.backlog_rates(cluster).items():
         if name in before.keys() - halted:
@@ -123,13 +126,15 @@ def _moving_tables(cluster):
 
 
 def _advance_checkpoints(cluster, changefeeds, most_ms, operators=()):
-    """That of a changefeed stands still while any part of it runs nowhere, does not pass the last report of a moving table or
-    the redo log, and never goes back."""
+    """That of a changefeed stands still while any part of it runs nowhere, does not pass the last report of a moving table,
+    a held table or the redo log, and never goes back."""
     known_ms = dict.fromkeys(cluster.changefeeds, cluster.unix_ms())
     for operator in operators:
         known_ms[operator.changefeed.id] = min(known_ms[operator.changefeed.id], operator.reported_ms)
+    for name, limit_ms in cluster.holds.limits().items():
+        known_ms[name] = min(known_ms[name], limit_ms + LAG_MS)
     for changefeed in map(cluster.changefeeds.get, changefeeds):
         changefeed.held_ms = 0 if changefeed.redo else cluster.unix_ms() - known_ms[changefeed.id]
         if changefeed.redo and cluster.placed:
             known_ms[changefeed.id] = min(known_ms[changefeed.id], changefeed.redo.position_ms())
-        changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, min(known_ms[changefeed.id] - _LAG_MS, changefeed.checkpoint_ms + most_ms))
+        changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, min(known_ms[changefeed.id] - LAG_MS, changefeed.checkpoint_ms + most_ms))
