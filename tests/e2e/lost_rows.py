@@ -3,6 +3,9 @@
 ticdc-sim records those restarts with their causes (restarts.py), and kube-sim the deletions and the hooks. Nothing
 that the sidecar says counts. A request or a release is excused if the move began after the last read of the metrics.
 A release is also excused at a deadline that ticdc-drain did not shorten, or if no other pod should have stopped first.
+
+ticdc-sim also records the rows that a held table loses behind a jump of its checkpoint (holds.py).
+Nothing excuses those.
 """
 
 import dataclasses
@@ -80,6 +83,11 @@ def unsafe_restarts(cluster):
     report = cluster.judge()
     happened = [event for event in report.get("timeline", ()) if event["event"] == "unsafe_restart"]
     return happened + report.get("impending_restarts", [])
+
+
+def behind_jumps(cluster):
+    """Returns the losses of the held tables that have closed while their checkpoint was ahead of them."""
+    return [event for event in cluster.judge().get("timeline", ()) if event["event"] == "rows_lost"]
 
 
 def provoked(cluster):
