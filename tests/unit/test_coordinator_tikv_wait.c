@@ -85,6 +85,24 @@ static void a_drain_that_has_begun_goes_on_but_its_pod_stays(void **state)
 	assert_true(script_is_empty(&s));
 }
 
+static void an_emptied_pod_sees_the_checkpoints_advance(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int advances = 0; advances < 2; advances++) {
+		script_begin(&s, TD_FAMILY_NATIVE);
+		script_drain(&s);
+		script_leave_nothing(&s);
+		s.health.may_hide_hold = true;
+		script_until(&s, TD_STATE_PROVING, 1000);
+		script_pass(&s, 5000);
+		assert_int_equal(s.core.proof.proven_ms, 0);
+		s.health.may_hide_hold = !advances;
+		assert_in_range(script_until(&s, TD_STATE_EMPTY, 7000), advances ? 0 : 5900, advances ? 300 : 6200);
+	}
+}
+
 static void an_empty_pod_awaits_its_first_list(void **state)
 {
 	struct script s;
@@ -224,6 +242,7 @@ int main(void)
 		cmocka_unit_test(no_drain_begins_beside_a_hold),
 		cmocka_unit_test(the_coordinator_does_not_resign_beside_a_hold),
 		cmocka_unit_test(a_drain_that_has_begun_goes_on_but_its_pod_stays),
+		cmocka_unit_test(an_emptied_pod_sees_the_checkpoints_advance),
 		cmocka_unit_test(an_empty_pod_awaits_its_first_list),
 		cmocka_unit_test(an_ending_waits_for_the_hold),
 		cmocka_unit_test(the_wait_does_not_count_as_a_withheld_drain),

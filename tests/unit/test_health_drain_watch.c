@@ -421,9 +421,47 @@ static void a_standstill_counts_as_unfinished_moves_while_their_metric_is_missin
 	}
 }
 
+static void read_no_tables(void)
+{
+	td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
+	td_drain_watch_add_load(&test.watch, &(struct td_capture_load){0}, test.now_ms, test.now_ms);
+	td_drain_watch_judge(&test.watch, &test.health);
+}
+
+static void list_after(int64_t span_ms, int64_t step_ms)
+{
+	test.now_ms += span_ms;
+	test.orders.checkpoint_wall_ms += step_ms;
+	assert_true(list(1, &no_error));
+}
+
+static void a_hold_may_hide_until_the_checkpoint_advances_after_the_last_move_or_lags(void **state)
+{
+	(void)state;
+	for (int64_t step_ms = 0; step_ms <= 1000; step_ms += 1000) {
+		begin(2000);
+		observe(2, 1000);
+		assert_false(test.health.may_hide_hold);
+		read_no_tables();
+		/* This advance may have come with the last move. */
+		list_after(100, 1000);
+		assert_true(test.health.may_hide_hold);
+		list_after(900, step_ms);
+		assert_int_equal(test.health.may_hide_hold, step_ms == 0);
+		list_after(9000, 0);
+		assert_false(test.health.may_hide_hold);
+	}
+
+	begin(2000);
+	read_no_tables();
+	list_after(100, 0);
+	assert_false(test.health.may_hide_hold);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_hold_may_hide_until_the_checkpoint_advances_after_the_last_move_or_lags),
 		cmocka_unit_test(a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahead),
 		cmocka_unit_test(a_checkpoint_in_the_future_is_still_until_it_advances),
 		cmocka_unit_test(an_old_checkpoint_is_watched_for_10_s_and_a_long_step_counts_for_70_s),
