@@ -14,10 +14,13 @@
 
 struct td_watched_metrics {
 	char capture[TD_ID_MAX];
-	int64_t due_ms;
+	/* When the last read ended, and whether it has left a doubt. */
+	int64_t read_ms;
+	bool is_in_doubt;
 	/* The result of the last successful read. */
 	unsigned missing;
 	bool is_classic;
+	bool has_resolved_times;
 };
 
 static struct td_watched_metrics *find(const struct td_metrics_watch *watch, const char *capture)
@@ -40,11 +43,25 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	td_queue_add(watch->queue);
 	if (!entry)
 		return;
-	entry->due_ms = now_ms + (is_in_doubt ? DOUBT_PERIOD_MS : PERIOD_MS);
+	entry->read_ms = now_ms;
+	entry->is_in_doubt = is_in_doubt;
 	if (err->code != TD_OK)
 		return;
 	entry->missing = load->gaps.missing;
 	entry->is_classic = load->is_classic;
+	entry->has_resolved_times = load->resolved_count > 0;
+}
+
+/* A process can become the log coordinator after its first read, as in each upgrade. So all are
+ * read more often until any shows the resolved times. */
+static int64_t due_ms(const struct td_metrics_watch *watch, const struct td_watched_metrics *entry)
+{
+	bool seeks_log_coordinator = !entry->is_classic;
+
+	for (size_t i = 0; i < watch->count; i++)
+		seeks_log_coordinator &= !watch->captures[i].has_resolved_times;
+	return entry->read_ms +
+	       (entry->is_in_doubt || seeks_log_coordinator ? DOUBT_PERIOD_MS : PERIOD_MS);
 }
 
 /* Returns the ID of the capture in a Ready pod, or "". */
@@ -69,7 +86,7 @@ static void follow_captures(struct td_metrics_watch *watch, const struct td_snap
 		if (!capture[0])
 			continue;
 		captures[count] =
-			known ? *known : (struct td_watched_metrics){.due_ms = TD_NEVER_MS};
+			known ? *known : (struct td_watched_metrics){.read_ms = TD_NEVER_MS};
 		(void)td_strlcpy_utf8(captures[count].capture, TD_ID_MAX, capture);
 		count++;
 	}
@@ -100,7 +117,7 @@ void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_snapsh
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 		const struct td_watched_metrics *entry = find(watch, capture_of(watch, pod));
 
-		if (entry && td_clock_reached_or_wake(clock, entry->due_ms))
+		if (entry && td_clock_reached_or_wake(clock, due_ms(watch, entry)))
 			start_read(watch, pod->name, entry->capture);
 	}
 }
