@@ -12,7 +12,7 @@ import statistics
 import sys
 from collections.abc import Callable
 
-from cases import CURL_LOOP, HEALTHY, NO_HOOK, TICDC_DRAIN
+from cases import CASES, CURL_LOOP, HEALTHY, NO_HOOK, NO_PAUSE, SIDES, TICDC_DRAIN, WITH_SIDECARS
 from draw import ARCHITECTURES, draw, pictured_runs
 from results import Run, count_runs, read_runs, span
 
@@ -20,6 +20,7 @@ _COMMAND = "tests/bench/restart/publish.py"
 _RUNS = "tests/bench/restart/runs.csv"
 _BEGIN, _END = f"<!-- {_COMMAND} writes these figures. -->", "<!-- The figures end here. -->"
 _SIDES = {NO_HOOK: "no hook", CURL_LOOP: "curl loop", TICDC_DRAIN: "**ticdc-drain**"}
+_CASE_SIDES = {**_SIDES, NO_PAUSE: "without the pause"}
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
 
@@ -59,6 +60,20 @@ def _count_undrained(runs: list[Run]) -> str:
     return f"{sum(report.startswith('Undrained') for report in reports)} of {len(reports)}" if reports else ""
 
 
+def _count_runs_with(values: list[int | None]) -> str:
+    """Returns how many runs have more than 0, or "" if none was measured."""
+    return "" if set(values) == {None} else str(sum(map(bool, values)))
+
+
+def _release(run: Run) -> str:
+    """Returns the release of the run's sidecars, or "" if it had none."""
+    return run.sidecar.partition("+")[0] if run.side in WITH_SIDECARS else ""
+
+
+def _name_side(runs: list[Run]) -> str:
+    return f"{_CASE_SIDES[runs[0].side]} {_release(runs[0])}".strip()
+
+
 _Columns = dict[str, Callable[[list[Run]], str]]
 _COLUMNS: _Columns = {
     "architecture": lambda runs: runs[0].architecture,
@@ -73,14 +88,24 @@ _COLUMNS: _Columns = {
 }
 _CASE_COLUMNS: _Columns = {
     "case": lambda runs: f"{runs[0].architecture}, `{runs[0].case}`",
-    "side": _COLUMNS["side"],
+    "side": _name_side,
     "runs": count_runs,
     "worst delay of old tables": _COLUMNS["worst delay"],
     "of new tables": lambda runs: span((run.new_delay_s for run in runs), 1),
     "late tables": lambda runs: span(run.late_tables for run in runs),
     "the cure comes after": lambda runs: span(run.cure_s for run in runs),
+    "the restart takes": _COLUMNS["the restart takes"],
     "undrained pods": _count_undrained,
     "lost rows": _COLUMNS["lost rows"],
+}
+_LOSS_COLUMNS: _Columns = {
+    "case": _CASE_COLUMNS["case"],
+    "side": _name_side,
+    "runs": count_runs,
+    "with lost rows": lambda runs: _count_runs_with([run.lost for run in runs]),
+    "with a pause": lambda runs: _count_runs_with([run.paused for run in runs]),
+    "with `RowsAtRisk`": lambda runs: _count_runs_with([run.at_risk for run in runs]),
+    "with an unmarked loss": lambda runs: _count_runs_with([run.unmarked for run in runs]),
 }
 
 
@@ -104,12 +129,27 @@ def main_table(runs: list[Run]) -> str:
     return f"{_format_table(_COLUMNS, groups)}\n\n{_describe_return(runs)}"
 
 
+def _aims_at_loss(case: str) -> bool:
+    """True if only the case's rows count, so that its runs can share a machine."""
+    return case.startswith("locks-") or (case in CASES and NO_PAUSE in CASES[case].sides)
+
+
+def _group_by_case(runs: list[Run]) -> list[list[Run]]:
+    """Returns the runs of each side of each case, and keeps the releases apart."""
+    groups: dict[tuple[str, str, int, str], list[Run]] = {}
+    for run in runs:
+        groups.setdefault((run.architecture, run.case, SIDES.index(run.side), _release(run)), []).append(run)
+    return [groups[key] for key in sorted(groups)]
+
+
 def case_table(runs: list[Run]) -> str:
-    """Returns a line for each side of each case but the healthy restart."""
-    cases = dict.fromkeys((run.architecture, run.case) for run in runs if run.case != HEALTHY)
-    groups = [[run for run in _select(runs, architecture, side) if run.case == case]
-              for architecture, case in cases for side in _SIDES]
-    return _format_table(_CASE_COLUMNS, groups)
+    """Returns the times of the cases with faults."""
+    timed = [run for run in runs if run.case != HEALTHY and not _aims_at_loss(run.case)]
+    return _format_table(_CASE_COLUMNS, _group_by_case(timed))
+
+
+def loss_table(runs: list[Run]) -> str:
+    return _format_table(_LOSS_COLUMNS, _group_by_case([run for run in runs if _aims_at_loss(run.case)]))
 
 
 def _compare(runs: list[Run], architecture: str, column: str) -> str:
@@ -144,7 +184,7 @@ def outdated_files(root: pathlib.Path) -> dict[pathlib.Path, str]:
     texts = {
         readme: _with_figures(readme, headline(runs)),
         manual: _with_figures(manual, main_table(runs)),
-        benchmarks: _with_figures(benchmarks, case_table(all_runs)),
+        benchmarks: _with_figures(benchmarks, f"{case_table(all_runs)}\n\n{loss_table(all_runs)}"),
         root / "docs/restart.svg": draw(pictured_runs(runs)) + "\n",
     }
     return {path: text for path, text in texts.items() if path.read_text(encoding="utf-8") != text}

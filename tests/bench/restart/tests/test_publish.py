@@ -3,9 +3,9 @@
 import dataclasses
 import shutil
 
-from cases import CURL_LOOP, NO_HOOK, TICDC_DRAIN
+from cases import CURL_LOOP, NO_HOOK, NO_PAUSE, TICDC_DRAIN
 from command import ROOT
-from publish import case_table, headline, main_runs, main_table, outdated_files
+from publish import case_table, headline, loss_table, main_runs, main_table, outdated_files
 from results import append_run
 from test_results import UNMEASURED, measured
 from waiting import expect
@@ -41,8 +41,23 @@ def test_the_other_cases_have_a_line_for_each_side():
               measured(case="bursts", new_delay_s=12, late_tables=3, reports=stopped),
               measured(case="bursts", new_delay_s=3, late_tables=0, reports=stopped)]
     expect("the lines", case_table(RUNS + bursts).splitlines()[2:],
-           ["| new, `bursts` | no hook | 1 | 1.5 | 7.0 |  |  |  | 0 |",
-            "| new, `bursts` | **ticdc-drain** | 2 | 1.5 | 3.0–12.0 | 0–3 |  | 2 of 4 | 0 |"])
+           ["| new, `bursts` | no hook | 1 | 1.5 | 7.0 |  |  | 50 |  | 0 |",
+            "| new, `bursts` | **ticdc-drain** 0.14.0 | 2 | 1.5 | 3.0–12.0 | 0–3 |  | 50 | 2 of 4 | 0 |"])
+
+
+def test_the_cases_that_aim_at_a_loss_count_runs_and_keep_the_releases_apart():
+    marks = {"paused": 0, "at_risk": 0, "unmarked": 0}
+    runs = [measured(case="locks-20s", sidecar="0.16.0+1a2b3c4d", **marks),
+            measured(case="locks-20s", sidecar="0.16.0+5e6f7a8b", **marks),
+            measured(case="locks-20s", missing=19, paused=7, at_risk=8, unmarked=0),
+            measured(case="locks-20s", side=NO_HOOK),
+            measured(case="crash", side=NO_PAUSE, stale=1, paused=0, at_risk=0, unmarked=1)]
+    expect("the times", case_table(RUNS + runs).splitlines()[2:], [])
+    expect("the lines", loss_table(RUNS + runs).splitlines()[2:],
+           ["| new, `crash` | without the pause 0.14.0 | 1 | 1 | 0 | 0 | 1 |",
+            "| new, `locks-20s` | no hook | 1 | 0 |  |  |  |",
+            "| new, `locks-20s` | **ticdc-drain** 0.14.0 | 1 | 1 | 1 | 1 | 0 |",
+            "| new, `locks-20s` | **ticdc-drain** 0.16.0 | 2 | 0 | 0 | 0 | 0 |"])
 
 
 def expect_refusal(words, runs):
