@@ -103,6 +103,7 @@ static void leave(struct ticdc *t, struct piece *piece)
 		t->entries[i].end_ms = soon(t, 100, t->arch == CLASSIC ? 1000 : 4000);
 	}
 	piece->at = piece->to = NOBODY;
+	piece->awaits_start = false;
 }
 
 /* The least loaded other one. A table may land on a capture that was drained and stays. */
@@ -143,6 +144,7 @@ static void start_maintainer(struct ticdc *t, struct piece *maintainer, struct f
 	feed->cannot_start = feed->is_queue_blocked;
 	feed->restored_move_ms = NEVER;
 	for (struct piece *table = maintainer + 1; table <= maintainer + TABLES; table++) {
+		table->awaits_start = false; /* the move ends with the maintainer that began it */
 		if (!ticdc_is_move_stuck(t, table))
 			continue;
 		table->is_removal = true;
@@ -247,6 +249,7 @@ static void delist(struct ticdc *t, int capture)
 		if (t->pieces[i].at != capture)
 			continue;
 		t->pieces[i].at = t->pieces[i].to = NOBODY;
+		t->pieces[i].awaits_start = false;
 		if (is_maintainer(i))
 			feed_of(t, i)->is_closing = feed_of(t, i)->is_stuck = false;
 	}
@@ -301,8 +304,9 @@ static int count_left(const struct ticdc *t, int capture)
 	for (int i = 0; i < PIECES; i++) {
 		const struct piece *piece = &t->pieces[i];
 		bool counted = is_maintainer(i) || (is_led(t, i) && t->feeds[i / (1 + TABLES)].tracked);
+		bool is_in_flight = piece->awaits_start && piece->from == capture; /* CountInflightDrainMovesFromNode */
 
-		count += counted && (piece->at == capture || piece->to == capture);
+		count += counted && (piece->at == capture || piece->to == capture || is_in_flight);
 	}
 	/* The move of a maintainer ends only when that has started. */
 	for (int feed = 0; feed < FEEDS; feed++)
@@ -329,7 +333,7 @@ static void move_off(struct ticdc *t, int capture)
 	for (int i = 0; i < PIECES && busy < BATCH; i++) {
 		struct piece *piece = &t->pieces[i], *maintainer = &t->pieces[i - i % (1 + TABLES)];
 
-		if (piece->at != capture || piece->to != NOBODY || feed_of(t, i)->is_paused)
+		if (piece->at != capture || has_operator(piece) || feed_of(t, i)->is_paused)
 			continue;
 		/* Tables follow when their maintainer has gone. */
 		if (!is_maintainer(i) && (!is_led(t, i) || maintainer->at == capture || !feed_of(t, i)->tracked))
@@ -408,7 +412,7 @@ enum drain_verdict ticdc_drain(struct ticdc *t, int capture, int *ret_left)
 void ticdc_move_table(struct ticdc *t, struct piece *table, int to)
 {
 	t->single_moves++;
-	if (t->arch != CLASSIC && table->to == NOBODY) {
+	if (t->arch != CLASSIC && !has_operator(table)) {
 		send(t, table, to);
 		table->is_single = true;
 	} else if (t->arch == CLASSIC && table->wish == NOBODY) {

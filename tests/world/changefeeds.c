@@ -77,13 +77,18 @@ bool is_sink_unreachable(int feed)
 
 /* ---- jumps ---- */
 
+void changefeed_jump_to(int feed, int capture, int64_t to_ms)
+{
+	changefeeds[feed].has_had_jump = true;
+	changefeeds[feed].jump_capture = capture;
+	world.checkpoint_ms[feed] = to_ms;
+}
+
 /* The maintainer takes a stale copy of the capture's watermark, which lacks its hung tables, and then ignores the
  * lower, true values (collectComponentStatusWhenChanged, onHeartbeatRequest). */
 void changefeed_jump(int feed, int capture)
 {
-	changefeeds[feed].has_had_jump = true;
-	changefeeds[feed].jump_capture = capture;
-	world.checkpoint_ms[feed] = sim_now_ms() - SECONDS(2);
+	changefeed_jump_to(feed, capture, sim_now_ms() - SECONDS(2));
 	note_fault(feed, "ticdc: a checkpoint jumped past a hung table");
 }
 

@@ -83,7 +83,8 @@ bool has_jumped(int feed); /* true if a table still holds rows that the checkpoi
 int64_t changefeed_pause(int feed);
 void changefeed_resume(int feed); /* a replay also calls replays_rewind */
 void changefeed_cut_resume_off(int feed);
-void changefeed_jump(int feed, int capture);
+void changefeed_jump(int feed, int capture); /* to the present, past the hung tables of the capture */
+void changefeed_jump_to(int feed, int capture, int64_t to_ms);
 void changefeed_remove(int feed);
 void changefeed_create(int feed);
 

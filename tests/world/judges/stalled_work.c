@@ -131,7 +131,7 @@ static bool is_spared_owner(const struct pod *pod)
 	return pod->capture == world.ticdc.coordinator && is_kafka_visibly_stalled();
 }
 
-static bool has_held_table(const struct pod *pod)
+static bool has_pinned_table(const struct pod *pod)
 {
 	for (int i = 0; i < PIECES; i++)
 		if (world.ticdc.pieces[i].at == pod->capture && world.ticdc.pieces[i].is_held)
@@ -143,7 +143,7 @@ static bool has_held_table(const struct pod *pod)
 static bool is_unmovable(const struct pod *pod, int feed)
 {
 	int64_t changed_ms = later(truth_of(pod)->work_left_ms, world.ticdc.target_ms);
-	bool is_count_stuck = has_held_table(pod) || world.ticdc.feeds[QUEUED_FEED].cannot_start;
+	bool is_count_stuck = has_pinned_table(pod) || world.ticdc.feeds[QUEUED_FEED].cannot_start;
 
 	if (is_paused(feed))
 		return true;
@@ -158,6 +158,8 @@ static bool is_unmovable(const struct pod *pod, int feed)
 		/* A classic drain begins no move while another table of the changefeed is under way. */
 		bool holds_up_drain = world.ticdc.arch == CLASSIC && table->to != NOBODY;
 
+		if (table->awaits_start && table->at == pod->capture)
+			return true;
 		if (table->is_held && (table->at == pod->capture || holds_up_drain))
 			return true;
 	}
