@@ -129,6 +129,7 @@ void judge_drain_begins(const struct pod *caller, int capture, int64_t read_ms)
 		return;
 	conducts[capture].request_read_ms = read_ms;
 	judge_guard(caller, pod, read_ms);
+	judge_drain_beside_holds(caller, pod);
 }
 
 void judge_hand_off(const struct pod *caller, int capture)
@@ -140,6 +141,7 @@ void judge_hand_off(const struct pod *caller, int capture)
 	conducts[capture].is_handed_off = true;
 	/* A hand-off lists the tables before its first move. */
 	judge_guard(caller, pod, sim_now_ms() - READ_MS);
+	judge_drain_beside_holds(caller, pod);
 }
 
 /* ---- the order ---- */
