@@ -49,6 +49,9 @@ struct single_fault {
 	enum fault of_controller;
 	bool is_brief;	     /* it is over at once, so it is not tried long before the first stop */
 	const char *only_in; /* the name of an architecture, or NULL */
+	/* A hold has moments of its own, because its age decides what a pod does. 0 is no moment. */
+	int hold_moments_s[2];
+	int hold_s; /* its duration, or 0 if it lasts as long as other faults */
 	struct traits traits;
 };
 
@@ -66,7 +69,9 @@ struct cell {
 extern const char *const scenario_names[SCENARIO_COUNT];
 
 const struct single_fault *single_fault_at(size_t index); /* NULL after the last */
-bool hits_sink(const struct single_fault *fault);
+bool stalls_sick_feed(const struct single_fault *fault);  /* true if it stalls that changefeed alone */
+/* True if a hold can be read at the first stop, and ends while a pod still waits for it. */
+bool has_hold_to_outlast(const struct cell *cell);
 /* Returns the cells that match, in an order of which each beginning is an even sample. */
 const struct cell *cells_list(const char *pattern, size_t *ret_count);
 bool cell_matches(const struct cell *cell, const char *pattern); /* as in a shell, also with @(a|b) */

@@ -48,4 +48,6 @@ void limits_judge(const struct outcome *outcome)
 	if (outcome->with.stops_with_work > limits.stops_with_work)
 		sim_fail("%d pods stop with work, and the limit is %d", outcome->with.stops_with_work,
 			 limits.stops_with_work);
+	if (has_hold_to_outlast(outcome->cell) && outcome->with.held_tables_damaged)
+		sim_fail("a held table loses rows, although the pods could have waited for the end of its hold");
 }

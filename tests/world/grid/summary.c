@@ -161,6 +161,18 @@ static bool compare_rows_at_risk(enum scenario scenario, int lucky_restarts)
 	return false;
 }
 
+/* limits.c judges the holds that a pod can outlast. Beside the others, both sides can lose rows. */
+static void print_held_tables(void)
+{
+	int with = 0, without = 0;
+
+	for (const struct outcome *outcome = run->outcomes; outcome < run->outcomes + run->count; outcome++) {
+		with += outcome->with.held_tables_damaged;
+		without += outcome->without.held_tables_damaged;
+	}
+	(void)printf("held tables that lost rows: %d with ticdc-drain, %d without\n", with, without);
+}
+
 bool grid_summary_print(bool lists_cells, bool is_whole_grid)
 {
 	bool has_passed = true;
@@ -170,6 +182,7 @@ bool grid_summary_print(bool lists_cells, bool is_whole_grid)
 	print_limits();
 	if (is_whole_grid)
 		has_passed = check_shares_with_work();
+	print_held_tables();
 	(void)printf("maintainers that restarted beside a table that cannot close:\n");
 	for (enum scenario scenario = 0; scenario < SCENARIO_COUNT; scenario++)
 		has_passed &= compare_rows_at_risk(scenario, is_whole_grid ? 0 : LUCKY_RESTARTS);

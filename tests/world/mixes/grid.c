@@ -20,7 +20,7 @@ static void play(struct side *side, bool has_ticdc_drain)
 	(void)snprintf(name, sizeof(name), "%s %s ticdc-drain", outcome->cell->name, has_ticdc_drain ? "with" : "without");
 	sim_name_life(name);
 	cell_set_up(outcome->cell, has_ticdc_drain);
-	side_live(side, hits_sink(outcome->cell->fault));
+	side_live(side, stalls_sick_feed(outcome->cell->fault));
 	if (incidents_have_missed() || faults_find_missed())
 		sim_fail("the fault has missed its victim");
 }

@@ -234,6 +234,25 @@ static void roll_beside_jump(void)
 	roll();
 }
 
+/* At STOP_MS, the hold is too young to show, or its lag is below or above the value. */
+static void add_hold(void)
+{
+	static const int64_t ages_ms[] = {SECONDS(3), SECONDS(20), SECONDS(45)};
+	static const enum incident_kind kinds[] = {INCIDENT_TABLE_HELD, INCIDENT_TABLE_HELD, INCIDENT_ALL_TABLES_HELD,
+						   INCIDENT_PULLER_HUNG};
+	int64_t age_ms = ages_ms[sim_range(0, LENGTH(ages_ms) - 1)];
+	int64_t remaining_ms = sim_chance(600) ? sim_range(SECONDS(20), SECONDS(70)) : SECONDS(300);
+	enum incident_kind kind = kinds[sim_range(0, LENGTH(kinds) - 1)];
+
+	add(kind, draw_ordinal(), STOP_MS - age_ms, age_ms + remaining_ms);
+}
+
+static void delete_beside_old_hold(void)
+{
+	add(sim_chance(500) ? INCIDENT_TABLE_HELD : INCIDENT_PULLER_HUNG, draw_ordinal(), STOP_MS, SECONDS(400));
+	add(INCIDENT_DELETION, draw_ordinal(), STOP_MS + SECONDS(150), 0);
+}
+
 static void delete_beside_denial(void)
 {
 	pause_faults.denial_ms = SECONDS(25);
@@ -287,6 +306,7 @@ static const struct scenario {
 	void (*plan)(void);
 	bool pauses_nothing;
 	bool is_protected; /* a pause before the first drain leaves no risk, although hung tables may stay */
+	bool has_hold;	   /* it has a drawn hold, and only half of its lives also have a sick sink */
 	bool is_healthy;   /* it pauses nothing either, and is compared with a twin without the value */
 } scenarios[] = {
 	{"one pod", delete_one, .is_protected = true},
@@ -314,6 +334,11 @@ static const struct scenario {
 	{"a jump, and one pod", .plan = delete_beside_jump},
 	{"a jump, and two pods together", .plan = delete_two_beside_jump},
 	{"a jump, and 20 s between pods", .plan = roll_beside_jump},
+	{"a hold, and one pod", delete_one, .has_hold = true},
+	{"a hold, and two pods together", delete_two, .has_hold = true},
+	{"a hold, and seconds between pods", roll_at_once, .has_hold = true},
+	{"a hold, and 20 s between pods", roll, .has_hold = true},
+	{"a hold that is minutes old", .plan = delete_beside_old_hold},
 	{"TiCDC denies the changefeed for a while", .plan = delete_beside_denial},
 	{"a user's pause", .plan = roll_after_users_pause},
 	{"a request alone", request_drain, .pauses_nothing = true},
@@ -578,9 +603,11 @@ static void play(int value_s)
 	world.traits.has_idle_controller = sim_chance(500) || (fault && fault->strike == kill_controller);
 	world.owners[world.owner_count++] = (struct owner){.name = "ticdc", .replicas = (int)sim_range(3, 4)};
 	scenario->plan();
+	if (scenario->has_hold)
+		add_hold();
 	if (scenario->is_healthy)
 		world.traits.expected_warnings = SLOW_START;
-	else
+	else if (!scenario->has_hold || sim_chance(500))
 		add_sickness();
 	sim_after(ALERT_MS, cure_lost_checkpoints, NULL);
 	world_live();

@@ -94,6 +94,7 @@ struct side {
 	int64_t stalls_ms[GROUP_COUNT];
 	int stops_with_work;
 	int risky_restarts; /* of a maintainer, beside a table that cannot close */
+	int held_tables_damaged;
 };
 
 /* Runs the life that has been set up, and measures it from CALM_MS on. */
