@@ -42,5 +42,6 @@ extern const struct life scripts_withheld_drains[];
 extern const struct life scripts_sick_pods[];
 extern const struct life scripts_requests[];
 extern const struct life scripts_settings[];
+extern const struct life scripts_holds[];
 
 #endif

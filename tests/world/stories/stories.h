@@ -4,7 +4,8 @@
  *	user.c		the steps of a story
  *	pauses.c	the stories of changefeeds, pause and resume
  *	replays.c	the stories of replay
- *	automatic.c	the stories of the automatic pause */
+ *	automatic.c	the stories of the automatic pause
+ *	holds.c		the stories of pods that wait for TiKV */
 #ifndef TD_WORLD_STORIES_STORIES_H
 #define TD_WORLD_STORIES_STORIES_H
 
@@ -33,6 +34,7 @@ struct story {
 extern const struct story pause_stories[];
 extern const struct story replay_stories[];
 extern const struct story automatic_stories[];
+extern const struct story hold_stories[];
 
 /* Lets time pass, and keeps the life from ending meanwhile. */
 void wait_for_span(int64_t span_ms);
