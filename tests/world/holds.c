@@ -135,6 +135,7 @@ void jump_past_held_table(int feed, const struct pod *destination)
 		if (!is_table_held(feed, number))
 			continue;
 		piece_of(feed, number)->at = holds[feed][number].capture = destination->capture;
+		piece_of(feed, number)->awaits_start = true;
 		jump_past(feed, number);
 		return;
 	}
