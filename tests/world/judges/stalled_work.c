@@ -345,6 +345,8 @@ static bool is_clearly_guarded(const struct pod *pod)
 {
 	if (!may_wait_for_standstill(pod) || !holds_any(pod, is_surely_stalled) || !has_watched(pod, 0))
 		return false;
+	if (may_wait_for_tikv(pod))
+		return false;
 	FOR_EACH_REPLICA (other)
 		if (other != pod && truth_of(other)->wanted_ms != NEVER)
 			return false;
