@@ -13,6 +13,10 @@ static const struct named_cells named[] = {
 	 .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The sink blocks just after the first drain has begun. The pods wait for the stall, and then exit slowly in turn. */
 	{"classic,*,delete-all,kafka-blocked,0,2", {95, 3}, .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
+	/* A hung puller looks like a hold, so its cure waits until it is 120 s old. */
+	{"new,*,puller-hung,*,-20", {150, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
+	/* All pods stop when the hold has ended. Without a hook, the hold hides the time in which no pod runs. */
+	{"new,*,delete-all,@(all-held|table-held),*", {40, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
 	/* Pod 0 stays for its grace period, and holds back all replacements or the others' drains. */
 	{"new,2-ordered,delete-all,sidecar-frozen,0,*", {550, 2}, .cause = "the-sidecar-the-hook-or-the-webhook-fails"},
 	{"*,delete-all,sidecar-frozen,0,*", {40, 2}, .cause = "the-sidecar-the-hook-or-the-webhook-fails"},
