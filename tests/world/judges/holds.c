@@ -10,6 +10,7 @@
  * The other judges ask may_wait_for_tikv before they demand that a pod gets on. */
 #include "../holds.h"
 #include "../changefeeds.h"
+#include "../replays.h"
 #include "truth.h"
 
 #define OLD_HOLD_MS SECONDS(120)
@@ -65,9 +66,10 @@ static bool is_clear_hold(int feed)
 	return is_recent(held_ms, OLD_HOLD_MS - SLACK_MS) || has_jumped(feed);
 }
 
+/* TiKV also delivers no rows until a resumed changefeed has scanned its tables, and no metric tells that from a hold. */
 static bool may_seem_held(int feed)
 {
-	int64_t held_ms = oldest_hold_ms(feed);
+	int64_t held_ms = awaits_first_rows(feed) ? world.checkpoint_ms[feed] : oldest_hold_ms(feed);
 
 	if (!runs(feed) || is_recent(held_ms, STILL_MS - SLACK_MS))
 		return false;
