@@ -542,7 +542,7 @@ const char *admit_stop_for_stall(const struct pod *pod)
 		bool has_lagged =
 			can_list_checkpoints() && is_recent(later(lagged_ms[feed], state->still_ms[feed]), READ_MS);
 		bool may_run_ddls = may_wait_for_ddls(pod) && piece_of(feed, 0)->at == pod->capture;
-		bool is_closing = has_open_pause(feed) && is_paused(feed) && holds_work_of(pod, feed);
+		bool is_closing = is_paused(feed) && holds_work_of(pod, feed);
 		bool holds_jumped_table = has_jumped(feed) && changefeeds[feed].jump_capture == pod->capture;
 
 		state->stopped_beside[feed] = has_lagged || may_run_ddls || is_closing || holds_jumped_table;
