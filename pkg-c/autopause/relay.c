@@ -1,18 +1,27 @@
 /* Implements relay.h. */
 #include "autopause/relay.h"
 
+#include <string.h>
+
 static bool can_forward(const struct td_pod *pod)
 {
 	return td_pod_may_serve(pod) && pod->ip[0] && !pod->is_down;
 }
 
-/* Returns the pod at this position among those that can forward a request, or NULL. */
-static const struct td_kube_object *find_pod(const struct td_informer *pods, unsigned position)
+static bool has_own_ticdc(const struct td_context *context)
+{
+	return context->is_remote || !context->config->preflight;
+}
+
+/* Returns the pod at this position among the others that can forward a request, or NULL. */
+static const struct td_kube_object *find_pod(const struct td_context *context, unsigned position)
 {
 	const struct td_kube_object *pod;
 
-	for (size_t i = 0; (pod = td_informer_at(pods, i)); i++) {
-		if (!can_forward(td_pod_of(pod)))
+	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {
+		bool is_own = has_own_ticdc(context) && strcmp(pod->name, context->pod_name) == 0;
+
+		if (is_own || !can_forward(td_pod_of(pod)))
 			continue;
 		if (position == 0)
 			return pod;
@@ -24,15 +33,14 @@ static const struct td_kube_object *find_pod(const struct td_informer *pods, uns
 const struct td_ticdc_endpoint *td_relay_pick(struct td_relay *relay,
 					      const struct td_context *context)
 {
-	bool has_own_ticdc = context->is_remote || !context->config->preflight;
 	const struct td_kube_object *pod =
-		relay->turns ? find_pod(context->pods, relay->turns - 1) : NULL;
+		relay->turns ? find_pod(context, relay->turns - 1) : NULL;
 
 	if (!pod)
 		relay->turns = 0;
-	if (!pod && !has_own_ticdc) {
+	if (!pod && !has_own_ticdc(context)) {
 		relay->turns = 1;
-		pod = find_pod(context->pods, 0);
+		pod = find_pod(context, 0);
 	}
 	(void)td_strlcpy_utf8(relay->pod, sizeof(relay->pod), pod ? pod->name : context->pod_name);
 	if (!pod)

@@ -1,5 +1,5 @@
 /* Chooses the TiCDC that forwards requests to the coordinator: first the context's own, and after
- * each failure that of the next pod. */
+ * each failure that of the next other pod. */
 #ifndef TD_AUTOPAUSE_RELAY_H
 #define TD_AUTOPAUSE_RELAY_H
 
@@ -8,7 +8,7 @@
 
 /* The struct starts zeroed. */
 struct td_relay {
-	/* The position of the next pick among the pods, from 1 on, or 0 for the own TiCDC. */
+	/* The position of the next pick among the other pods, from 1 on, or 0 for the own TiCDC. */
 	unsigned turns;
 	/* The pod of the last pick. */
 	char pod[TD_NAME_MAX];

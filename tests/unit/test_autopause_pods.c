@@ -4,6 +4,7 @@
 #include "kube_peer.h"
 
 #include "autopause/overview.h"
+#include "autopause/relay.h"
 #include "autopause/removals.h"
 #include "base/date.h"
 
@@ -22,8 +23,8 @@ static json_t *new_metadata(const char *name)
 
 static json_t *new_pod(const char *name)
 {
-	return json_pack("{s:o, s:{s:i}, s:{s:s}}", "metadata", new_metadata(name), "spec", "terminationGracePeriodSeconds",
-			 600, "status", "phase", "Running");
+	return json_pack("{s:o, s:{s:i}, s:{s:s, s:s}}", "metadata", new_metadata(name), "spec",
+			 "terminationGracePeriodSeconds", 600, "status", "phase", "Running", "podIP", "127.0.0.1");
 }
 
 static json_t *new_report(const char *pod, int64_t wall_ms)
@@ -100,11 +101,29 @@ static void each_workload_must_deny_a_changefeed(void **state)
 	stop(&test);
 }
 
+static void a_relay_does_not_ask_its_own_pod_twice_in_a_row(void **state)
+{
+	static const char *const pods[] = {"ours-0", "theirs-0", "ours-0", "theirs-0"};
+	struct test test = {0};
+	struct td_relay relay = {0};
+
+	(void)state;
+	start(&test);
+	test.context.pod_name = "ours-0";
+	for (size_t i = 0; i < COUNT(pods); i++) {
+		(void)td_relay_pick(&relay, &test.context);
+		assert_string_equal(relay.pod, pods[i]);
+		td_relay_advance(&relay);
+	}
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_report_shows_a_pod_that_stops_without_a_deletion),
 		cmocka_unit_test(each_workload_must_deny_a_changefeed),
+		cmocka_unit_test(a_relay_does_not_ask_its_own_pod_twice_in_a_row),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
