@@ -124,6 +124,9 @@ struct td_peers {
 	bool has_marked;
 	/* Such a capture is draining, and is not known to be empty. Its tables may be closing. */
 	bool has_unfinished_drain;
+	/* When the drain of another capture was requested, or 0. It counts while TiCDC drains that
+	 * capture, and until a terminating pod has gone. */
+	int64_t drain_wall_ms;
 	struct td_first_to_stop first_to_stop;
 	/* TiCDC is draining another capture, whose pod is terminating. */
 	bool has_draining;

@@ -466,6 +466,64 @@ static void a_hold_that_outlasts_the_wait_stays_at_risk(void **state)
 	expect(TSO(START_MS - 20000) + LOGICAL, true);
 }
 
+static void a_stuck_maintainer_is_no_risk_by_itself(void **state)
+{
+	static const struct {
+		int64_t lag_ms;
+		int stuck_s;
+		bool has_moves, has_maintainer, is_at_risk;
+	} cases[] = {
+		{1000, 15, false, true, false},
+		{1000, 15, true, true, true},
+		{1000, 75, false, true, true},
+		{20000, 5, false, true, true},
+		/* The maintainer has left, so the capture's metrics show no moves of its tables. */
+		{1000, 15, false, false, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		begin(cases[i].lag_ms);
+		test.has_maintainer = cases[i].has_maintainer;
+		observe(0);
+		begin_drain();
+		test.has_moves = cases[i].has_moves;
+		stand_still(cases[i].stuck_s);
+		expect(TSO(START_MS - cases[i].lag_ms) + LOGICAL, cases[i].is_at_risk);
+	}
+}
+
+static void a_lag_that_began_in_another_drain_is_no_hang(void **state)
+{
+	static const struct {
+		int64_t lag_ms, other_drain_age_ms;
+		int still_s;
+		bool is_at_risk;
+	} cases[] = {
+		{1000, 0, 25, false},
+		{30000, 29000, 15, false},
+		/* The lag is older than that drain. */
+		{30000, 19000, 15, true},
+		/* It has become a stall, or is as old. */
+		{30000, 29000, 45, true},
+		{80000, 90000, 2, true},
+		/* This node's clock is behind. */
+		{-300000, 1000, 15, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		begin(cases[i].lag_ms);
+		/* The checkpoints can arrive before the captures. */
+		observe(0);
+		td_lag_record_add_other_drain(&test.record, START_MS - cases[i].other_drain_age_ms);
+		stand_still(cases[i].still_s);
+		begin_drain();
+		finish_drain();
+		expect(TSO(START_MS - cases[i].lag_ms) + LOGICAL, cases[i].is_at_risk);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -492,6 +550,8 @@ int main(void)
 		cmocka_unit_test(a_held_changefeed_that_has_caught_up_is_not_at_risk),
 		cmocka_unit_test(a_hung_sink_behind_a_hold_stays_at_risk),
 		cmocka_unit_test(a_hold_that_outlasts_the_wait_stays_at_risk),
+		cmocka_unit_test(a_stuck_maintainer_is_no_risk_by_itself),
+		cmocka_unit_test(a_lag_that_began_in_another_drain_is_no_hang),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
