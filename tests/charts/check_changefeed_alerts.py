@@ -67,7 +67,7 @@ class Cluster:
         status = self.status(now)
         if status is None:
             return {}
-        if status in (PENDING, STOPPED):
+        if status in (PENDING, STOPPED) or self.checkpoint(now) is None:
             return {"ticdc_owner_status": status}
         return {"ticdc_owner_status": status, "ticdc_owner_checkpoint_ts": self.checkpoint(now)}
 
@@ -188,6 +188,12 @@ class StandingCheckpoint(ChangefeedAlert):
     def test_it_works_with_frequent_scrapes(self):
         self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts=RESTART_AT_20), step=0.25)
         self.expect(None, Cluster(checkpoint=flushes(2, 20), starts=RESTART_AT_20), step=0.25)
+
+    def test_it_stays_quiet_without_the_metric_of_the_checkpoint(self):
+        self.expect(None, Cluster(checkpoint=lambda now: None, starts=RESTART_AT_20))
+
+    def test_it_stays_quiet_if_the_restart_renames_that_metric(self):
+        self.expect(None, Cluster(checkpoint=lambda now: 1 + now if now < 20 else None, starts=RESTART_AT_20))
 
     def test_a_pod_that_does_not_return_has_stopped(self):
         self.expect((23, END), Cluster(checkpoint=HANGS_AT_20, starts={1: {0: 0, 20: None}}))
