@@ -14,7 +14,7 @@ _DEFAULT_OUT = "build/bench-restart"
 _USAGE = f"""\
 usage: make bench-restart CDC=path PD=host:port UPSTREAM=up.cnf [NAME=VALUE ...]
 
-  CDC         TiCDC's program. docs/evaluate.md says where to get it, a PD and a TiDB.
+  CDC         TiCDC's program. docs/measure.md says where to get it, a PD and a TiDB.
   PD          A PD of that TiDB, without TLS.
   UPSTREAM    An option file of the mysql client that names TiDB. It can have a line password="...".
               Its user needs CREATE, DROP, ALTER, INDEX, SELECT, INSERT, UPDATE and DELETE

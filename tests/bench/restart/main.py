@@ -1,4 +1,4 @@
-"""make bench-restart: rolling restarts of a real TiCDC, side by side. docs/evaluate.md says how to run it.
+"""make bench-restart: rolling restarts of a real TiCDC, side by side. docs/measure.md says how to run it.
 
 The exit status is 1 if a run has failed, 2 if a run is undecided or none can begin, and 130 after an interrupt.
 """
