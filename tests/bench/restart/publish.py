@@ -105,7 +105,7 @@ _LOSS_COLUMNS: _Columns = {
     "with lost rows": lambda runs: _count_runs_with([run.lost for run in runs]),
     "with a pause": lambda runs: _count_runs_with([run.paused for run in runs]),
     "with `RowsAtRisk`": lambda runs: _count_runs_with([run.at_risk for run in runs]),
-    "with an unmarked loss": lambda runs: _count_runs_with([run.unmarked for run in runs]),
+    "with an unreported loss": lambda runs: _count_runs_with([run.unmarked for run in runs]),
 }
 
 
