@@ -134,12 +134,17 @@ def _aims_at_loss(case: str) -> bool:
     return case.startswith("locks-") or (case in CASES and NO_PAUSE in CASES[case].sides)
 
 
+def _of_newest_release(runs: list[Run]) -> list[Run]:
+    newest = max(map(_release, runs), key=lambda release: [int(number) for number in re.findall(r"\d+", release)])
+    return [run for run in runs if _release(run) == newest]
+
+
 def _group_by_case(runs: list[Run]) -> list[list[Run]]:
-    """Returns the runs of each side of each case, and keeps the releases apart."""
-    groups: dict[tuple[str, str, int, str], list[Run]] = {}
+    """Returns the runs of each side of each case. Those of an earlier release served only for a comparison."""
+    groups: dict[tuple[str, str, int], list[Run]] = {}
     for run in runs:
-        groups.setdefault((run.architecture, run.case, SIDES.index(run.side), _release(run)), []).append(run)
-    return [groups[key] for key in sorted(groups)]
+        groups.setdefault((run.architecture, run.case, SIDES.index(run.side)), []).append(run)
+    return [_of_newest_release(groups[key]) for key in sorted(groups)]
 
 
 def case_table(runs: list[Run]) -> str:

@@ -45,7 +45,7 @@ def test_the_other_cases_have_a_line_for_each_side():
             "| new, `bursts` | **ticdc-drain** 0.14.0 | 2 | 1.5 | 3.0–12.0 | 0–3 |  | 50 | 2 of 4 | 0 |"])
 
 
-def test_the_cases_that_aim_at_a_loss_count_runs_and_keep_the_releases_apart():
+def test_the_cases_that_aim_at_a_loss_count_the_runs_of_the_newest_release():
     marks = {"paused": 0, "at_risk": 0, "unmarked": 0}
     runs = [measured(case="locks-20s", sidecar="0.16.0+1a2b3c4d", **marks),
             measured(case="locks-20s", sidecar="0.16.0+5e6f7a8b", **marks),
@@ -56,7 +56,6 @@ def test_the_cases_that_aim_at_a_loss_count_runs_and_keep_the_releases_apart():
     expect("the lines", loss_table(RUNS + runs).splitlines()[2:],
            ["| new, `crash` | without the pause 0.14.0 | 1 | 1 | 0 | 0 | 1 |",
             "| new, `locks-20s` | no hook | 1 | 0 |  |  |  |",
-            "| new, `locks-20s` | **ticdc-drain** 0.14.0 | 1 | 1 | 1 | 1 | 0 |",
             "| new, `locks-20s` | **ticdc-drain** 0.16.0 | 2 | 0 | 0 | 0 | 0 |"])
 
 
