@@ -124,8 +124,8 @@ struct td_peers {
 	bool has_marked;
 	/* Such a capture is draining, and is not known to be empty. Its tables may be closing. */
 	bool has_unfinished_drain;
-	/* When the drain of another capture was requested, or 0. It counts while TiCDC drains that
-	 * capture, and until a terminating pod has gone. */
+	/* The earliest request for the drain of another capture, or 0. Only a capture counts that
+	 * TiCDC is draining, or that is drained in a terminating pod. */
 	int64_t drain_wall_ms;
 	struct td_first_to_stop first_to_stop;
 	/* TiCDC is draining another capture, whose pod is terminating. */

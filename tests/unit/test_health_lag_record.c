@@ -36,6 +36,7 @@ static void begin(int64_t lag_ms)
 	test.own_ms = test.listed_ms;
 	test.has_tables = true;
 	td_lag_record_expire(&test.record, START_MS, START_MS, false);
+	td_lag_record_add_captures(&test.record, 0, false);
 }
 
 static void read_metrics(void)
@@ -515,13 +516,57 @@ static void a_lag_that_began_in_another_drain_is_no_hang(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		begin(cases[i].lag_ms);
 		/* The checkpoints can arrive before the captures. */
+		test.record.has_captures = false;
 		observe(0);
-		td_lag_record_add_other_drain(&test.record, START_MS - cases[i].other_drain_age_ms);
+		assert_true(cases[i].lag_ms < TD_LAG_MS || test.lagging.at[0].is_undecided || cases[i].is_at_risk);
+		td_lag_record_add_captures(&test.record, START_MS - cases[i].other_drain_age_ms, false);
 		stand_still(cases[i].still_s);
 		begin_drain();
 		finish_drain();
 		expect(TSO(START_MS - cases[i].lag_ms) + LOGICAL, cases[i].is_at_risk);
 	}
+}
+
+static void a_stuck_maintainer_is_a_risk_if_its_metrics_fail(void **state)
+{
+	(void)state;
+	begin(1000);
+	test.has_maintainer = true;
+	observe(0);
+	begin_drain();
+	observe(0);
+	test.metrics_fail = true;
+	stand_still(15);
+	expect(TSO(START_MS - 1000) + LOGICAL, true);
+}
+
+static void a_drain_whose_pod_has_failed_explains_no_lag(void **state)
+{
+	(void)state;
+	begin(5000);
+	td_lag_record_add_captures(&test.record, START_MS, false);
+	stand_still(3);
+	td_lag_record_add_captures(&test.record, 0, true);
+	td_lag_record_add_captures(&test.record, 0, false);
+	stand_still(20);
+	begin_drain();
+	finish_drain();
+	expect(TSO(START_MS - 5000) + LOGICAL, true);
+}
+
+static void a_drain_that_is_requested_later_explains_a_later_lag(void **state)
+{
+	(void)state;
+	begin(1000);
+	for (int i = 0; i < 15; i++)
+		observe(1000);
+	td_lag_record_add_captures(&test.record, test.now_ms, false);
+	stand_still(25);
+	/* A third pod's drain does not replace the second's. */
+	td_lag_record_add_captures(&test.record, test.now_ms, false);
+	begin_drain();
+	finish_drain();
+	expect(TSO(START_MS - 1000) + LOGICAL, false);
 }
 
 int main(void)
@@ -552,6 +597,9 @@ int main(void)
 		cmocka_unit_test(a_hold_that_outlasts_the_wait_stays_at_risk),
 		cmocka_unit_test(a_stuck_maintainer_is_no_risk_by_itself),
 		cmocka_unit_test(a_lag_that_began_in_another_drain_is_no_hang),
+		cmocka_unit_test(a_stuck_maintainer_is_a_risk_if_its_metrics_fail),
+		cmocka_unit_test(a_drain_whose_pod_has_failed_explains_no_lag),
+		cmocka_unit_test(a_drain_that_is_requested_later_explains_a_later_lag),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
