@@ -5,7 +5,6 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "controller/objects/cure.h"
 #include "controller/objects/pod_info.h"
 
 #include <stdio.h>
@@ -22,6 +21,8 @@
  * allowance of CREATE_BURST_MS. */
 #define CREATE_PERIOD_MS FAILED_KEPT_MS
 #define CREATE_BURST_MS 60000
+
+#define NOT_RENEWED "the controller could not renew the DrainRequest of a dry run, and tries again"
 
 static void name_request(char into[TD_NAME_MAX], const char *pod)
 {
@@ -60,13 +61,15 @@ static bool needs_dry_run(const struct td_kube_object *object, enum td_sidecar_i
 
 static void on_response(json_t *object, const struct td_error *err, void *userdata)
 {
+	const char *message = NOT_RENEWED;
+
 	(void)object;
 	(void)userdata;
-	if (err->code != TD_OK && err->http_status != 409 && err->http_status != 404)
-		td_log(TD_LOG_WARN, "preflight", "error", err->text, "message",
-		       "the controller could not renew the DrainRequest of a dry run, and tries "
-		       "again. " TD_CHECK_ROLE,
-		       NULL);
+	if (err->code == TD_OK || err->http_status == 409 || err->http_status == 404)
+		return;
+	if (err->http_status == 403)
+		message = NOT_RENEWED ". Check the Helm release's Role and RoleBinding";
+	td_log(TD_LOG_WARN, "preflight", "error", err->text, "message", message, NULL);
 }
 
 /* True if the API request with the hash `key` may be sent now, which the caller must then do. A
