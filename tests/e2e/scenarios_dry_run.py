@@ -51,6 +51,21 @@ def scenario_dry_run_of_a_look_names_a_changefeed_until_it_recovers():
         wait_for("the warning ends", lambda: "would wait" not in cluster.template()["status"]["message"], 60)
 
 
+def scenario_dry_run_of_a_look_names_a_classic_stall_before_any_advice():
+    """The other changefeed only lags, which harms no classic drain."""
+    with rollout_of("C", changefeeds=3, tables=24) as cluster:
+        stalled, lagging = (cluster.capture_of(pod)["id"] for pod in ("ticdc-0", "ticdc-1"))
+        cluster.fault("connection_hangs", capture=stalled, changefeeds=["changefeed-001"], ago_ms=600000)
+        cluster.fault("connection_hangs", capture=lagging, changefeeds=["changefeed-002"], ago_ms=900000, rate=1)
+        cluster.release(rollout="Look")
+        message = cluster.wait_reason("Looking")["message"]
+        assert "Do not roll out yet" in message and "changefeed default/changefeed-001," in message, message
+        assert "pause" not in message, message
+
+        cluster.fault("connection_hangs", capture=stalled, enabled=False)
+        wait_for("the warning ends", lambda: "Do not roll out" not in cluster.template()["status"]["message"], 30)
+
+
 def scenario_dry_run_names_a_stalled_changefeed_after_the_rollout():
     """It is only a warning, so the rollout stays complete."""
     with protected_cluster() as cluster:
