@@ -1003,8 +1003,12 @@ check_set() {
     [ "$merge" ] || return 0
     if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
       -o jsonpath='{.spec.template}' 2>/dev/null); then
+      cure='Check again'
+      if is_refusal "$(kube patch statefulset "$set" --dry-run=server -p "$merge" 2>&1)"; then
+        cure='Check that you have the permission to patch StatefulSets'
+      fi
       note "cannot tell whether the pod template of the StatefulSet $set matches the Helm release: \
-the test (a dry run) has failed. Check that you have the permission to patch StatefulSets"
+the test (a dry run) has failed. $cure"
     elif [ "$merged_template" = "$(pod_template_of_set)" ]; then
       ok "the pod template of $set matches the release"
     else
@@ -1056,8 +1060,10 @@ check_release() {
   crd_cure="install the system chart: $system_cure"
   [ -z "$is_before_1_30" ] ||
     crd_cure="run this in the unpacked chart or a checkout: $kubectl apply -f manifests/crd.yaml"
-  if kube get drainrequests.drain.ticdc.dev >/dev/null 2>&1; then
+  if failure=$(kube get drainrequests.drain.ticdc.dev 2>&1); then
     ok "DrainRequests can be read"
+  elif ! is_refusal "$failure"; then
+    report_wrong "DrainRequests cannot be read. The error: $failure"
   else
     report_wrong "DrainRequests cannot be read. To see why: $kubectl get drains\
 ${BREAK}If their CRD is missing, $crd_cure"
@@ -1101,14 +1107,20 @@ outdated pods: $plugin rollout"
 
 check_rights() {
   account=${account:-$release}
-  expect "the ServiceAccount $account exists" \
-    "there is no ServiceAccount $account, which the sidecars need" \
-    "$(how_to_reapply)" \
-    kube get serviceaccount "$account"
+  if failure=$(kube get serviceaccount "$account" 2>&1); then
+    ok "the ServiceAccount $account exists"
+  elif is_refusal "$failure"; then
+    wrong "there is no ServiceAccount $account, which the sidecars need" "$(how_to_reapply)"
+  else
+    report_wrong "the ServiceAccount $account cannot be read. The error: $failure"
+  fi
   if ! rights=$(document auth can-i --list --no-headers \
-    --as="system:serviceaccount:$namespace:$account" 2>/dev/null); then
-    note "the permissions of the ServiceAccount $account were not checked: \
-you may not impersonate it"
+    --as="system:serviceaccount:$namespace:$account" 2>&1); then
+    cause='the request has failed. Check again'
+    if is_refusal "$rights"; then
+      cause='you may not impersonate it'
+    fi
+    note "the permissions of the ServiceAccount $account were not checked: $cause"
     return
   fi
   lacks=''

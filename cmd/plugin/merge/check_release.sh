@@ -6,8 +6,10 @@ check_release() {
   crd_cure="install the system chart: $system_cure"
   [ -z "$is_before_1_30" ] ||
     crd_cure="run this in the unpacked chart or a checkout: $kubectl apply -f manifests/crd.yaml"
-  if kube get drainrequests.drain.ticdc.dev >/dev/null 2>&1; then
+  if failure=$(kube get drainrequests.drain.ticdc.dev 2>&1); then
     ok "DrainRequests can be read"
+  elif ! is_refusal "$failure"; then
+    report_wrong "DrainRequests cannot be read. The error: $failure"
   else
     report_wrong "DrainRequests cannot be read. To see why: $kubectl get drains\
 ${BREAK}If their CRD is missing, $crd_cure"
@@ -51,14 +53,20 @@ outdated pods: $plugin rollout"
 
 check_rights() {
   account=${account:-$release}
-  expect "the ServiceAccount $account exists" \
-    "there is no ServiceAccount $account, which the sidecars need" \
-    "$(how_to_reapply)" \
-    kube get serviceaccount "$account"
+  if failure=$(kube get serviceaccount "$account" 2>&1); then
+    ok "the ServiceAccount $account exists"
+  elif is_refusal "$failure"; then
+    wrong "there is no ServiceAccount $account, which the sidecars need" "$(how_to_reapply)"
+  else
+    report_wrong "the ServiceAccount $account cannot be read. The error: $failure"
+  fi
   if ! rights=$(document auth can-i --list --no-headers \
-    --as="system:serviceaccount:$namespace:$account" 2>/dev/null); then
-    note "the permissions of the ServiceAccount $account were not checked: \
-you may not impersonate it"
+    --as="system:serviceaccount:$namespace:$account" 2>&1); then
+    cause='the request has failed. Check again'
+    if is_refusal "$rights"; then
+      cause='you may not impersonate it'
+    fi
+    note "the permissions of the ServiceAccount $account were not checked: $cause"
     return
   fi
   lacks=''

@@ -148,8 +148,12 @@ check_set() {
     [ "$merge" ] || return 0
     if ! merged_template=$(document patch statefulset "$set" --dry-run=server -p "$merge" \
       -o jsonpath='{.spec.template}' 2>/dev/null); then
+      cure='Check again'
+      if is_refusal "$(kube patch statefulset "$set" --dry-run=server -p "$merge" 2>&1)"; then
+        cure='Check that you have the permission to patch StatefulSets'
+      fi
       note "cannot tell whether the pod template of the StatefulSet $set matches the Helm release: \
-the test (a dry run) has failed. Check that you have the permission to patch StatefulSets"
+the test (a dry run) has failed. $cure"
     elif [ "$merged_template" = "$(pod_template_of_set)" ]; then
       ok "the pod template of $set matches the release"
     else
