@@ -1054,7 +1054,7 @@ To run only the sidecar as another user: $(how_to_set securityContext.runAsUser=
 #
 # Checks the release: its objects, its permissions, its token, and its overlap with other releases.
 #
-# Sets these shared variables: account, labels.
+# Sets these shared variables: account, as_option, group_options, labels.
 
 check_release() {
   crd_cure="install the system chart: $system_cure"
@@ -1105,6 +1105,13 @@ outdated pods: $plugin rollout"
   fi
 }
 
+# The account replaces the user's --as. The groups of --as-group would add their rights to its own.
+list_rights_of_account() (
+  as_option=system:serviceaccount:$namespace:$account
+  group_options=''
+  document auth can-i --list --no-headers
+)
+
 check_rights() {
   account=${account:-$release}
   if failure=$(kube get serviceaccount "$account" 2>&1); then
@@ -1114,8 +1121,7 @@ check_rights() {
   else
     report_wrong "the ServiceAccount $account cannot be read. The error: $failure"
   fi
-  if ! rights=$(document auth can-i --list --no-headers \
-    --as="system:serviceaccount:$namespace:$account" 2>&1); then
+  if ! rights=$(list_rights_of_account 2>&1); then
     cause='the request has failed. Check again'
     if is_refusal "$rights"; then
       cause='you may not impersonate it'
