@@ -88,7 +88,7 @@ def recover_without_making_it_last(world):
     assert "refuse their settings" in world.check()
     world.paste(STOP_DRAINS + DELIVER)
     world.wait_reason("Complete", "maxDrainSeconds=0")
-    world.paste(re.search("To switch them on.*: (helm .*)", world.check())[1])
+    world.paste(re.search("To switch them on: (.* on)\n", world.check())[1])
     assert world.switches() == ("NewPods", "90")
     world.paste(DELIVER)
     wait_for("check passes", lambda: "PASSED" in world.check(), 90)
