@@ -50,6 +50,11 @@ is_one_line() {
   [ "$(say "$1" | grep -c .)" = 1 ]
 }
 
+# without_lines LINES: prints the lines of stdin that are not among LINES.
+without_lines() {
+  unwanted=$1 awk '!index("\n" ENVIRON["unwanted"] "\n", "\n" $0 "\n")'
+}
+
 # replace_all TEXT OLD NEW: OLD and NEW are plain strings, not patterns.
 replace_all() (
   rest=$1
