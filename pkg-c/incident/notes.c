@@ -23,6 +23,18 @@ bool td_note_awaits_start(const struct td_note *replay, uint64_t checkpoint_tso)
 	return is_replaying && !replay->has_begun;
 }
 
+bool td_note_gives_up(const struct td_note *replay)
+{
+	return replay->from_tso > replay->checkpoint_tso;
+}
+
+bool td_note_covers(const struct td_note *replay, uint64_t from_tso)
+{
+	bool is_within = replay->from_tso <= from_tso && from_tso <= replay->reached_tso;
+
+	return is_within && replay->has_begun && !td_note_gives_up(replay);
+}
+
 static void format_key(enum td_note_kind kind, const struct td_pause *subject, char into[KEY_MAX])
 {
 	char identity[TD_NAME_MAX + TD_CREATE_TIME_MAX];

@@ -30,6 +30,13 @@ struct td_note {
  * plain resume could then leave out changes (replay_start.h). */
 bool td_note_awaits_start(const struct td_note *replay, uint64_t checkpoint_tso);
 
+/* True if the replay has skipped the rest of an earlier replay. */
+bool td_note_gives_up(const struct td_note *replay);
+
+/* True if the replay is proven, and a replay from this TSO would only repeat it, or a part of it.
+ */
+bool td_note_covers(const struct td_note *replay, uint64_t from_tso);
+
 struct td_notes {
 	struct td_invocation *run;
 	/* The Lease as it was last read or written, or NULL if there is none. */

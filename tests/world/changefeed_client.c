@@ -220,6 +220,9 @@ static void serve_resume(struct td_ticdc_call *call, int capture)
 		refuse(call, 500, "CDC:ErrMySQLConnectionError");
 	} else if (changefeed->has_lost_checkpoint) {
 		refuse(call, 400, "CDC:ErrStartTsBeforeGC");
+	} else if (call->from_tso && call->from_tso < replay_faults.safe_point_tso) {
+		refuse(call, 400, "CDC:ErrStartTsBeforeGC");
+		call->err.cause = TD_ERROR_CAUSE_GARBAGE_COLLECTED;
 	} else if (sim_now_ms() + call->wait_ms < call->deadline_ms) {
 		accept_resume(call);
 	}

@@ -31,6 +31,7 @@ struct start {
 struct replay_faults {
 	int64_t read_only_until_ms; /* of each changefeed with the sick downstream */
 	int64_t scan_ms;	    /* of each start, if it is longer than usual */
+	uint64_t safe_point_tso;    /* TiCDC refuses a replay from before it */
 	void (*on_replay)(void);    /* is called once, just after TiCDC has stored the next replay */
 };
 

@@ -9,6 +9,7 @@
 #define REPLAY "replay stock --yes --from %" PRIu64
 #define ADVANCES "the replay has begun, and its checkpoint advances"
 #define UNPROVEN "may NOT have started"
+#define REPLAYED "was already replayed"
 #define TSO_TEXT_MAX 96
 
 /* The TSO of the story's replay, and the checkpoint before it. */
@@ -147,6 +148,75 @@ static void replay_two(void)
 	succeeds("this replay has already begun", REPLAY " users", from_tso);
 }
 
+/* ---- what comes after a replay ---- */
+
+/* Users paste the last command that they see. */
+static void expect_last_line(const struct command *command, const char *text)
+{
+	const char *line = td_buf_str(&command->output);
+	const char *line_end;
+
+	while ((line_end = strchr(line, '\n')) && line_end[1])
+		line = line_end + 1;
+	expect(strstr(line, text) != NULL, "the output ends with the next step");
+}
+
+static bool has_caught_up(void)
+{
+	return to_tso(world.checkpoint_ms[SICK_FEED]) > reached_tso;
+}
+
+static void replay_and_catch_up(void)
+{
+	const struct command *first;
+
+	pause_for_replay();
+	first = succeeds(ADVANCES, REPLAY, from_tso);
+	expect(!command_has_said(first, REPLAYED), "the first replay tells of no other");
+	expect_last_line(first, "Next, compare the data");
+	wait_until(has_caught_up, "the replay catches up");
+}
+
+static bool tells_of_former_replay(uint64_t tso)
+{
+	return command_has_said(fails("answer yes", "replay stock --from %" PRIu64, tso), REPLAYED);
+}
+
+static void repeat_finished_replay(void)
+{
+	replay_and_catch_up();
+	expect_output(fails("is not paused", REPLAY, from_tso + 1), REPLAYED);
+	succeeds("", "pause stock");
+	expect(tells_of_former_replay(from_tso), "the same replay is known");
+	expect(tells_of_former_replay(reached_tso), "a part of that replay is known");
+	expect(!tells_of_former_replay(from_tso - 1), "an earlier TSO repairs more");
+	expect(!tells_of_former_replay(reached_tso + 1), "a later TSO repairs another loss");
+}
+
+static void repeat_after_garbage_collection(void)
+{
+	const struct command *second;
+
+	replay_and_catch_up();
+	replay_faults.safe_point_tso = reached_tso;
+	succeeds("", "pause stock");
+	second = fails("NOT replayed again", REPLAY, from_tso);
+	expect_last_line(second, "kubectl ticdc-drain resume default/stock");
+	expect(tells_of_former_replay(from_tso), "the first replay keeps its note");
+	fails("copy the tables from the upstream instead", REPLAY, from_tso - 1);
+	succeeds("its checkpoint advances", "resume stock");
+}
+
+static void give_replay_up(void)
+{
+	pause_for_replay();
+	succeeds(ADVANCES, REPLAY, from_tso);
+	succeeds("its replay has not finished", "pause stock");
+	expect_last_line(succeeds("skips the rest", REPLAY, reached_tso), "Next, copy its tables");
+	succeeds("", "pause stock");
+	expect(!tells_of_former_replay(reached_tso), "to give up is no replay");
+}
+
 /* ---- starts that go wrong ---- */
 
 static void replay_into_read_only_sink(void)
@@ -250,9 +320,13 @@ static void replay_into_kafka(void)
 
 static void replay_with_long_scan(void)
 {
+	const struct command *waiting;
+
 	pause_for_replay();
 	replay_faults.scan_ms = SECONDS(90);
-	fails("runs from the TSO, but its checkpoint has not advanced yet. Wait, because a scan", REPLAY, from_tso);
+	waiting =
+		fails("runs from the TSO, but its checkpoint has not advanced yet. Wait, because a scan", REPLAY, from_tso);
+	expect_last_line(waiting, "Next, wait longer");
 	succeeds("this replay has already begun", REPLAY, from_tso);
 }
 
@@ -324,5 +398,8 @@ const struct story replay_stories[] = {
 	{"a replay of an automatic pause", replay_automatic_pause, .pauses_automatically = true},
 	{"a second replay from an earlier TSO fails", .play = replay_from_earlier_tso},
 	{"a start that fails after 15 s", .play = fail_after_slow_start},
+	{"a replay is repeated after it has caught up", .play = repeat_finished_replay},
+	{"a replay is repeated after garbage collection", .play = repeat_after_garbage_collection},
+	{"a replay is given up", .play = give_replay_up},
 	{0},
 };
