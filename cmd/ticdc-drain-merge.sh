@@ -1116,7 +1116,7 @@ check_rights() {
   account=${account:-$release}
   if failure=$(kube get serviceaccount "$account" 2>&1); then
     ok "the ServiceAccount $account exists"
-  elif is_refusal "$failure"; then
+  elif contains "$failure" '(NotFound)'; then
     wrong "there is no ServiceAccount $account, which the sidecars need" "$(how_to_reapply)"
   else
     report_wrong "the ServiceAccount $account cannot be read. The error: $failure"
@@ -1273,6 +1273,8 @@ The sidecar's hook will replace it. To keep yours, put both commands into the He
     case $answer in
       *'cannot create resource'*) note "cannot tell whether a new pod would be accepted: \
 the dry run needs the permission to create pods" ;;
+      *'(Timeout)'* | *'deadline exceeded'*) note "cannot tell whether a new pod would be accepted: \
+$answer" ;;
       *)
         limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
         values='resources.requests.\1=\2,resources.limits.\1=\2'

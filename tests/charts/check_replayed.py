@@ -35,6 +35,12 @@ class Replayed(AtOneMoment):
             self.assertNotRegex(said, "AT RISK|--from|garbage collection")
         self.assertIn(f"A replay from {tso(1000)} began 12 min ago.", explanation)
 
+    def test_an_older_checkpoint_without_a_risk_stays_in_sight(self):
+        self.stop(950, entry(1100, False), pod="ticdc-1")
+        self.stop(900, entry(1000, True))
+        self.add_replays(replay(720, tso(1000)))
+        self.assertIn(f"begin at the oldest checkpoint of the incident, {tso(1100)}", self.said("explain"))
+
     def test_only_the_other_changefeed_is_offered_a_replay(self):
         self.stop(900, entry(1000, True), entry(950, True, "default/users"))
         self.add_replays(replay(720, tso(1000)))

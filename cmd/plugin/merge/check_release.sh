@@ -62,7 +62,7 @@ check_rights() {
   account=${account:-$release}
   if failure=$(kube get serviceaccount "$account" 2>&1); then
     ok "the ServiceAccount $account exists"
-  elif is_refusal "$failure"; then
+  elif contains "$failure" '(NotFound)'; then
     wrong "there is no ServiceAccount $account, which the sidecars need" "$(how_to_reapply)"
   else
     report_wrong "the ServiceAccount $account cannot be read. The error: $failure"
