@@ -74,6 +74,13 @@ def warning_about(stop, reason):
     return wait_for(f"a Warning {reason}", find, 20, 0.2)
 
 
+def assert_lag_is_harmless(stop, *changefeeds):
+    """The pod's finished report lists these changefeeds as lagging, and none as at risk."""
+    wait_for("the report is finished", lambda: stop.status().get("completionTime"), 30)
+    verdicts = {entry["changefeed"]: entry["atRisk"] for entry in stop.status().get("laggingChangefeeds", [])}
+    assert {f"default/{name}" for name in changefeeds} <= set(verdicts) and not any(verdicts.values()), stop.status()
+
+
 def scenario_stuck_maintainer_is_let_go_under_hold():
     """With TLS, the list of tables needs the right Host, because TiCDC calls itself at that address."""
     options = {"tls": True, "password": "right", "sidecar_args": ("--on-timeout", "Hold"), **SMALL}
@@ -89,6 +96,17 @@ def scenario_stuck_maintainer_is_let_go_under_hold():
         wait_for("the changefeed has caught up", lambda: lag_seconds(cluster) < 5, 60)
 
 
+def scenario_stuck_maintainer_at_a_sync_point_is_no_risk():
+    """The sync point holds the pod until the changefeed lags. But no table of it moves, and its sink is healthy."""
+    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
+        stop = Stop(cluster)
+        changefeed = make_stuck(stop)
+        with fault_once_draining(stop, "long_sync_point", changefeeds=[changefeed]):
+            stop.delete()
+        stop.undrained("Undrainable", changefeed, "is stuck", timeout=90)
+        assert_lag_is_harmless(stop, changefeed)
+
+
 def scenario_stuck_maintainer_ends_a_request():
     """The request asks for no restart, but its drain has stopped a changefeed. So the controller restarts the pod."""
     with rollout_of(early_allowed=True, first={"rollout": "NewPods"}, **SMALL) as cluster:
@@ -100,7 +118,22 @@ def scenario_stuck_maintainer_ends_a_request():
         assert 10 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
         assert changefeed in warning_about(stop, "RestartedForStall")
         cluster.wait_phase("maintenance", "Undrained")
+        assert_lag_is_harmless(stop, changefeed)
         wait_for("the changefeed has caught up", lambda: lag_seconds(cluster) < 5, 60)
+
+
+def scenario_stuck_maintainer_in_a_rollout_is_no_risk():
+    """The rollout chooses its first pod, so the maintainers stay until that pod is known."""
+    with rollout_of(early_allowed=True, first={"rollout": "AllPods"}, **SMALL) as cluster:
+        cluster.wait_reason("Complete")
+        stops = [Stop(cluster, pod) for pod in cluster.pods]
+        cluster.fault("freeze", work="maintainers")
+        cluster.release(rollout="Remove")
+        stop = wait_for("a drain has begun", lambda: next(filter(is_moving, stops), None), 60)
+        changefeed = make_stuck(stop)
+        cluster.fault("freeze", enabled=False)
+        assert 10 <= stuck_seconds(stop) <= STUCK_COST_S, stuck_seconds(stop)
+        assert_lag_is_harmless(stop, changefeed)
 
 
 def scenario_long_ddl_is_not_a_stuck_maintainer():

@@ -1,0 +1,83 @@
+"""Stops that look dangerous for rows, and are not: beside another pod's slow scans, and beside a TiCDC that starts.
+
+The unit tests have the rules. These scenarios add the other pod's deletion as Kubernetes shows it, and a TLS handshake.
+"""
+
+import pathlib
+
+from claims import Stop, cluster_of, followers
+from harness import NAMESPACE, Cluster, wait_for
+from scenarios_autopause import FIRST, accepted, let_lag, pausing_cluster
+from scenarios_holds import RESOLVED
+from scenarios_outages import assert_lag_is_harmless, lag_seconds
+
+# A checkpoint counts as lagging after 10 s, and as hung after 10 s more. Each moved table holds it back for longer.
+SLOW_SCANS = {"changefeeds": 1, "tables": 6, "grace": 600, "sim_args": ("--scan-ms", "25000")}
+LAGGING_S = 11
+# This script stands for a TiCDC that has opened its port, and still waits for PD. It does so while a file exists.
+SLOW_START = """
+import os, socket, sys, time
+flag, address, *command = sys.argv[1:]
+if os.path.exists(flag):
+    with socket.create_server((address, 8300)):
+        print("The port is open.", flush=True)
+        while os.path.exists(flag):
+            time.sleep(0.1)
+os.execv(command[0], command)
+"""
+
+
+def assert_are_drained_without_risk(*stops):
+    for stop in stops:
+        stop.drained(120)
+        assert_lag_is_harmless(stop, FIRST)
+
+
+def scenario_no_risk_for_two_pods_that_stop_together_beside_slow_scans():
+    """The first drain holds the checkpoint back while the second pod waits for its turn."""
+    with cluster_of("N1", **SLOW_SCANS) as cluster:
+        stops = [Stop(cluster, pod) for pod in followers(cluster)]
+        assert_are_drained_without_risk(*[stop.delete() for stop in stops])
+
+
+def scenario_no_risk_for_a_pod_that_is_deleted_amid_another_pods_slow_scans():
+    """The deletions are over 10 s apart, so the changefeed already lags at the second pod's first look.
+
+    The resolved times are absent, because they would explain the lag as a hold of TiKV. So only the first drain can.
+    """
+    with cluster_of("N1", **SLOW_SCANS) as cluster:
+        cluster.configure("metrics_absent_series", names=[RESOLVED, f"{RESOLVED}_lag"])
+        first, second = (Stop(cluster, pod) for pod in followers(cluster))
+        first.delete()
+        wait_for("the first drain has caused a lag", lambda: lag_seconds(cluster) > LAGGING_S)
+        assert_are_drained_without_risk(first, second.delete())
+
+
+class StartsSlowly(Cluster):
+    """A TiCDC that starts while its pod's flag exists opens its port, but serves it only once that file is removed."""
+
+    def flag(self, pod):
+        return pathlib.Path(self.dir, f"{pod}-starts-slowly")
+
+    def containers(self, name, *args):
+        ticdc, sidecar = super().containers(name, *args)
+        ticdc["command"][:0] = ["/usr/bin/python3", "-c", SLOW_START, str(self.flag(name)), "$(POD_IP)"]
+        return ticdc, sidecar
+
+
+def scenario_no_risk_for_a_pause_beside_a_replacement_that_does_not_respond_yet():
+    """An empty TiCDC is killed, and its capture stays listed. The TLS handshake with its successor times out."""
+    options = {"pods": 3, "tables": 18, "tls": True, "sim_args": ("--ttl-ms", "15000")}
+    with pausing_cluster(kind=StartsSlowly, **options) as cluster:
+        killed, stop = (Stop(cluster, pod) for pod in followers(cluster))
+        cluster.apply("maintenance", podName=killed.pod)
+        cluster.wait_phase("maintenance", "Drained")
+        let_lag(cluster, FIRST)
+        cluster.flag(killed.pod).touch()
+        cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{killed.pod}/ticdc/kill")
+        wait_for("the successor has opened its port", lambda: "The port is open" in cluster.log_of(killed.pod, "ticdc"))
+        stop.delete()
+        wait_for("the changefeed is paused", lambda: ("pause", FIRST) in accepted(cluster))
+        cluster.flag(killed.pod).unlink()
+        stop.drained()
+        assert_lag_is_harmless(stop, FIRST)
