@@ -70,6 +70,7 @@ def scenario_rows_at_risk_beside_a_drained_pod():
         assert_is_reported(healthy, entry)
 
 
+@alarms.expect_risk()  # The pod stops with a hung sink.
 def scenario_rows_at_risk_in_an_undrained_pod():
     """The sick pod is drained of all but its hung tables. Its end cures the hang, and the report keeps the old TSO."""
     with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
@@ -81,6 +82,7 @@ def scenario_rows_at_risk_in_an_undrained_pod():
         assert_is_reported(sick, entry)
 
 
+@alarms.expect_risk()  # The pod stops with a hung sink.
 def scenario_rows_at_risk_with_the_drains_off():
     """The API server is slow to store Events. TiCDC's hook does not wait for the Warning, but the sidecar does."""
     with cluster_of("N1", early_allowed=True, sidecar_args=DRAINS_OFF, **SMALL) as cluster:
@@ -112,6 +114,7 @@ def scenario_rows_at_risk_outlast_the_sidecar():
         assert entry["checkpointTs"] in warning_about(healthy, "RowsAtRisk")
 
 
+@alarms.expect_risk()  # The pod stops with a hung sink.
 def scenario_rows_at_risk_beside_failing_events():
     """The first attempts of all the pod's Events fail."""
     with cluster_of("N1", early_allowed=True, sidecar_args=DRAINS_OFF, **SMALL) as cluster:
@@ -141,6 +144,7 @@ def scenario_rows_at_risk_with_an_older_crd():
         assert status_writes(cluster) <= 2 * changes, (status_writes(cluster), changes)
 
 
+@alarms.expect_risk()  # The pod stops with a hung sink.
 def scenario_rows_at_risk_without_an_api_server():
     """No write gets a response. The pod stops as soon as it otherwise would, and its log has the checkpoint."""
     with cluster_of("N1", early_allowed=True, sidecar_args=DRAINS_OFF, **SMALL) as cluster:
