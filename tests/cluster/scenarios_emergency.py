@@ -10,7 +10,7 @@ from scenarios_slow_exit import SERVER, is_running, start_command
 from scenarios_stops import delete
 from scenarios_switches import OnCall
 from schedule import runs
-from world import wait_for
+from world import alarms, wait_for
 
 # The kubelet would take a minute or more without the plugin's prompt.
 DELIVERY_S = 15
@@ -52,6 +52,7 @@ def timer_runs(world, pod):
 
 
 @runs(on=("1.34",), seconds=60)
+@alarms.expect_risk()  # The pods stop amid moves that never end.
 def scenario_off_on_and_abort(name):
     """No move ends, and the exit timer takes 300 s, so only the plugin can end a pod in time."""
     own_grace = {"terminationGracePeriodSeconds": 300}

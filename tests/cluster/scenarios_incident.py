@@ -12,7 +12,7 @@ import guide
 from machine import ENVIRONMENT, FOLDER
 from scenarios_stops import delete
 from schedule import runs
-from world import ROOT, World, wait_for
+from world import ROOT, World, alarms, wait_for
 
 sys.path.append(str(ROOT / "tests" / "e2e"))
 from certificates import make_authority, sign  # noqa: E402
@@ -159,6 +159,7 @@ def call_curl(world, tso):
 
 
 @runs(on=("1.34",), seconds=120)
+@alarms.expect_risk()  # A pod stops beside a hung sink, and nothing pauses its changefeed.
 def scenario_incident_with_tls_and_a_password(name):
     with Secured(name) as world:
         world.create_secrets()

@@ -5,7 +5,7 @@ from scenarios_requests import apply, wait_phase
 from scenarios_rollout import PREFLIGHT, Rollout, ticdc
 from scenarios_stops import delete, expect_drained
 from schedule import runs
-from world import SIDECAR, World, kubectl, wait_for
+from world import SIDECAR, World, alarms, kubectl, wait_for
 
 
 def run(world, page, heading, index=0, **variables):
@@ -88,6 +88,7 @@ def scenario_on_call_guide(name):
         return world.finish()
 
 
+@alarms.expect_risk()  # The pod stops amid moves that never end.
 def scenario_on_call_ends_the_hook(name):
     """The pod stops long before its grace period ends, although its drain would take longer still."""
     with World(name, pods=2, grace=600, move_ms=600000) as world:

@@ -12,7 +12,7 @@ from machine import ENVIRONMENT, FOLDER, HERE
 from scenarios_requests import apply, wait_phase
 from scenarios_stops import delete
 from schedule import runs
-from world import ROOT, SIDECAR, World, wait_for
+from world import ROOT, SIDECAR, World, alarms, wait_for
 
 PLUGIN = str(HERE.parent.parent / "cmd" / "kubectl-ticdc_drain")
 
@@ -133,6 +133,7 @@ def lose_sidecar(world, name):
     wait_for(f"the sidecar of {name} is down", is_down, 60)
 
 
+@alarms.expect_risk()  # The pods stop amid moves that have held the checkpoints back.
 def scenario_plugin_way_out(name):
     """A pod hangs, with its sidecar alive or dead: the command that `explain` ends with lets it go."""
     with World(name, grace=300, move_ms=60000) as world:

@@ -7,7 +7,7 @@ from scenarios_on_call import hook_runs
 from scenarios_plugin import plugin
 from scenarios_stops import delete
 from schedule import runs
-from world import World, wait_for, wait_for_value
+from world import World, alarms, wait_for, wait_for_value
 
 HEADING = "Abort TiCDC"
 SERVER, CLI = "cdc\0server\0", "cdc\0cli\0"
@@ -53,6 +53,7 @@ def assert_outlives_grace(world, pod, grace_s):
 
 
 @runs(on=("1.34", "1.37"), seconds=90)
+@alarms.expect_risk()  # The pod stops amid moves that never end.
 def scenario_slow_exit_of_process_1(name):
     """A shorter grace period kills nothing, whether it comes while the hook waits or after SIGTERM."""
     own_grace = {"terminationGracePeriodSeconds": 600}
