@@ -109,6 +109,7 @@ static void a_relay_does_not_ask_its_own_pod_twice_in_a_row(void **state)
 
 	(void)state;
 	start(&test);
+	test.config = (struct td_config){.pod_ip = "", .ticdc_address = "", .ticdc_ca = "", .ticdc_server_name = ""};
 	test.context.pod_name = "ours-0";
 	for (size_t i = 0; i < COUNT(pods); i++) {
 		(void)td_relay_pick(&relay, &test.context);
