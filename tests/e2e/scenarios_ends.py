@@ -8,6 +8,7 @@ import threading
 import time
 import urllib.request
 
+import alarms
 from claims import ALL_AT_ONCE, Stop, cluster_of, crash_until_backoff, daemon_of, followers, is_moving
 from harness import DRAINS, wait_for
 
@@ -59,6 +60,7 @@ def gone(stop, timeout):
     return took
 
 
+@alarms.expect_risk()  # TiCDC dies amid moves. Timing decides whether the sidecar still sees the lag.
 def scenario_process_dies_in_the_middle():
     """Nothing runs in the pod, and nobody waits for it. The report says what was left, as far as that is known."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
@@ -79,6 +81,7 @@ def scenario_process_dies_at_once():
         assert stop.status()["phase"] == "Undrained" and "Drained" not in said.phases(stop), said.of(stop)
 
 
+@alarms.expect_risk()  # TiCDC dies amid moves. Timing decides whether the sidecar still sees the lag.
 def scenario_process_dies_and_the_sidecar_restarts():
     """The new one has never heard that process."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
@@ -105,6 +108,7 @@ def scenario_hook_of_a_restarted_container_comes_late():
         gone(stop, 30)
 
 
+@alarms.expect_risk()  # TiCDC dies amid moves. Timing decides whether the sidecar still sees the lag.
 def scenario_process_dies_when_ticdc_has_no_coordinator():
     """Other pods' sidecars can do nothing about that, and say nothing that is not so."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
@@ -150,6 +154,7 @@ def scenario_who_is_waited_for_is_there():
         assert named and not [word for when, word in named if when > removed[word] + 2], (named, removed)
 
 
+@alarms.expect_risk()  # TiCDC ends amid moves that have held the checkpoints back.
 def scenario_all_processes_end_in_the_middle():
     """Etcd stands still for longer than TiCDC's leases last, so every process ends by itself, also those of the pods that could help."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=("--move-ms", "30000")) as cluster, Said(cluster) as said:

@@ -82,6 +82,7 @@ def scenario_guard_holds_a_remote_drain():
         is_complete(cluster)
 
 
+@alarms.expect_risk()  # Both pods stop beside a hung sink and a move that cannot end.
 def scenario_guard_lets_the_sick_pod_stop_first():
     """The healthy pod has the earlier deadline. The sick pod's hook waits, because its sidecar is down."""
     with cluster_of("N1", early_allowed=True, **SMALL) as cluster:

@@ -3,6 +3,7 @@
 tests/world/mixes has the rules. These scenarios add TiCDC's metrics as text, and the classic owner's queue of moves.
 """
 
+import alarms
 from claims import Stop, cluster_of
 from harness import wait_for
 from scenarios_outages import SMALL, changefeed_of, fault_once_draining, lag_seconds
@@ -24,6 +25,7 @@ def is_let_go(stop, cause, timeout):
     wait_for("the changefeed has caught up", lambda: lag_seconds(stop.cluster) < 5, 60)
 
 
+@alarms.expect_risk()  # The pod stops with tables of a changefeed that a sink's hang has stalled.
 def scenario_stall_behind_a_blocked_queue():
     with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
         stop = Stop(cluster)
