@@ -14,7 +14,9 @@ MAINTAINERS = "ticdc_changefeed_maintainer_counter"
 MANAGERS = "ticdc_dispatchermanagermanager_event_dispatcher_manager_count"
 
 
-@alarms.expect(*alarms.RISK)  # without the metric, no lag can be called harmless
+# These alarms are false: the sink is healthy, and the pod is drained. But the drain's moves cause a lag, and without
+# the metric the sidecar cannot call any lag harmless.
+@alarms.expect(*alarms.RISK)
 def drain_goes_by_the_count(family):
     """The drain takes longer than the 15 s after which empty metrics are a proof."""
     with cluster_of(family, changefeeds=1, tables=210, grace=300, sim_args=("--move-ms", "3000")) as cluster:

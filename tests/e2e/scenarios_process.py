@@ -75,7 +75,7 @@ def scenario_330000_tables():
         assert requests < 1000, f"{requests} requests: somebody asks about changefeeds that have nothing here"
 
 
-@alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
+@alarms.expect("TiCDCStillRunning", "Undrained")
 def scenario_process_hangs():
     """Nobody can prove that it is empty, but TiCDC moves its work, and says so: it is let go, long before the end of its grace period."""
     with cluster_of("N1", grace=300) as cluster:
@@ -85,6 +85,8 @@ def scenario_process_hangs():
         assert not holds(wait_for("the judge has its stop", stop.stop, 10)["truth"]), stop.stop()
 
 
+# The slow moves cause a lag that a sidecar without metrics may take for a risk. Those alarms are false, because the pod
+# stops empty.
 @alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
 def scenario_process_hangs_and_the_sidecar_restarts():
     """What the sidecar knew of it is enough to go on, through another capture."""
