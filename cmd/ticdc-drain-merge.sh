@@ -1273,8 +1273,9 @@ The sidecar's hook will replace it. To keep yours, put both commands into the He
     case $answer in
       *'cannot create resource'*) note "cannot tell whether a new pod would be accepted: \
 the dry run needs the permission to create pods" ;;
-      *'(Timeout)'* | *'deadline exceeded'*) note "cannot tell whether a new pod would be accepted: \
-$answer" ;;
+      *'(Timeout)'* | *'deadline exceeded'*)
+        note "cannot tell whether a new pod would be accepted: $answer"
+        ;;
       *)
         limit_range='.*minimum \([a-z]*\) usage per Container is \([^, ]*\).*'
         values='resources.requests.\1=\2,resources.limits.\1=\2'
