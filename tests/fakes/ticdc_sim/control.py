@@ -68,6 +68,7 @@ def set_fault(cluster, fault):
 
 
 def _begin(cluster, fault):
+    incidents.unsettle_changefeeds(cluster, cluster.now())
     if fault["name"] in holds.FAULTS:
         cluster.holds.begin(fault)
     elif fault.get("ago_ms"):

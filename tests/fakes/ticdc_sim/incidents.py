@@ -120,9 +120,14 @@ def _change_id(cluster, capture):
 _AT_ONCE = {"deadlock": _deadlock, "id_change": _change_id, "fence": _fence, "lease_lost": _lose_lease}
 
 
-def step(cluster, now):
+def unsettle_changefeeds(cluster, now):
+    """A drain counts only the changefeeds that are settled when it begins, so these faults cannot wait for a step."""
     _back_off(cluster)
     _forget_spans(cluster, now)
+
+
+def step(cluster, now):
+    unsettle_changefeeds(cluster, now)
     _turn_back(cluster)
     for capture in cluster.members():
         if cluster.faults.find("unrelated_moves", capture):
