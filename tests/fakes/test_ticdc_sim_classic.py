@@ -434,7 +434,7 @@ class Responses(unittest.TestCase):
     def test_a_changefeed_in_backoff_is_pending_and_holds_nothing(self):
         sim = Classic()
         sim.fault("backoff", changefeeds=[NAME])
-        self.assertEqual(sim.took(lambda: not sim.total("dispatchers")), 1020)
+        self.assertEqual(sim.took(lambda: not sim.total("dispatchers")), 1000)
         self.assertEqual((self.states(sim), "task_status" in sim.detail(NAME)),
                          (("warning", "pending", "pending"), False))
         sim.heal()
