@@ -73,7 +73,7 @@ void td_target_stop(struct td_target *target);
 
 /* Ends the drain of a pod whose containers have all stopped, and writes the final status. `pod` is
  * the pod as it was last seen. Call this function again after each `changed` callback until
- * td_target_flush_state() returns TD_FLUSH_DONE. */
+ * td_target_flush_state() returns TD_FLUSH_DONE. Do not call td_target_reconcile() afterwards. */
 void td_target_close(struct td_target *target, const struct td_pod *pod);
 
 #endif

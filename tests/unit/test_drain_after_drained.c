@@ -27,6 +27,7 @@ struct test {
 	struct td_target *target;
 	struct td_termination termination;
 	bool hook_waits;
+	bool is_pod_gone;
 	enum td_finality finality;
 	int tables;
 	const char *capture;
@@ -78,6 +79,10 @@ static void reconcile(void *userdata)
 {
 	struct test *test = userdata;
 
+	if (test->is_pod_gone) {
+		td_target_close(test->target, &(struct td_pod){0});
+		return;
+	}
 	td_target_reconcile(test->target, &test->termination, test->hook_waits);
 	td_target_sync_status(test->target, test->finality);
 }
@@ -288,8 +293,6 @@ static void a_last_status_follows_the_proof_of_a_newer_report(void **state)
  * closed port first. */
 static void a_drained_pod_that_closes_its_port_was_checked_until_its_end(void **state)
 {
-	const struct td_pod pod = {0};
-
 	(void)state;
 	for (int64_t open_ms = 10000; open_ms < 20000; open_ms += 1000) {
 		struct test test = {.termination.is_terminating = true};
@@ -298,8 +301,8 @@ static void a_drained_pod_that_closes_its_port_was_checked_until_its_end(void **
 		(void)run(&test, open_ms);
 		evhttp_del_accept_socket(test.cluster.peer.evhttp, test.ticdc_port);
 		(void)run(&test, 9000);
-		td_target_close(test.target, &pod);
-		assert_non_null(strstr(cluster_run(&test.cluster, 1000), "and may stop, over"));
+		test.is_pod_gone = true;
+		assert_non_null(strstr(run(&test, 1000), "and may stop, over"));
 		stop(&test);
 	}
 }
