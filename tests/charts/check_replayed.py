@@ -34,6 +34,13 @@ class Replayed(AtOneMoment):
             self.assertRegex(said, "REPLAYED.* must still compare")
             self.assertNotRegex(said, "AT RISK|--from|garbage collection")
         self.assertIn(f"A replay from {tso(1000)} began 12 min ago.", explanation)
+        self.assertIn("then restore tidb_gc_life_time", explanation)
+
+    def test_check_does_not_say_that_nothing_is_left_to_do(self):
+        self.stop(900, entry(1000, True))
+        self.assertIn("NEXT   see to the rows", self.said("check"))
+        self.add_replays(replay(720, tso(1000)))
+        self.assertIn("NEXT   see to the rows", self.said("check"))
 
     def test_an_older_checkpoint_without_a_risk_stays_in_sight(self):
         self.stop(950, entry(1100, False), pod="ticdc-1")
