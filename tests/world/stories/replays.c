@@ -227,7 +227,7 @@ static void replay_into_read_only_sink(void)
 	replay_faults.read_only_until_ms = NEVER;
 	failed = fails("NOT replayed", REPLAY, from_tso);
 	expect_output(failed, "--read-only");
-	expect_tso(failed, "give the repair up: kubectl ticdc-drain replay default/stock --from", reached_tso);
+	expect_tso(failed, "from before the replay: kubectl ticdc-drain replay default/stock --from", reached_tso);
 	fails("NOT replayed", REPLAY, from_tso);
 	pause_and_replay_again(failed);
 }
