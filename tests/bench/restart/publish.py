@@ -12,7 +12,7 @@ import statistics
 import sys
 from collections.abc import Callable
 
-from cases import CASES, CURL_LOOP, HEALTHY, NO_HOOK, NO_PAUSE, SIDES, TICDC_DRAIN, WITH_SIDECARS
+from cases import CURL_LOOP, HEALTHY, NO_HOOK, NO_PAUSE, SIDES, TICDC_DRAIN, WITH_SIDECARS
 from draw import ARCHITECTURES, draw, pictured_runs
 from results import Run, count_runs, read_runs, span
 
@@ -21,6 +21,10 @@ _RUNS = "tests/bench/restart/runs.csv"
 _BEGIN, _END = f"<!-- {_COMMAND} writes these figures. -->", "<!-- The figures end here. -->"
 _SIDES = {NO_HOOK: "no hook", CURL_LOOP: "curl loop", TICDC_DRAIN: "**ticdc-drain**"}
 _CASE_SIDES = {**_SIDES, NO_PAUSE: "without the pause"}
+# The benchmarks show these cases. Only runs.csv has the others.
+_TIMED_CASES = ("first-pod-hangs-2s", "last-pod-hangs-2s", "held-first", "bursts")
+# Only the rows of these cases count, so their runs can share a machine.
+_LOSS_CASES = ("locks-1s-long", "locks-6s-long", "locks-20s", "locks-20s-hung-sink")
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
 
@@ -105,7 +109,6 @@ _LOSS_COLUMNS: _Columns = {
     "with lost rows": lambda runs: _count_runs_with([run.lost for run in runs]),
     "with a pause": lambda runs: _count_runs_with([run.paused for run in runs]),
     "with `RowsAtRisk`": lambda runs: _count_runs_with([run.at_risk for run in runs]),
-    "with an unreported loss": lambda runs: _count_runs_with([run.unmarked for run in runs]),
 }
 
 
@@ -129,11 +132,6 @@ def main_table(runs: list[Run]) -> str:
     return f"{_format_table(_COLUMNS, groups)}\n\n{_describe_return(runs)}"
 
 
-def _aims_at_loss(case: str) -> bool:
-    """True if only the case's rows count, so that its runs can share a machine."""
-    return case.startswith("locks-") or (case in CASES and NO_PAUSE in CASES[case].sides)
-
-
 def _of_newest_release(runs: list[Run]) -> list[Run]:
     newest = max(map(_release, runs), key=lambda release: [int(number) for number in re.findall(r"\d+", release)])
     return [run for run in runs if _release(run) == newest]
@@ -149,12 +147,11 @@ def _group_by_case(runs: list[Run]) -> list[list[Run]]:
 
 def case_table(runs: list[Run]) -> str:
     """Returns the times of the cases with faults."""
-    timed = [run for run in runs if run.case != HEALTHY and not _aims_at_loss(run.case)]
-    return _format_table(_CASE_COLUMNS, _group_by_case(timed))
+    return _format_table(_CASE_COLUMNS, _group_by_case([run for run in runs if run.case in _TIMED_CASES]))
 
 
 def loss_table(runs: list[Run]) -> str:
-    return _format_table(_LOSS_COLUMNS, _group_by_case([run for run in runs if _aims_at_loss(run.case)]))
+    return _format_table(_LOSS_COLUMNS, _group_by_case([run for run in runs if run.case in _LOSS_CASES]))
 
 
 def _compare(runs: list[Run], architecture: str, column: str) -> str:

@@ -51,12 +51,12 @@ def test_the_cases_that_aim_at_a_loss_count_the_runs_of_the_newest_release():
             measured(case="locks-20s", sidecar="0.16.0+5e6f7a8b", **marks),
             measured(case="locks-20s", missing=19, paused=7, at_risk=8, unmarked=0),
             measured(case="locks-20s", side=NO_HOOK),
-            measured(case="crash", side=NO_PAUSE, stale=1, paused=0, at_risk=0, unmarked=1)]
+            measured(case="locks-1s-long", side=NO_PAUSE, stale=1, paused=0, at_risk=0, unmarked=1)]
     expect("the times", case_table(RUNS + runs).splitlines()[2:], [])
     expect("the lines", loss_table(RUNS + runs).splitlines()[2:],
-           ["| new, `crash` | without the pause 0.14.0 | 1 | 1 | 0 | 0 | 1 |",
-            "| new, `locks-20s` | no hook | 1 | 0 |  |  |  |",
-            "| new, `locks-20s` | **ticdc-drain** 0.16.0 | 2 | 0 | 0 | 0 | 0 |"])
+           ["| new, `locks-1s-long` | without the pause 0.14.0 | 1 | 1 | 0 | 0 |",
+            "| new, `locks-20s` | no hook | 1 | 0 |  |  |",
+            "| new, `locks-20s` | **ticdc-drain** 0.16.0 | 2 | 0 | 0 | 0 |"])
 
 
 def expect_refusal(words, runs):
