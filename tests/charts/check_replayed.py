@@ -37,6 +37,9 @@ class Replayed(AtOneMoment):
         self.assertIn("then restore tidb_gc_life_time", explanation)
 
     def test_check_does_not_say_that_nothing_is_left_to_do(self):
+        self.bring_template(rollout="AllPods")
+        for pod in self.ticdc_pods():
+            self.api.replace(pod)
         self.stop(900, entry(1000, True))
         self.assertIn("NEXT   see to the rows", self.said("check"))
         self.add_replays(replay(720, tso(1000)))
