@@ -34,7 +34,8 @@ void td_peers_note_started(const struct td_context *context, const struct td_pro
  * has ended is not worth waiting for: the kubelet's restart backoff can take five minutes. */
 bool td_peers_may_be_starting(const struct td_strv *started, const struct td_kube_object *pod);
 
-/* True if the report of the capture's pod says that it is drained, or that its work cannot move. */
+/* True if the capture's report says that it is drained, or that its work cannot move. The report is
+ * found by the capture's ID, because TiCDC can still list a capture whose pod has gone. */
 bool td_peers_has_ended_drain(const struct td_context *context,
 			      const struct td_probed_capture *probed);
 

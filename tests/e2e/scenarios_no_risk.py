@@ -11,8 +11,9 @@ from scenarios_autopause import FIRST, accepted, let_lag, pausing_cluster
 from scenarios_holds import RESOLVED
 from scenarios_outages import assert_lag_is_harmless, lag_seconds
 
-# A checkpoint counts as lagging after 10 s, and as hung after 10 s more. Each moved table holds it back for longer.
-SLOW_SCANS = {"changefeeds": 1, "tables": 6, "grace": 600, "sim_args": ("--scan-ms", "25000")}
+# A checkpoint counts as lagging after 10 s, and as hung after 10 s more. Each moved table holds it back for longer,
+# and so the lag also outlasts the first pod.
+SLOW_SCANS = {"changefeeds": 1, "tables": 6, "grace": 600, "sim_args": ("--scan-ms", "30000")}
 LAGGING_S = 11
 # This script stands for a TiCDC that has opened its port, and still waits for PD. It does so while a file exists.
 SLOW_START = """

@@ -215,6 +215,46 @@ static void only_a_draining_or_terminating_pod_has_precedence(void **state)
 	}
 }
 
+#define UNDRAINED(reason) "'phase':'Undrained','reason':'" reason "','completionTime':'2026-01-01T10:01:00Z'"
+
+/* TiCDC can list a capture for some seconds after its pod has been removed or replaced. */
+static void the_end_of_a_drain_stays_known_after_its_pod_has_gone(void **state)
+{
+	static const char *const pods[] = {
+		POD_AT(1, STOPS_AT("10:10")),
+		"",
+		"{'metadata':{'name':'ticdc-1','uid':'new'},'spec':{" BOTH_CONTAINERS "},'status':{'podIP':'127.0.1.1'}}",
+	};
+	static const struct {
+		const char *drains;
+		bool has_ended;
+	} cases[] = {
+		{REPORT(1, "'phase':'Drained','captureID':'peer'"), true},
+		{REPORT(1, UNDRAINED("Undrainable") ",'captureID':'peer'"), true},
+		{REPORT(1, UNDRAINED("TimedOut") ",'captureID':'peer'"), false},
+		{REPORT(1, DRAINING ",'captureID':'peer'"), false},
+		{REPORT(1, "'phase':'Drained','captureID':'successor'"), false},
+		{REQUEST(1, "", UNDRAINED("Undrainable") ",'captureID':'peer'"), false},
+		{"", false},
+	};
+	const struct td_probed_capture peer = {.capture = {.id = "peer", .address = "127.0.1.1:8300"},
+					       .reachability = TD_PROBED_DOWN};
+
+	(void)state;
+	for (size_t pod = 0; pod < COUNT(pods); pod++) {
+		for (size_t i = 0; i < COUNT(cases); i++) {
+			struct cluster cluster;
+			bool has_ended;
+
+			cluster_start(&cluster, pods[pod], cases[i].drains, on_changed, NULL);
+			(void)cluster_run(&cluster, 100);
+			has_ended = td_peers_has_ended_drain(&cluster.context, &peer);
+			cluster_stop(&cluster);
+			assert_int_equal(has_ended, cases[i].has_ended);
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -224,6 +264,7 @@ int main(void)
 		cmocka_unit_test(terminating_pods_come_before_requests_and_names_break_ties),
 		cmocka_unit_test(a_successor_is_new_stays_and_has_neither_joined_nor_crashed),
 		cmocka_unit_test(only_a_draining_or_terminating_pod_has_precedence),
+		cmocka_unit_test(the_end_of_a_drain_stays_known_after_its_pod_has_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
