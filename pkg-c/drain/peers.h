@@ -34,10 +34,10 @@ void td_peers_note_started(const struct td_context *context, const struct td_pro
  * has ended is not worth waiting for: the kubelet's restart backoff can take five minutes. */
 bool td_peers_may_be_starting(const struct td_strv *started, const struct td_kube_object *pod);
 
-/* True if the capture's report says that it is drained, or that its work cannot move. The report is
- * found by the capture's ID, because TiCDC can still list a capture whose pod has gone. */
-bool td_peers_has_ended_drain(const struct td_context *context,
-			      const struct td_probed_capture *probed);
+/* True if a capture has gone amid its drain between two lists, and its sidecar has not chosen that
+ * stop. It may be down, or TiCDC may list it no longer, as after the loss of its node. */
+bool td_peers_show_broken_drain(const struct td_context *context, const struct td_nodes *before,
+				const struct td_nodes *after);
 
 /* Returns the name of a new pod (see td_peers.new_pod), or "" if there is none. */
 const char *td_peers_find_new_pod(const struct td_context *context, const struct td_strv *started);

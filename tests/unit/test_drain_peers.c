@@ -217,7 +217,38 @@ static void only_a_draining_or_terminating_pod_has_precedence(void **state)
 
 #define UNDRAINED(reason) "'phase':'Undrained','reason':'" reason "','completionTime':'2026-01-01T10:01:00Z'"
 
-/* TiCDC can list a capture for some seconds after its pod has been removed or replaced. */
+/* One list has shown the capture "peer" with this liveness. The next list has this capture at its address. */
+static bool shows_broken_drain(const char *pods, const char *drains, enum td_liveness liveness, const char *id,
+			       int reachability)
+{
+	struct td_probed_capture next = {.capture.address = "127.0.1.1:8300", .reachability = reachability};
+	struct td_node earlier_node = {.id = "peer", .reported = liveness};
+	const struct td_nodes before = {.at = &earlier_node, .count = 1};
+	struct td_node node;
+	struct td_nodes after = {.at = &node};
+	struct cluster cluster;
+	struct td_peers peers;
+	bool is_broken;
+
+	(void)snprintf(next.capture.id, sizeof(next.capture.id), "%s", id);
+	cluster_start(&cluster, pods, drains, on_changed, NULL);
+	(void)cluster_run(&cluster, 100);
+	assert_true(td_peers_summarize(&cluster.context, "local", &next, 1, &(struct td_error){0}, false, &after, &peers));
+	is_broken = td_peers_show_broken_drain(&cluster.context, &before, &after);
+	cluster_stop(&cluster);
+	return is_broken;
+}
+
+static void a_drain_is_broken_if_its_capture_is_down_or_no_longer_listed(void **state)
+{
+	(void)state;
+	assert_true(shows_broken_drain("", "", TD_DRAINING, "peer", TD_PROBED_DOWN));
+	assert_true(shows_broken_drain("", "", TD_DRAINING, "successor", TD_PROBED_ALIVE));
+	assert_false(shows_broken_drain("", "", TD_DRAINING, "peer", TD_PROBED_SILENT));
+	assert_false(shows_broken_drain("", "", TD_STOPPING, "peer", TD_PROBED_DOWN));
+	assert_false(shows_broken_drain("", "", TD_ALIVE, "peer", TD_PROBED_DOWN));
+}
+
 static void the_end_of_a_drain_stays_known_after_its_pod_has_gone(void **state)
 {
 	static const char *const pods[] = {
@@ -227,32 +258,22 @@ static void the_end_of_a_drain_stays_known_after_its_pod_has_gone(void **state)
 	};
 	static const struct {
 		const char *drains;
-		bool has_ended;
+		bool is_broken;
 	} cases[] = {
-		{REPORT(1, "'phase':'Drained','captureID':'peer'"), true},
-		{REPORT(1, UNDRAINED("Undrainable") ",'captureID':'peer'"), true},
-		{REPORT(1, UNDRAINED("TimedOut") ",'captureID':'peer'"), false},
-		{REPORT(1, DRAINING ",'captureID':'peer'"), false},
-		{REPORT(1, "'phase':'Drained','captureID':'successor'"), false},
-		{REQUEST(1, "", UNDRAINED("Undrainable") ",'captureID':'peer'"), false},
-		{"", false},
+		{REPORT(1, "'phase':'Drained','captureID':'peer'"), false},
+		{REPORT(1, UNDRAINED("Undrainable") ",'captureID':'peer'"), false},
+		{REPORT(0, DRAINING ",'captureID':'local'") "," REPORT(1, "'phase':'Drained','captureID':'peer'"), false},
+		{REPORT(1, UNDRAINED("TimedOut") ",'captureID':'peer'"), true},
+		{REPORT(1, DRAINING ",'captureID':'peer'"), true},
+		{REPORT(1, "'phase':'Drained','captureID':'successor'"), true},
+		{REQUEST(1, "", UNDRAINED("Undrainable") ",'captureID':'peer'"), true},
 	};
-	const struct td_probed_capture peer = {.capture = {.id = "peer", .address = "127.0.1.1:8300"},
-					       .reachability = TD_PROBED_DOWN};
 
 	(void)state;
-	for (size_t pod = 0; pod < COUNT(pods); pod++) {
-		for (size_t i = 0; i < COUNT(cases); i++) {
-			struct cluster cluster;
-			bool has_ended;
-
-			cluster_start(&cluster, pods[pod], cases[i].drains, on_changed, NULL);
-			(void)cluster_run(&cluster, 100);
-			has_ended = td_peers_has_ended_drain(&cluster.context, &peer);
-			cluster_stop(&cluster);
-			assert_int_equal(has_ended, cases[i].has_ended);
-		}
-	}
+	for (size_t pod = 0; pod < COUNT(pods); pod++)
+		for (size_t i = 0; i < COUNT(cases); i++)
+			assert_int_equal(shows_broken_drain(pods[pod], cases[i].drains, TD_DRAINING, "peer", TD_PROBED_DOWN),
+					 cases[i].is_broken);
 }
 
 int main(void)
@@ -264,6 +285,7 @@ int main(void)
 		cmocka_unit_test(terminating_pods_come_before_requests_and_names_break_ties),
 		cmocka_unit_test(a_successor_is_new_stays_and_has_neither_joined_nor_crashed),
 		cmocka_unit_test(only_a_draining_or_terminating_pod_has_precedence),
+		cmocka_unit_test(a_drain_is_broken_if_its_capture_is_down_or_no_longer_listed),
 		cmocka_unit_test(the_end_of_a_drain_stays_known_after_its_pod_has_gone),
 	};
 
