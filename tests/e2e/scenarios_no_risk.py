@@ -5,6 +5,7 @@ The unit tests have the rules. These scenarios add the other pod's deletion as K
 
 import pathlib
 
+import alarms
 from claims import Stop, cluster_of, followers
 from harness import NAMESPACE, Cluster, wait_for
 from scenarios_autopause import FIRST, accepted, let_lag, pausing_cluster
@@ -41,17 +42,33 @@ def scenario_no_risk_for_two_pods_that_stop_together_beside_slow_scans():
         assert_are_drained_without_risk(*[stop.delete() for stop in stops])
 
 
-def scenario_no_risk_for_a_pod_that_is_deleted_amid_another_pods_slow_scans():
+def delete_two_pods_in_turn(cluster):
     """The deletions are over 10 s apart, so the changefeed already lags at the second pod's first look.
 
     The resolved times are absent, because they would explain the lag as a hold of TiKV. So only the first drain can.
     """
+    cluster.configure("metrics_absent_series", names=[RESOLVED, f"{RESOLVED}_lag"])
+    first, second = (Stop(cluster, pod) for pod in followers(cluster))
+    first.delete()
+    wait_for("the first drain has caused a lag", lambda: lag_seconds(cluster) > LAGGING_S)
+    return first, second.delete()
+
+
+def scenario_no_risk_for_a_pod_that_is_deleted_amid_another_pods_slow_scans():
     with cluster_of("N1", **SLOW_SCANS) as cluster:
-        cluster.configure("metrics_absent_series", names=[RESOLVED, f"{RESOLVED}_lag"])
-        first, second = (Stop(cluster, pod) for pod in followers(cluster))
-        first.delete()
-        wait_for("the first drain has caused a lag", lambda: lag_seconds(cluster) > LAGGING_S)
-        assert_are_drained_without_risk(first, second.delete())
+        assert_are_drained_without_risk(*delete_two_pods_in_turn(cluster))
+
+
+@alarms.expect_risk()
+def scenario_slow_scans_are_a_risk_if_the_other_pod_dies_in_its_drain():
+    """This is the limit of the scenario above: a drain that has broken off explains no lag."""
+    with cluster_of("N1", early_allowed=True, **SLOW_SCANS) as cluster:
+        first, second = delete_two_pods_in_turn(cluster)
+        wait_for("the second pod has seen the lag", lambda: second.said(FIRST, "lags"))
+        cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{first.pod}/ticdc/kill")
+        wait_for("the report is finished", lambda: second.status().get("completionTime"), 120)
+        verdicts = [(entry["changefeed"], entry["atRisk"]) for entry in second.status()["laggingChangefeeds"]]
+        assert verdicts == [(f"default/{FIRST}", True)], second.status()
 
 
 class StartsSlowly(Cluster):
