@@ -1,5 +1,5 @@
 # A StatefulSet with TLS everywhere: to TiCDC, which also wants a user, and at the sidecars' port, with the drain API and a PodMonitor.
-# This file starts no rollout: give it to Helm together with rollout-statefulset.yaml.
+# This file has no mode, so give it to Helm together with rollout-statefulset.yaml.
 image:
   pullSecrets: [registry]
 ticdc:
