@@ -10,8 +10,8 @@
 struct td_lagging_summary {
 	bool has_entries;
 	bool has_risk;
-	/* True if an entry lacks its verdict. Its writer has not seen the pod stop, or that writer
-	 * or the CRD is older than the field. */
+	/* True if an entry lacks its verdict. Its writer has not seen the pod stop, or the report
+	 * was stored without that field. */
 	bool has_undecided;
 };
 

@@ -1,6 +1,6 @@
 /* The controller updates the TiCDC pods to match the Helm release's SidecarTemplate. It reports the
  * progress, and anything that blocks it, in the template's status. Its command-line flag and its
- * Helm values are named "preflight".
+ * Deployment are named "preflight".
  *
  * A pod is drained by a DrainRequest and then evicted, so that PodDisruptionBudgets are respected.
  * Its owner creates a new pod, and the API server adds the sidecar. If only the sidecar's image

@@ -1,5 +1,6 @@
 /* Repeats the checkpoints of the changefeeds at risk as text, in the log and in the Warning
- * RowsAtRisk. A pod's report may never be written, and an older CRD drops its list. */
+ * RowsAtRisk. A pod's report may never be written, and a CRD that was not upgraded may prune its
+ * list. */
 #ifndef TD_REPORTS_RISK_WARNING_H
 #define TD_REPORTS_RISK_WARNING_H
 

@@ -11,7 +11,7 @@
 
 struct cluster {
 	struct peer peer;
-	bool prunes_counts; /* as the CRD of 0.7.0 does */
+	bool prunes_counts; /* as a CRD that was not upgraded prunes a new field */
 	struct td_config config;
 	struct td_context context;
 	struct informers informers;

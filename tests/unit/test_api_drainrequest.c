@@ -392,7 +392,7 @@ static void a_count_that_is_not_known_is_erased(void **state)
 	}
 }
 
-static void the_hold_counts_from_the_condition_if_an_older_sidecar_writes(void **state)
+static void the_hold_counts_from_the_condition_if_it_was_added_after_the_drain(void **state)
 {
 	const struct td_drainrequest drain = read_drain(
 		"{\"spec\": {\"podName\": \"p\", \"restartAfterSeconds\": 0}, \"status\": {\"phase\": \"Drained\", "
@@ -451,7 +451,7 @@ int main(void)
 		cmocka_unit_test(the_oldest_goes_first_and_drains_before_dry_runs),
 		cmocka_unit_test(a_predecessor_left_when_the_last_report_of_my_pods_name_says),
 		cmocka_unit_test(a_count_that_is_not_known_is_erased),
-		cmocka_unit_test(the_hold_counts_from_the_condition_if_an_older_sidecar_writes),
+		cmocka_unit_test(the_hold_counts_from_the_condition_if_it_was_added_after_the_drain),
 		cmocka_unit_test(only_a_name_is_taken_for_the_awaited_changefeed),
 	};
 

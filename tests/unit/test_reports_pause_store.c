@@ -67,7 +67,7 @@ static void a_save_succeeds_exactly_if_this_daemon_has_stored_the_record(void **
 {
 	static const struct interference cases[] = {
 		{.status = 200, .is_stored = true, .is_saved = true, .patches = 1},
-		/* An older CRD drops the field. */
+		/* The CRD prunes the field. */
 		{.status = 200, .patches = 1},
 		{.status = 403, .patches = 1},
 		/* The drain has written its progress. */

@@ -163,7 +163,7 @@ static void report_of_a_lost_pod_is_closed(void **state)
 	stop(&test);
 }
 
-/* A sidecar of 0.5.0 does not record when it saw the pod empty. */
+/* A stored report may lack the time at which its pod was seen empty. */
 static void a_lost_pod_that_was_proven_empty_stays_drained(void **state)
 {
 	struct test test = {0};
@@ -204,7 +204,7 @@ static void pods_of_another_selector_are_not_ours_to_miss(void **state)
 	stop(&test);
 }
 
-/* Its sidecars may need a while, or a CRD of an older version has taken the selector away. */
+/* Its sidecars may need a while, or the stored status lacks the selector. */
 static void what_is_about_another_clusters_pod_is_left_to_it(void **state)
 {
 #define TAKEN "\"phase\":\"Draining\",\"podName\":\"new-0\",\"podUID\":\"u-new-0\""
@@ -353,7 +353,6 @@ static void reports_are_kept_for_a_week_whatever_the_clock_says(void **state)
 	stop(&test);
 }
 
-/* A finalizer, or a policy. And a CRD of an older version has taken the selector away. */
 #define REPORT_WITH_PAUSE(name, state)                                                                                      \
 	DRAIN(name, "\"podName\":\"ticdc-2\",\"podUID\":\"gone\"",                                                          \
 	      "\"pause\":{\"changefeeds\":[{\"changefeed\":\"default/a\",\"state\":\"" state "\"}]}")
@@ -368,6 +367,7 @@ static void a_report_with_an_open_pause_is_never_deleted(void **state)
 	stop(&test);
 }
 
+/* A finalizer or a policy can be the cause. */
 static void one_that_cannot_be_closed_keeps_the_others_from_nothing(void **state)
 {
 #define LOST(name) DRAIN(name, "\"podName\":\"ticdc-1\",\"podUID\":\"former\"", "\"phase\":\"Draining\"")

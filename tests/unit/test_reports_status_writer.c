@@ -258,7 +258,7 @@ static void only_a_namespace_that_is_deleted_counts_as_terminating(void **state)
 	stop(&test);
 }
 
-static void counts_that_an_older_crd_prunes_are_not_written_again(void **state)
+static void counts_that_the_crd_prunes_are_not_written_again(void **state)
 {
 	struct test test;
 
@@ -485,7 +485,7 @@ int main(void)
 		cmocka_unit_test(a_deleted_report_is_created_again),
 		cmocka_unit_test(a_request_that_was_deleted_or_replaced_is_not_written),
 		cmocka_unit_test(only_a_namespace_that_is_deleted_counts_as_terminating),
-		cmocka_unit_test(counts_that_an_older_crd_prunes_are_not_written_again),
+		cmocka_unit_test(counts_that_the_crd_prunes_are_not_written_again),
 		cmocka_unit_test(the_family_and_counts_of_an_empty_pod_are_written_once_they_are_known),
 		cmocka_unit_test(a_table_with_a_redo_log_is_reported_once),
 		cmocka_unit_test(a_stall_is_written_under_the_same_message),
