@@ -36,7 +36,7 @@ def warnings(cluster, reason):
 
 @alarms.expect("ProtectionLost")
 def scenario_controller_reports_lost_protection():
-    """The pods have sidecars. First the release falls back to Look, later an upgrade deletes the SidecarTemplate."""
+    """The pods have sidecars. First the release gets the mode Look, and later a user deletes the SidecarTemplate."""
     with rollout_of(first={"rollout": "AllPods"}) as cluster:
         def wait_gauge(value):
             line = f"\nticdc_drain_protection_lost {value}\n"
@@ -51,6 +51,7 @@ def scenario_controller_reports_lost_protection():
         cluster.kube("DELETE", f"{TEMPLATES}/ticdc-drain")
         wait_gauge(1)
         wait_for("there is an Event", lambda: "Pod" in warnings(cluster, "ProtectionLost"))
+        assert any("apply the release again" in event["message"] for event in cluster.events()), cluster.events()
 
 
 @alarms.expect("ProtectionLost")
