@@ -59,7 +59,7 @@ static void an_outage_ends_readiness_first_and_raises_the_alert_later(void **sta
 	assert_true(td_witness_is_blind(&(struct td_witness){.uptime_ms = 120000}));
 }
 
-static void readiness_waits_for_the_first_status_unless_the_crd_has_none(void **state)
+static void readiness_waits_for_the_first_status(void **state)
 {
 	struct td_witness witness = {0};
 
@@ -67,7 +67,15 @@ static void readiness_waits_for_the_first_status_unless_the_crd_has_none(void **
 	assert_false(is_ready(&witness));
 	witness = (struct td_witness){.has_listed = true, .owes_status = true};
 	assert_false(is_ready(&witness));
-	fail_for(&witness.writes, 404, 200);
+}
+
+static void a_missing_crd_is_reported_and_keeps_the_controller_ready(void **state)
+{
+	struct td_witness witness = {.has_listed = true};
+
+	(void)state;
+	fail_for(&witness.templates, 404, 200);
+	assert_true(td_witness_crd_is_gone(&witness));
 	assert_true(is_ready(&witness) && !td_witness_is_blind(&witness));
 	assert_non_null(td_witness_template_denial(&witness));
 }
@@ -78,7 +86,8 @@ int main(void)
 		cmocka_unit_test(a_lasting_denial_of_any_request_ends_readiness_and_raises_the_alert),
 		cmocka_unit_test(a_starting_api_server_is_no_denial),
 		cmocka_unit_test(an_outage_ends_readiness_first_and_raises_the_alert_later),
-		cmocka_unit_test(readiness_waits_for_the_first_status_unless_the_crd_has_none),
+		cmocka_unit_test(readiness_waits_for_the_first_status),
+		cmocka_unit_test(a_missing_crd_is_reported_and_keeps_the_controller_ready),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,13 +17,6 @@ static bool is_denied(const struct td_failures *failures)
 	       failures->same_status_ms >= DENIED_MS;
 }
 
-/* True if the resource does not exist, or is so old that it has no status. No controller could do
- * better then, so this must not hold up the rollout of the controller's own Deployment. */
-static bool is_unsupported(const struct td_failures *failures)
-{
-	return is_denied(failures) && failures->last.http_status == 404;
-}
-
 const struct td_error *td_witness_template_denial(const struct td_witness *witness)
 {
 	if (is_denied(&witness->templates))
@@ -33,7 +26,7 @@ const struct td_error *td_witness_template_denial(const struct td_witness *witne
 
 bool td_witness_crd_is_gone(const struct td_witness *witness)
 {
-	return is_unsupported(&witness->templates);
+	return is_denied(&witness->templates) && witness->templates.last.http_status == 404;
 }
 
 static const struct td_error *find_lost_access(const struct td_witness *witness)
@@ -42,15 +35,11 @@ static const struct td_error *find_lost_access(const struct td_witness *witness)
 		return &witness->pods.last;
 	if (is_denied(&witness->drains))
 		return &witness->drains.last;
-	if (is_unsupported(&witness->templates) || is_unsupported(&witness->writes))
+	/* Without the CRD no controller could do better, so that must not hold up the rollout of
+	 * the controller's own Deployment. */
+	if (td_witness_crd_is_gone(witness))
 		return NULL;
 	return td_witness_template_denial(witness);
-}
-
-/* True if there is a status to write, and writing it has failed for span_ms. */
-static bool writes_fail(const struct td_witness *witness, int64_t span_ms)
-{
-	return witness->writes.lasted_ms >= span_ms && !is_unsupported(&witness->writes);
 }
 
 bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t size)
@@ -63,7 +52,7 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 			"the API server refuses the controller access (%s). To see the fix, "
 			"run: kubectl ticdc-drain check",
 			denial->text);
-	else if (writes_fail(witness, UNWRITTEN_MS))
+	else if (witness->writes.lasted_ms >= UNWRITTEN_MS)
 		td_snprintf_utf8(
 			into, size,
 			"the SidecarTemplate's status cannot be written. " TD_CHECK_API_SERVER "%s",
@@ -72,7 +61,7 @@ bool td_witness_is_absent(const struct td_witness *witness, char *into, size_t s
 		td_snprintf_utf8(into, size,
 				 "the controller is starting, and waits for the API server. If "
 				 "this lasts, see its log");
-	else if (witness->owes_status && !is_unsupported(&witness->writes))
+	else if (witness->owes_status)
 		td_snprintf_utf8(into, size,
 				 "the SidecarTemplate's status is not written yet. If this lasts, "
 				 "see the controller's log");
@@ -85,5 +74,5 @@ bool td_witness_is_blind(const struct td_witness *witness)
 {
 	if (!witness->has_listed && witness->uptime_ms >= TD_OUTAGE_MS)
 		return true;
-	return find_lost_access(witness) || writes_fail(witness, TD_OUTAGE_MS);
+	return find_lost_access(witness) || witness->writes.lasted_ms >= TD_OUTAGE_MS;
 }
