@@ -18,9 +18,9 @@ struct td_controller;
 /* Creates the controller. All arguments are borrowed. The context's pod informer must store a
  * struct td_pod_info for each pod.
  *
- * `made_with` identifies the only sidecar version that this controller rolls out. If it is "", the
- * controller only runs dry-run drains. That sidecar has the controller's own image, so a running
- * controller proves that the image can start.
+ * `made_with` identifies the only sidecar version that this controller rolls out, and begins with
+ * the SidecarTemplate's name. That sidecar has the controller's own image, so a running controller
+ * proves that the image can start.
  *
  * `token_file` is the path of the sidecars' ServiceAccount token, or "" if it is not mounted. The
  * controller tests whether the API server accepts that token. */

@@ -10,7 +10,7 @@ import time
 
 import alarms
 from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, holds, is_moving
-from harness import call, wait_for
+from harness import ROOT, call, wait_for
 
 SLOW = ("--move-ms", "1500")
 NOT_SANITIZED = os.environ.get("MODE", "release").replace("asan", "release")
@@ -147,6 +147,14 @@ def scenario_sidecar_that_cannot_start():
                                 env={**os.environ, "KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "1"},
                                 capture_output=True, text=True, timeout=20, check=False)
         assert second.returncode == 1 and "in use" in second.stderr, second
+
+
+def scenario_controller_without_the_name_of_its_template():
+    """It ends, so that Kubernetes shows it, and names the variable."""
+    program = os.path.join(ROOT, "build", os.environ.get("MODE", "release"), "ticdc-drain-sidecar")
+    ended = subprocess.run([program, "--preflight", "--pod-name", "controller", "--pod-uid", "1"], env={},
+                           capture_output=True, text=True, timeout=20, check=False)
+    assert ended.returncode == 1 and "TICDC_DRAIN_TEMPLATE" in ended.stderr, ended
 
 
 def scenario_thousands_of_idle_connections():

@@ -80,7 +80,7 @@ static void set_environment(const struct pod *pod)
 {
 	json_t *made_with = made_with_new(pod->version);
 
-	(void)setenv("TICDC_DRAIN_TEMPLATE", world.traits.has_merged_sidecars ? "" : json_string_value(made_with), true);
+	(void)setenv("TICDC_DRAIN_TEMPLATE", json_string_value(made_with), true);
 	json_decref(made_with);
 }
 
