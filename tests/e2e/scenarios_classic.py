@@ -2,7 +2,7 @@
 
 from claims import Stop, cluster_of, followers
 from harness import wait_for
-from scenarios_reports import LAST_COMMIT, released_build
+from scenarios_reports import released_build
 
 # A table that is only being prepared still replicates in another pod.
 REPLICATING = ("dispatchers",)
@@ -27,7 +27,7 @@ def drain_by_request(cluster, name, pod):
 
 
 def scenario_two_classic_pods_at_once_and_one_has_the_last_release():
-    with classic_cluster(pods=4, builds={"ticdc-2": released_build(LAST_COMMIT)}) as cluster:
+    with classic_cluster(pods=4, builds={"ticdc-2": released_build()}) as cluster:
         other = next(pod for pod in followers(cluster) if pod != "ticdc-2")
         stop_empty(cluster, ["ticdc-2", other])
 

@@ -28,7 +28,7 @@ def scenario_sidecars_are_lost_in_a_cold_start():
             cluster.delete_pod(pod, 1)
         for pod in cluster.pods:
             cluster.wait_replaced(pod, old[pod], 60)
-        cluster.kube_sim("POST", "/sim/policies", {"are": "of-today"})
+        cluster.kube_sim("POST", "/sim/policies", {"are": "installed"})
         cluster._start_release_pod()
 
         wait_for("a Warning names each pod", lambda: named_by_a_warning(cluster) == set(cluster.pods), 30)

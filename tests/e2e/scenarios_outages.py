@@ -152,7 +152,7 @@ def scenario_long_ddl_is_not_a_stuck_maintainer():
 
 @alarms.expect("BudgetBypassed", "Refused")
 def scenario_budget_does_not_keep_a_pod_that_a_drain_needs():
-    """The budget counts the kept pod as healthy, and so lets the other pod go. The role is at first that of 0.8.0."""
+    """The budget counts the kept pod as healthy, and so lets the other pod go. At first the role forbids deletions."""
     with rollout_of(first={"rollout": "NewPods"}, **SMALL) as cluster:
         cluster.wait_reason("Complete")
         cluster.set_rights({**RIGHTS, **OPTIONAL, "pods": [verb for verb in RIGHTS["pods"] if verb != "delete"]})
@@ -166,7 +166,7 @@ def scenario_budget_does_not_keep_a_pod_that_a_drain_needs():
         def advice():
             message = cluster.template()["status"]["message"]
             return "Upgrade the system chart" in message and message
-        assert f"kubectl -n tidb delete pod {kept.pod}" in wait_for("the status names the old role", advice, 40)
+        assert f"kubectl -n tidb delete pod {kept.pod}" in wait_for("the status names the missing right", advice, 40)
         assert not any(event["reason"] == "BudgetBypassed" for event in cluster.events())
 
         cluster.set_rights({**RIGHTS, **OPTIONAL})

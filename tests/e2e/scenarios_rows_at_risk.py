@@ -128,8 +128,8 @@ def scenario_rows_at_risk_beside_failing_events():
 
 
 @alarms.expect(*alarms.RISK)
-def scenario_rows_at_risk_with_an_older_crd():
-    """The CRD of 0.11.0 prunes the list. The sidecar must not keep writing it."""
+def scenario_rows_at_risk_with_a_crd_that_prunes_the_list():
+    """A user of the sidecar alone can forget to upgrade the CRD. The sidecar must not keep writing the list."""
     with cluster_of("N1", **SMALL) as cluster:
         cluster.kube_sim("POST", "/sim/prune", {"status": ["laggingChangefeeds", "laggingChangefeedsOmitted"]})
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))

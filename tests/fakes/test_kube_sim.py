@@ -902,9 +902,9 @@ class RolloutTest(PodCase):
     def test_rollout_says_which_pods_get_the_sidecar(self):
         self.addCleanup(self.kube.sim, "POST", "policies", {})
         self.template()
-        for are, rollout, expected in (("of-today", None, (True, True, "NewPods")), ("of-today", "AllPods", (True, True, "AllPods")),
-                                       ("of-today", "Look", (False, True, "Look")), ("of-today", "Remove", (False, False, None)),
-                                       ("old", "Remove", (True, True, None)), ("missing", "AllPods", (False, False, None))):
+        for are, rollout, expected in (("installed", None, (True, True, "NewPods")), ("installed", "AllPods", (True, True, "AllPods")),
+                                       ("installed", "Look", (False, True, "Look")), ("installed", "Remove", (False, False, None)),
+                                       ("missing", "AllPods", (False, False, None))):
             self.kube.sim("POST", "policies", {"are": are})
             self.patch(200, self.path(TEMPLATES, "t"), {"spec": {"rollout": rollout}})
             asked, real = (self.new_pod(app="ticdc", dry_run=dry_run) for dry_run in (True, False))

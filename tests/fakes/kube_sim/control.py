@@ -13,8 +13,8 @@
     POST   /sim/tokens         {"tokens": [...]}: the accepted bearer tokens; none means no authentication
     POST   /sim/reviews        {"tokens": {TOKEN: TokenReview status}, "users": {USER: SubjectAccessReview status}}; "*": any
     POST   /sim/rights         {TOKEN: {"may": {"pods/eviction": ["create"]}, "limited": true}}: see rights.py
-    POST   /sim/policies       {"are": "of-today"|"old"|"missing", "spoilt": true, "lagSeconds": 3}: see policies.py
-    POST   /sim/prune          {"status": [FIELD, ...]}: writes of a status succeed, but lose these fields, as with an older CRD
+    POST   /sim/policies       {"are": "installed"|"missing", "spoilt": true, "lagSeconds": 3}: see policies.py
+    POST   /sim/prune          {"status": [FIELD, ...]}: writes of a status succeed, but lose these fields, as with a CRD that was not upgraded
     GET    /sim/reviews        the reviews asked for lately
     GET    /sim/events, /sim/drainrequests   the stored objects, whatever the faults and the rights
     GET    /sim/timeline       [{"t": unix ms, "pod", "uid", "container", "event", "code"?, "output"?, "grace"?, "signal"?}]
@@ -118,7 +118,7 @@ def _set_rights(sim, request):
 
 
 def _set_policies(sim, request):
-    _one_of(request, "are", "of-today", "old", "missing")
+    _one_of(request, "are", "installed", "missing")
     sim.store.policies.set(request)
     return {}
 
