@@ -117,7 +117,8 @@ static bool must_restart(const struct pod *pod)
 
 	if (!is_left_drained(pod) || admission_refuses_successor(pod) || has_fault(FAULT_PAUSED) || is_coordinator_hung())
 		return false;
-	if (is_ticdc_silent(pod) || (!budget_allows_eviction(pod) && (world.traits.has_old_role || !may_pass_budget(pod))))
+	if (is_ticdc_silent(pod) ||
+	    (!budget_allows_eviction(pod) && (world.traits.forbids_deletions || !may_pass_budget(pod))))
 		return false;
 	if (is_last_hope(pod) || is_stuck || holds_terminating_pod(pod))
 		return true;
