@@ -55,8 +55,7 @@ static void store(struct pod *model, json_t *object)
 {
 	const char *made_with = annotation_of(object, "drain.ticdc.dev/made-with");
 
-	if (sscanf(made_with, RELEASE "/text%d.image%d", &model->version.text, &model->version.image) != 2 && *made_with)
-		model->version = (struct version){LEGACY_TEXT, LEGACY_TEXT};
+	(void)sscanf(made_with, RELEASE "/text%d.image%d", &model->version.text, &model->version.image);
 	(void)pod_create(model, object);
 	publish_quota();
 }
@@ -87,8 +86,9 @@ static void create(struct owner *owner, int ordinal)
 {
 	struct pod model = describe_pod(owner, ordinal);
 	json_t *object = pod_object_new(&model);
+	bool lacks_sidecar = world.traits.first_version.text == NO_SIDECAR || world.traits.new_pods_lack_sidecars;
 
-	if (world.traits.has_merged_sidecars && world.traits.first_version.text != NO_SIDECAR)
+	if (world.traits.has_merged_sidecars && !lacks_sidecar)
 		object = with_sidecar(&model, object, world.traits.first_version);
 	object = admission_admit(object, false);
 	if (!is_equal(text_at(object, "kind"), "Status")) {

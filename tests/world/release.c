@@ -24,8 +24,6 @@ bool mode_replaces(enum mode mode)
 
 json_t *made_with_new(struct version version)
 {
-	if (version.text == LEGACY_TEXT)
-		return json_string(RELEASE "/legacy");
 	return json_sprintf(RELEASE "/text%d.image%d", version.text, version.image);
 }
 

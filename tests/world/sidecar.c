@@ -3,7 +3,6 @@
  * environment and files. */
 #include "commands.h"
 
-#include "autopause/overview.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/watchdog.h"
@@ -16,34 +15,12 @@
 
 #define RESTART_MS 200
 
-/* ---- sidecars that know nothing of pauses ---- */
-
-bool knows_pauses(const struct pod *pod)
-{
-	if (is_controller(pod))
-		return true;
-	if (pod->created_ms > 0)
-		return !world.traits.new_pods_know_no_pauses;
-	return !world.traits.first_pods[pod->ordinal].knows_no_pauses;
-}
-
-bool has_pause_value(const struct pod *pod)
-{
-	return world.traits.pause_lagging_s && !world.is_pause_value_unset && knows_pauses(pod);
-}
-
-struct td_open_pauses __real_td_open_pauses_find(const struct td_context *context);
-struct td_open_pauses __wrap_td_open_pauses_find(const struct td_context *context);
-
-/* A daemon that finds no open pause neither waits for it nor resumes it. */
-struct td_open_pauses __wrap_td_open_pauses_find(const struct td_context *context)
-{
-	if (!knows_pauses(daemon_of_loop(context->loop)->pod))
-		return (struct td_open_pauses){0};
-	return __real_td_open_pauses_find(context);
-}
-
 /* ---- the supervisor ---- */
+
+bool has_pause_value(void)
+{
+	return world.traits.pause_lagging_s && !world.is_pause_value_unset;
+}
 
 static void load_options(const struct pod *pod, struct td_config *ret)
 {
@@ -61,8 +38,8 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 			td_asprintf("--all-at-once=%s", all_at_once),
 			world.traits.has_drain_limit ? td_asprintf("--max-drain-seconds=%d", world.traits.drain_limit_s)
 						     : td_strdup("--max-drain-seconds="),
-			has_pause_value(pod) ? td_asprintf("--pause-lagging-seconds=%d", world.traits.pause_lagging_s)
-					     : td_strdup("--pause-lagging-seconds="),
+			has_pause_value() ? td_asprintf("--pause-lagging-seconds=%d", world.traits.pause_lagging_s)
+					  : td_strdup("--pause-lagging-seconds="),
 			td_asprintf("--on-timeout=%s", world.traits.holds_on_timeout ? "Hold" : "Release"),
 			td_asprintf("--preflight=%s", is_controller(pod) ? "true" : "false")};
 	const int argc = sizeof(argv) / sizeof(argv[0]);
@@ -135,24 +112,8 @@ void sidecar_hang(struct pod *pod, int64_t span_ms)
 	sidecar_freeze(pod, span_ms);
 }
 
-/* Writes the first status, as a sidecar of 0.4.0 does for any request that has its pod's name. */
-static void inherit_requests(const struct pod *pod)
-{
-	const json_t *request;
-
-	for (size_t i = 0; (request = api_at("drainrequests", i)); i++) {
-		bool is_unserved = !node_at(request, "status") && !node_at(request, "spec.podUID");
-
-		if (is_unserved && is_equal(text_at(request, "spec.podName"), pod->name))
-			(void)api_patch("drainrequests", text_at(request, "metadata.name"),
-					json_pack("{s:{s:s, s:s}}", "status", "phase", "Pending", "podUID", pod->uid));
-	}
-}
-
 void sidecar_start(struct pod *pod)
 {
-	if (world.traits.inherits_requests)
-		inherit_requests(pod);
 	pod->kept = td_alloc(sizeof(*pod->kept));
 	pod->trouble_until_ms[TROUBLE_SIDECAR_HUNG] = 0;
 	start_daemon(pod);

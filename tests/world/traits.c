@@ -13,8 +13,6 @@ static void draw_traits(struct traits *traits)
 	traits->has_exact_quota = sim_chance(100);
 	traits->has_scoped_quota = sim_chance(500);
 	traits->has_own_hooks = sim_chance(400);
-	traits->has_silent_writers = sim_chance(500);
-	traits->has_old_crd = sim_chance(150);
 	traits->has_job = sim_chance(100);
 	traits->has_stuck_changefeed = sim_chance(100);
 	traits->refuses_image_updates = sim_chance(100);
@@ -50,7 +48,7 @@ static struct version draw_first_version(void)
 		{NO_SIDECAR, 0},
 		{NO_SIDECAR, 0},
 		{NO_SIDECAR, 0},
-		{LEGACY_TEXT, LEGACY_TEXT},
+		{FIRST_VERSION + 1, FIRST_VERSION + 1},
 		{FIRST_VERSION + 1, FIRST_VERSION},
 		{FIRST_VERSION, FIRST_VERSION + 1},
 	};
@@ -113,8 +111,7 @@ void traits_trace(void)
 	TRACE_TRAIT(has_exact_quota);
 	TRACE_TRAIT(has_scoped_quota);
 	TRACE_TRAIT(has_own_hooks);
-	TRACE_TRAIT(has_silent_writers);
-	TRACE_TRAIT(has_old_crd);
+	TRACE_TRAIT(prunes_pauses);
 	TRACE_TRAIT(has_job);
 	TRACE_TRAIT(has_stuck_changefeed);
 	TRACE_TRAIT(refuses_image_updates);

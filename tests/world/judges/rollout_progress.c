@@ -63,11 +63,9 @@ void progress_note_action(const struct api_request *request, bool is_eviction)
 
 static bool has_escape(const struct api_request *request)
 {
-	const struct daemon *controller = request->owner;
-	bool has_lost_start = world.traits.has_old_crd && controller->started_ms > progress.began_ms;
 	bool was_out_of_reach = progress.out_of_reach_ms >= request->sent_ms - POLL_GAP_MS - FRESH_MS;
 
-	return world.release.mode != MODE_ALL_PODS || has_lost_start || was_out_of_reach;
+	return world.release.mode != MODE_ALL_PODS || was_out_of_reach;
 }
 
 /* The earliest advance on which the request may rest. It must also have come after the last pod. */

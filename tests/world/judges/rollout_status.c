@@ -314,9 +314,8 @@ static void judge_refusal_mark(void)
 	bool is_refused = has_fault(FAULT_SIDECAR_REFUSED) && !has_fault(FAULT_WEBHOOK_AWAY) && !is_injection_hidden();
 	/* No quota of this world has room for a pod but not for its sidecar. */
 	bool may_be_refused = has_fault(FAULT_SIDECAR_REFUSED);
-	bool can_mark = is_injecting() && !world.traits.has_old_crd;
 
-	if (outlasts(&judge.refused, can_mark && is_refused, POLL_MS) && !judge.claim.is_marked)
+	if (outlasts(&judge.refused, is_injecting() && is_refused, POLL_MS) && !judge.claim.is_marked)
 		sim_object("mark: pods are refused for their sidecar, and it is not set");
 	if (outlasts(&judge.wrong_mark, judge.claim.is_marked && !may_be_refused, POLL_MS))
 		sim_object("mark: it is set, but the sidecar is not what is refused");

@@ -152,19 +152,19 @@ static void roll_without_drains(void)
 	roll();
 }
 
-static void roll_older_sidecars(void)
+static void roll_pods_without_sidecars(void)
 {
-	world.traits.first_pods[draw_ordinal()].knows_no_pauses = true;
-	world.traits.first_pods[draw_ordinal()].knows_no_pauses = true;
+	world.traits.first_pods[draw_ordinal()].lacks_sidecar = true;
+	world.traits.first_pods[draw_ordinal()].lacks_sidecar = true;
 	roll();
 }
 
 static void leave_resume_to_controller(void)
 {
 	world.traits.has_idle_controller = true;
-	world.traits.new_pods_know_no_pauses = true;
+	world.traits.new_pods_lack_sidecars = true;
 	for (int ordinal = 1; ordinal < ORDINALS_MAX; ordinal++)
-		world.traits.first_pods[ordinal].knows_no_pauses = true;
+		world.traits.first_pods[ordinal].lacks_sidecar = true;
 	add(INCIDENT_DELETION, 0, STOP_MS, 0);
 }
 
@@ -289,9 +289,9 @@ static void delete_classic(void)
 	delete_one();
 }
 
-static void delete_with_old_crd(void)
+static void delete_with_pruning_crd(void)
 {
-	world.traits.has_old_crd = true;
+	world.traits.prunes_pauses = true;
 	delete_one();
 }
 
@@ -326,7 +326,7 @@ static const struct scenario {
 	{"beside a rollout and a budget", .plan = delete_beside_rollout},
 	{"a redo log", .plan = roll_with_redo_log},
 	{"a TiCDC without drains", .plan = roll_without_drains},
-	{"older sidecars", .plan = roll_older_sidecars},
+	{"pods without a sidecar", .plan = roll_pods_without_sidecars},
 	{"only the controller resumes", .plan = leave_resume_to_controller},
 	{"only the controller ends a stuck resume", .plan = leave_stuck_resume_to_controller},
 	{"two reports with failing resumes", .plan = fail_resumes_of_two_reports},
@@ -345,7 +345,7 @@ static const struct scenario {
 	{"a crash", crash, .pauses_nothing = true},
 	{"no value", delete_without_value, .pauses_nothing = true},
 	{"classic TiCDC", delete_classic, .pauses_nothing = true},
-	{"an older CRD", delete_with_old_crd, .pauses_nothing = true},
+	{"a CRD that prunes the record", delete_with_pruning_crd, .pauses_nothing = true},
 	{"a healthy restart", roll, .is_healthy = true},
 	{"a healthy restart with scans of 12 s", roll_with_slow_scans, .is_healthy = true},
 };
