@@ -24,7 +24,7 @@ def all_blocks(path):
 
 
 def blocks(page="install.md"):
-    """{the heading it stands under: its commands, in order}."""
+    """{the heading it stands under: its commands, in order}. page: below docs, or an absolute path."""
     text = (ROOT / "docs" / page).read_text(encoding="utf-8")
     found = {part.splitlines()[0].lstrip("# "): _BLOCK.findall(part) for part in re.split(r"^(?=## )", text, flags=re.MULTILINE)}
     return {heading: commands for heading, commands in found.items() if commands}

@@ -45,8 +45,8 @@ def _listens():
         return True
 
 
-def publish(path, version=None, **variables):
-    """Publishes the checkout below a path of the registry, for amd64 alone, optionally as another version.
+def publish(path, version=None, checkout=ROOT, **variables):
+    """Publishes a checkout below a path of the registry, for amd64 alone, optionally as another version.
 
     Returns the value of REGISTRY, and the image by its digest.
     """
@@ -54,7 +54,7 @@ def publish(path, version=None, **variables):
     _start()
     with tempfile.TemporaryDirectory(dir=FOLDER) as folder:
         tree = pathlib.Path(folder) / "source"  # a copy: the scenarios of other machines publish at the same time
-        shutil.copytree(ROOT, tree, symlinks=True, ignore=shutil.ignore_patterns(".git", "build"))
+        shutil.copytree(checkout, tree, symlinks=True, ignore=shutil.ignore_patterns(".git", "build"))
         if version:
             for chart in tree.glob("charts/*/Chart.yaml"):
                 chart.write_text(re.sub(r"(?m)^(version|appVersion):.*", rf"\1: {version}", chart.read_text()))

@@ -1,9 +1,9 @@
 """A cluster that was stopped for the night starts its TiCDC pods before the webhook and the controller."""
 
 from scenarios_plugin import plugin
-from scenarios_rollout import PREFLIGHT, Rollout
+from scenarios_rollout import Rollout
 from schedule import OWN_CLUSTER, runs
-from world import SYSTEM, SYSTEM_NAMESPACE, install_system, kubectl, wait_for
+from world import CONTROLLER, SYSTEM, SYSTEM_NAMESPACE, install_system, kubectl, wait_for
 
 
 def our_warnings(world):
@@ -14,7 +14,7 @@ def our_warnings(world):
 
 
 def lost_by_the_metric(world):
-    pod, = world.items("pods", labelSelector=PREFLIGHT)
+    pod, = world.items("pods", labelSelector=CONTROLLER)
     path = f"/api/v1/namespaces/{world.namespace}/pods/{pod['metadata']['name']}:8320/proxy/metrics"
     metrics = kubectl("get", "--raw", path)
     return {line.split('"')[1] for line in metrics.splitlines() if line.startswith("ticdc_drain_sidecar_lost{")}
@@ -22,9 +22,8 @@ def lost_by_the_metric(world):
 
 def start_ticdc_first(world):
     kubectl("scale", "deployment", "-n", SYSTEM_NAMESPACE, SYSTEM, "--replicas=0")
-    world.kubectl("scale", "deployment/ticdc-drain-preflight", "--replicas=0")
+    world.stop_controller()
     wait_for("no webhook is there", lambda: world.would_be() == ["ticdc"], 60)
-    wait_for("no controller is there", lambda: not world.items("pods", labelSelector=PREFLIGHT), 60)
     world.early_allowed = True
     pods = world.pods()
     # kubectl 1.34 can miss a quick replacement, and then waits for the new pod of that name.

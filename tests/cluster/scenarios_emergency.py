@@ -60,10 +60,10 @@ def scenario_off_on_and_abort(name):
         world.ticdc.update(command=start_command(world, "exec {}"), args=[])
         world.early_allowed = True
         world.start_rollout("image.tag=latest,maxDrainSeconds=400")
-        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.wait_injecting()
         world.deploy_bare()
-        world.kubectl("scale", "deployment/ticdc-drain-preflight", "--replicas=0")
-        settings = world.text("settings.yaml")
+        world.stop_controller()
+        settings = world.settings_file()
         _, undrained, draining = world.pods()
 
         assert_abort_refuses(world, draining, "is not terminating")
@@ -82,7 +82,7 @@ def scenario_off_on_and_abort(name):
 
         switch(world, "on", "ticdc-0")
         said_on = plugin(world, "on")
-        assert world.text("settings.yaml") == settings
+        assert world.settings_file() == settings
         assert world.switches() == ("NewPods", "400")
 
         for said, advice, switches in ((said_off, "To prevent that", ("NewPods", "0")),

@@ -19,7 +19,7 @@ KILLED = 128 + signal.SIGKILL
 
 
 def new_world(name, **options):
-    return World(name, pods=2, grace=600, start=False, merged=False, **options)
+    return World(name, pods=2, grace=600, start=False, **options)
 
 
 def wait_for_sigterm(world, pod):

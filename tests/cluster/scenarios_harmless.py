@@ -16,7 +16,7 @@ def scenario_hung_ticdc_is_restarted(name):
     """A frozen process ignores SIGTERM, so the kubelet waits for the grace period: the former one, not the drain's."""
     probe = {"httpGet": {"path": "/status", "port": 8300}, "initialDelaySeconds": 20, "periodSeconds": 3,
              "timeoutSeconds": 3, "failureThreshold": 2}
-    with World(name, pods=2, grace=600, ticdc={"livenessProbe": probe}, pod_spec=FORMER_GRACE, merged=False) as world:
+    with World(name, pods=2, grace=600, ticdc={"livenessProbe": probe}, pod_spec=FORMER_GRACE) as world:
         world.early_allowed = True
         world.kill(world.pod("ticdc-1"), "ticdc_sim", signal.SIGSTOP)
 
@@ -29,7 +29,7 @@ def scenario_hung_ticdc_is_restarted(name):
 
 def scenario_ticdc_ignores_sigterm(name):
     """It runs in a shell's background, and the exit timer finds no `cdc server`. The pod stays, and we say why."""
-    with World(name, pods=2, grace=600, pod_spec=FORMER_GRACE, start=False, merged=False) as world:
+    with World(name, pods=2, grace=600, pod_spec=FORMER_GRACE, start=False) as world:
         script = (f"python3 -m ticdc_sim capture --control {world.control} --listen 0.0.0.0:8300 "
                   "--advertise $POD_IP:8300 &\nwait $!")
         world.ticdc = {"command": ["/bin/bash", "-c", script], "args": []}
@@ -50,7 +50,7 @@ def scenario_job_ends_and_pod_opts_out(name):
         statefulset = world.bare_statefulset(world.count)
         statefulset["spec"]["template"]["metadata"]["annotations"] = {"drain.ticdc.dev/inject": "false"}
         world.set_values("AllPods")
-        wait_for("new pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.wait_injecting()
         world.apply(statefulset)
         world.wait_settled()
         before = ticdc(world.pods())
@@ -75,7 +75,7 @@ def scenario_job_ends_and_pod_opts_out(name):
 def scenario_quick_start_raises_no_warning(name):
     """The kubelet records each failed probe. A sidecar fails none in its first 10 s."""
     with Rollout(name, "AllPods", deploy=False, pods=2) as world:
-        wait_for("new pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.wait_injecting()
         world.deploy_bare()
         pods = world.pods()
         world.wait_ready()  # the kubelet's events have arrived by then

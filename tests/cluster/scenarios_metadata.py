@@ -1,8 +1,7 @@
 """commonLabels and commonAnnotations in upgrades, where the chart reads its objects from the cluster."""
 
-from world import ROOT, World
+from world import World
 
-CHART = str(ROOT / "charts" / "ticdc-drain")
 KEPT = "serviceaccount/ticdc-drain", "role/ticdc-drain", "rolebinding/ticdc-drain"
 
 
@@ -14,8 +13,7 @@ def scenario_common_metadata(name):
 
         versions = read("resourceVersion", *KEPT)
         for value, shown in ("b", "b"), ("null", ""):
-            world.kubectl("upgrade", "ticdc-drain", CHART, "--reset-then-reuse-values", "--set",
-                          f"commonLabels.team={value},commonAnnotations.owner={value}", program="helm")
+            world.upgrade_release(f"--set=commonLabels.team={value},commonAnnotations.owner={value}")
             for field in "labels.team", "annotations.owner":
                 assert read(field, "configmap/ticdc-drain", *KEPT) == [shown, "a", "a", "a"], (field, value)
         assert read("resourceVersion", *KEPT) == versions

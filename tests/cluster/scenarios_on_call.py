@@ -2,10 +2,10 @@
 
 import guide
 from scenarios_requests import apply, wait_phase
-from scenarios_rollout import PREFLIGHT, Rollout, ticdc
+from scenarios_rollout import Rollout, ticdc
 from scenarios_stops import delete, expect_drained
 from schedule import runs
-from world import SIDECAR, World, alarms, kubectl, wait_for
+from world import CONTROLLER, SIDECAR, World, alarms, kubectl, wait_for
 
 
 def run(world, page, heading, index=0, **variables):
@@ -109,7 +109,7 @@ def change_settings(world, commands):
         return world.process(pod, SIDECAR) > former
 
     before = world.pods()
-    daemons = [(pod, world.process(pod, SIDECAR)) for pod in before + world.items("pods", labelSelector=PREFLIGHT)]
+    daemons = [(pod, world.process(pod, SIDECAR)) for pod in before + world.items("pods", labelSelector=CONTROLLER)]
     guide.run(commands, world.namespace)
     wait_for("the settings have arrived", lambda: all(has_new_daemon(*daemon) for daemon in daemons), 180)
     world.wait_settled()
@@ -136,8 +136,8 @@ def scenario_on_call_switches_the_drains_off(name):
         wait_for("the alert has its series", lambda: exports_an_undrained_stop(world), 30)
         world.wait_settled()
 
-        switch_on = guide.blocks(guide.PLAIN)["Switch everything on again"][1]
-        change_settings(world, f"FORMER_LIMIT=null\n{switch_on}")
+        switch_on = guide.blocks(guide.PLAIN)["Switch everything on again"][0]
+        change_settings(world, f"FORMER_MODE=AllPods FORMER_LIMIT=null\n{switch_on}")
         pod = world.pod("ticdc-0")
         expect_drained(world, "maxDrainSeconds=null", pod, delete(world, pod))
         assert world.early_releases() == [stop], world.early_releases()

@@ -1,37 +1,39 @@
 """What an operator does wrong, or breaks later: it is said where people look, and no pod hangs for its whole grace period."""
 
+import json
+
 import guide
 from scenarios_failures import SLOW, is_draining
 from scenarios_plugin import lose_sidecar, plugin
+from scenarios_requests import apply, wait_phase
 from scenarios_rollout import Rollout, ticdc
 from scenarios_stops import delete, expect_drained
 from schedule import runs
-from world import ROOT, World, wait_for
+from world import PODS, World, wait_for
 
 
-def install_wrongly(name, value, event, cure):
-    """The rollout stops at its first pod, an event says why, and `check` and `explain` name the value."""
-    with World(name, pods=1, values=dict([value]), start=False, merged=True) as world:
-        world.deploy(settled=False)
-        wait_for("an event says it", lambda: any(event in item["message"] for item in world.items("events", fieldSelector="reason=NotReady")), 90)
-        assert not world.ready()
-        assert event in plugin(world, "explain", "ticdc-0")
-        assert cure in plugin(world, "check", check=False)
-        return world.finish()
+def expect_not_ready(world, event):
+    """An event says why the pod is not Ready, and so does `explain`."""
+    wait_for("an event says it", lambda: any(event in item["message"] for item in world.items("events", fieldSelector="reason=NotReady")), 90)
+    assert not world.ready()
+    assert event in plugin(world, "explain", "ticdc-0")
 
 
 def scenario_operator_wrong_port(name):
-    return install_wrongly(name, ("ticdc.port", 8301), "no TiCDC gives a valid status", "--set ticdc.port=8300")
+    with World(name, pods=1, values={"ticdc.port": 8301}, start=False) as world:
+        world.deploy(settled=False)
+        expect_not_ready(world, "no TiCDC gives a valid status")
+        wait_for("`check` names the value", lambda: "--set ticdc.port=8300" in plugin(world, "check", check=False), 90)
+        return world.finish()
 
 
 @runs(seconds=120)
 def scenario_operator_undoes_a_wrong_port(name):
     """A pod that was created meanwhile has the port as an argument. It becomes Ready, and no TiCDC restarts."""
-    with World(name, pods=2, values={"sidecarTemplate.rollout": "AllPods"}, start=False) as world:
-        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+    with World(name, pods=2, rollout="AllPods", start=False) as world:
+        world.wait_injecting()
         world.deploy_bare()
-        world.kubectl("upgrade", "ticdc-drain", str(ROOT / "charts" / "ticdc-drain"), "--reset-then-reuse-values",
-                      "--set=ticdc.port=8301", program="helm")
+        world.upgrade_release("--set=ticdc.port=8301")
         pod = world.pod("ticdc-1")
         expect_drained(world, "delete pod, ticdc.port is wrong", pod, delete(world, pod))
 
@@ -51,7 +53,21 @@ def scenario_operator_undoes_a_wrong_port(name):
 
 
 def scenario_operator_wrong_selector(name):
-    return install_wrongly(name, ("podSelector", "app=nope"), "podSelector app=nope", "podSelector")
+    """No pod gets a sidecar, and `check` names the value."""
+    with World(name, pods=1, values={"podSelector": "app=nope"}, start=False) as world:
+        world.deploy_bare()
+        world.wait_reason("NoPods", "app=nope")
+        said = plugin(world, "check", check=False)
+        assert "podSelector" in said and "FAILED" in said and not world.sidecars(), said
+        return world.finish()
+
+
+def scenario_operator_wrong_selector_of_the_sidecar_alone(name):
+    with World(name, pods=1, install_with="kustomize", start=False) as world:
+        example = json.dumps(world.shipped_example())
+        world.apply(json.loads(example.replace(f"--pod-selector={PODS}", "--pod-selector=app=nope")))
+        expect_not_ready(world, "podSelector app=nope")
+        return world.finish()
 
 
 @runs(seconds=150)
@@ -91,13 +107,16 @@ def scenario_operator_takes_the_rights(name):
 
 
 def scenario_operator_uninstalls_first(name):
-    """`helm uninstall` while pods run: they are drained, come back, and a new installation takes over what was left."""
+    """`helm uninstall` while pods run: they are drained, come back without a sidecar, and a new installation takes over what was left."""
     with World(name) as world:
         world.kubectl("uninstall", "ticdc-drain", program="helm")
         pod = world.pod("ticdc-1")
         expect_drained(world, "delete pod after helm uninstall", pod, delete(world, pod))
         world.wait_settled()
-        world.kubectl("install", "ticdc-drain", str(ROOT / "charts" / "ticdc-drain"), program="helm")
+        assert len(world.sidecars()) == world.count - 1
+        world.install_release("AllPods")
+        world.wait_reason("Complete", timeout=200)
+        assert len(world.sidecars()) == world.count
         return world.finish()
 
 
@@ -106,7 +125,7 @@ def scenario_operator_upgrades_during_a_drain(name):
         pod = world.pod("ticdc-1")
         began = delete(world, pod)
         wait_for("the drain is on", lambda: is_draining(world, pod), 30)
-        world.kubectl("upgrade", "ticdc-drain", str(ROOT / "charts" / "ticdc-drain"), "--reset-then-reuse-values", "--set=logLevel=info", program="helm")
+        world.upgrade_release("--set=logLevel=info")
         expect_drained(world, "delete pod, helm upgrade meanwhile", pod, began)
         world.wait_settled()
         return world.finish()
@@ -122,10 +141,17 @@ def scenario_operator_deletes_the_namespace(name):
 
 
 def scenario_operator_has_a_dead_sidecar(name):
-    """It crashes again and again: another one drains its pod while the hook finds nobody."""
+    """It crashes again and again: another one drains its pod while the hook finds nobody, and on request."""
     with World(name, grace=300) as world:
+        world.stop_controller()
         lose_sidecar(world, "ticdc-1")
         pod = world.pod("ticdc-1")
         expect_drained(world, "delete pod, its sidecar is dead", pod, delete(world, pod))
         world.wait_settled()
+
+        lose_sidecar(world, "ticdc-2")
+        apply(world, "without-a-sidecar", podName="ticdc-2")
+        wait_phase(world, "without-a-sidecar", "Drained")
+        held = world.capture(world.pod("ticdc-2"))["truth"]
+        assert not any(held.values()), f"Drained, and truth says {held}"
         return world.finish()

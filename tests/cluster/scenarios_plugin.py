@@ -1,6 +1,5 @@
 """cmd/kubectl-ticdc_drain against a real StatefulSet: the sidecars go in and out without a pod that stops undrained; and what ends a wait."""
 
-import json
 import os
 import pathlib
 import re
@@ -12,7 +11,7 @@ from machine import ENVIRONMENT, FOLDER, HERE
 from scenarios_requests import apply, wait_phase
 from scenarios_stops import delete
 from schedule import runs
-from world import ROOT, SIDECAR, World, alarms, wait_for
+from world import SIDECAR, World, alarms, wait_for
 
 PLUGIN = str(HERE.parent.parent / "cmd" / "kubectl-ticdc_drain")
 
@@ -24,15 +23,11 @@ def plugin(world, *args, check=True):
     return done.stdout + done.stderr
 
 
-def strategy(world):
-    return world.kubectl("get", "statefulset", "ticdc", "-o", "jsonpath={.spec.updateStrategy}{.metadata.annotations}")
-
-
-def interrupted_rollout(world, *args):
-    """Ctrl-C when the first pod is new; what was said."""
-    before = world.pods()
-    with subprocess.Popen(["sh", PLUGIN, "rollout", *args, "-n", world.namespace], env=ENVIRONMENT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+def interrupted_rollout(world, before):
+    """Ctrl-C when the plugin has begun to follow the rollout, and the first pod has stopped."""
+    with subprocess.Popen(["sh", PLUGIN, "rollout", "-n", world.namespace], env=ENVIRONMENT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, start_new_session=True) as first:
+        first.stdout.readline()
         wait_for("the first pod is replaced", lambda: world.stop_of(before[2]), 120)
         os.killpg(first.pid, signal.SIGINT)
         said = first.stdout.read()
@@ -57,31 +52,34 @@ def next_image():
     return "next"
 
 
-def upgrade_in_place(world, *args):
+def upgrade_in_place(world):
     """A new image in all sidecars: no pod is replaced, and TiCDC does not notice."""
     def containers(name):
         return [(pod["metadata"]["uid"], status["state"]["running"]["startedAt"], status["image"]) for pod in world.pods()
-                for status in pod["status"]["containerStatuses"] + pod["status"].get("initContainerStatuses", []) if status["name"] == name]
-    world.kubectl("upgrade", "ticdc-drain", str(ROOT / "charts" / "ticdc-drain"), "--reuse-values", f"--set=image.tag={next_image()}", program="helm")
-    had, ticdc, before = strategy(world), containers("ticdc"), containers("ticdc-drain")
-    plugin(world, "upgrade", *args)
+                for status in pod["status"]["containerStatuses"] if status["name"] == name]
+    ticdc, before = containers("ticdc"), containers("ticdc-drain")
+    world.upgrade_release(f"--set=image.tag={next_image()}")
+    plugin(world, "rollout")
     world.wait_settled()
     after = containers("ticdc-drain")
-    assert containers("ticdc") == ticdc and strategy(world) == had
+    assert containers("ticdc") == ticdc
     assert [old[0] for old in before] == [new[0] for new in after] and not {old[1:] for old in before} & {new[1:] for new in after}, (before, after)
     specs = str([pod["spec"] for pod in world.pods()])
     assert specs.count("ticdc-drain:next") == world.count, specs
-    said = plugin(world, "check", *args)
+    said = plugin(world, "check")
     assert "there is nothing to do" in said, said
 
 
 def scenario_plugin_rollout(name):
     """Interrupted in the middle and done again, into pods that have no sidecar."""
-    with World(name, values={"preflight.enabled": "true"}, start=False) as world:
+    with World(name, rollout="Look", move_ms=1000, start=False) as world:
         world.deploy_bare()
+        world.wait_reason("Looking")
         before, began = world.pods(), time.time()
         assert "WRONG" not in plugin(world, "check")
-        interrupted_rollout(world)
+        assert "Nothing was changed" in plugin(world, "rollout", check=False)
+        world.upgrade_release("--set=sidecarTemplate.rollout=AllPods")
+        interrupted_rollout(world, before)
         plugin(world, "rollout")
         expect_replaced(world, "plugin: rollout", before, began)
         said = plugin(world, "check")
@@ -91,42 +89,11 @@ def scenario_plugin_rollout(name):
         return world.finish()
 
 
-def scenario_plugin_merges(name):
-    """Who may not make SidecarTemplates gets the text merged into the StatefulSet: interrupted, done again, and upgraded. Then somebody's own file sets
-    a grace period that no drain fits into, and the API server takes over: no pod stops undrained."""
-    with World(name, values={"preflight.enabled": "true"}, grace=120, start=False) as world:
-        world.deploy_bare()
-        rules = [{"apiGroups": ["", "apps", "policy"], "resources": ["*"], "verbs": ["*"]}, {"apiGroups": ["drain.ticdc.dev"], "resources": ["drainrequests"], "verbs": ["*"]}]
-        world.kubectl("apply", "-f", "-", stdin=json.dumps({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "jane"}, "rules": rules}))
-        world.kubectl("create", "rolebinding", "jane", "--role=jane", "--user=jane")
-        jane, had = f"--kubeconfig={FOLDER}/jane.kubeconfig", strategy(world)
-        before, began = world.pods(), time.time()
-        interrupted_rollout(world, jane)
-        assert "OnDelete" in strategy(world)
-        plugin(world, "rollout", jane)
-        expect_replaced(world, "plugin: rollout, merged", before, began)
-        assert strategy(world) == had, strategy(world)
-        assert "WRONG" not in plugin(world, "check", jane)
-        upgrade_in_place(world, jane)
-
-        world.kubectl("patch", "statefulset", "ticdc", "-p", '{"spec": {"template": {"spec": {"terminationGracePeriodSeconds": 3}}}}')
-        world.kubectl("rollout", "status", "statefulset", "ticdc", timeout=300)
-        world.wait_settled()
-        assert "its grace period is 3 s" in plugin(world, "check", check=False)
-        before, began = world.pods(), time.time()
-        plugin(world, "rollout", "--unmerge")
-        expect_replaced(world, "plugin: rollout --unmerge", before, began)
-        assert strategy(world) == had and "ticdc-drain" not in str(world.statefulset()["spec"]["template"]), world.statefulset()
-        specs = [pod["spec"] for pod in world.pods()]
-        assert all("ticdc-drain" in str(spec["containers"]) and spec["terminationGracePeriodSeconds"] == world.grace for spec in specs), specs
-        return world.finish()
-
-
 def lose_sidecar(world, name):
-    """Its first process is killed, and there is no image to start it from again."""
+    """Its first process is killed, and there is no image to start it from again. A controller would set the image back."""
     def is_down():
         status = world.pod(name)["status"]
-        return any(c["name"] == "ticdc-drain" and "waiting" in c["state"] for c in status["containerStatuses"] + status.get("initContainerStatuses", []))
+        return any(c["name"] == "ticdc-drain" and "waiting" in c["state"] for c in status["containerStatuses"])
     world.kubectl("set", "image", f"pod/{name}", "ticdc-drain=registry.local/missing:1")
     daemon = pathlib.Path(f"/proc/{world.process(world.pod(name), SIDECAR)}/status").read_text(encoding="ascii")
     os.kill(int(re.search(r"PPid:\s*(\d+)", daemon)[1]), signal.SIGKILL)
@@ -138,6 +105,7 @@ def scenario_plugin_way_out(name):
     """A pod hangs, with its sidecar alive or dead: the command that `explain` ends with lets it go."""
     with World(name, grace=300, move_ms=60000) as world:
         world.early_allowed = True
+        world.stop_controller()
         lose_sidecar(world, "ticdc-1")
         for pod in (world.pod("ticdc-2"), world.pod("ticdc-1")):
             pod_name = pod["metadata"]["name"]
@@ -155,8 +123,8 @@ def scenario_plugin_way_out(name):
 @runs(seconds=240)
 def scenario_plugin_names_a_drained_pod(name):
     """A pod stays after its drain, and its request is deleted. Then its TiCDC restarts, and is drained again. The printed command cures it."""
-    with World(name, values={"sidecarTemplate.rollout": "AllPods"}, changefeeds=4, tables=40, start=False) as world:
-        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 90)
+    with World(name, rollout="AllPods", changefeeds=4, tables=40, start=False) as world:
+        world.wait_injecting()
         world.deploy_bare()
         pod, deletion = world.pod("ticdc-1"), f"kubectl -n {name} delete pod ticdc-1"
 

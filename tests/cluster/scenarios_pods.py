@@ -6,9 +6,7 @@ from pod_maker import PodMaker
 from scenarios_plugin import next_image, plugin
 from scenarios_stops import delete, expect_drained
 from schedule import runs
-from world import ROOT, World, wait_for
-
-CHART = str(ROOT / "charts" / "ticdc-drain")
+from world import CHART, World, kubectl, wait_for
 
 
 def owner(world):
@@ -26,27 +24,29 @@ def ticdc_containers(world):
     return {c["containerID"] for pod in world.pods() for c in pod["status"]["containerStatuses"] if c["name"] == "ticdc"}
 
 
-def change(world, *settings):
-    world.kubectl("upgrade", "ticdc-drain", CHART, "--reset-then-reuse-values", *(f"--set={setting}" for setting in settings), program="helm")
+def roll_out(world, *options):
+    """Ends the dry run, and returns what the plugin prints until the rollout is done. options: for both commands."""
+    world.upgrade_release("--set=sidecarTemplate.rollout=AllPods", *options)
+    return plugin(world, "rollout", *options)
 
 
 @runs(seconds=300)
 def scenario_pods_of_a_statefulset(name):
     """From the first look to the removal: TiCDC restarts once when the sidecars come, once when they go, and never between: through a new image
     and a changed setting."""
-    with World(name, values={"preflight.enabled": "true"}, start=False) as world:
+    with World(name, rollout="Look", start=False) as world:
         world.deploy_bare()
         before = owner(world)
-        plugin(world, "rollout")
+        roll_out(world)
         world.wait_settled()
         assert sidecars(world) == world.count and owner(world) == before, owner(world)
 
         running = ticdc_containers(world)
-        change(world, f"image.tag={next_image()}")
-        plugin(world, "upgrade")
+        world.upgrade_release(f"--set=image.tag={next_image()}")
+        plugin(world, "rollout")
         world.wait_settled()
         assert str([pod["spec"] for pod in world.pods()]).count("ticdc-drain:next") == world.count
-        change(world, "logLevel=info")
+        world.upgrade_release("--set=logLevel=info")
         wait_for("the pods have the new setting", lambda: all(
             "settings_changed" in world.kubectl("logs", pod["metadata"]["name"], "-c", "ticdc-drain") for pod in world.pods()), 120)
         assert "WRONG" not in plugin(world, "check")
@@ -64,13 +64,13 @@ def scenario_pods_of_a_statefulset(name):
 @runs(seconds=200)
 def scenario_pods_of_a_controller(name):
     """Pods that no StatefulSet makes, of somebody who writes them again every two seconds: install, rollout, a new version, removal."""
-    with World(name, values={"preflight.enabled": "true"}, start=False) as world:
+    with World(name, rollout="Look", start=False) as world:
         spec = world.bare_pod()
         maker = PodMaker(world, ["cdc-a", "cdc-b", "cdc-c"], spec)
         try:
             wait_for("all pods ready", world.ready, 120)
             wait_for("TiCDC is settled", world.ticdc_settled, 120)
-            said = plugin(world, "rollout")
+            said = roll_out(world)
             world.wait_settled()
             assert sidecars(world) == world.count, said
             maker.spec = {**spec, "containers": [{**spec["containers"][0], "env": [*spec["containers"][0]["env"], {"name": "NEW", "value": "1"}]}]}
@@ -89,18 +89,25 @@ def scenario_pods_of_a_controller(name):
 
 @runs(seconds=200)
 def scenario_pods_of_a_tenant(name):
-    """Who has the role admin in a namespace, and nothing beyond it, installs, looks, asks, and brings the sidecars in and out."""
+    """Who has the role admin in a namespace, and nothing beyond it, installs, looks, asks, brings the sidecars in, upgrades, and takes them out."""
     with World(name, install_with=None, start=False) as world:
         world.deploy_bare()
         world.kubectl("create", "rolebinding", "jane", "--clusterrole=admin", "--user=jane")
         jane = f"--kubeconfig={FOLDER}/jane.kubeconfig"
-        world.kubectl(jane, "install", "ticdc-drain", CHART, "--skip-crds", "--set=preflight.enabled=true,image.tag=latest,image.pullPolicy=Never",
+        world.kubectl(jane, "install", "ticdc-drain", str(CHART), "--set=sidecarTemplate.rollout=Look,image.tag=latest,image.pullPolicy=Never",
                       program="helm")
         wait_for("she sees what would move", lambda: world.kubectl(jane, "get", "drains", check=False).count(" native ") == world.count, 60)
+        world.wait_reason("Looking")
         plugin(world, "check", jane)
-        plugin(world, "rollout", jane)
+        roll_out(world, jane)
         world.wait_settled()
         assert sidecars(world) == world.count
+
+        running = ticdc_containers(world)
+        kubectl("package", str(CHART), "--version=99.0.0", "--app-version=99.0.0", f"--destination={FOLDER}", program="helm")
+        world.kubectl(jane, "upgrade", "ticdc-drain", f"{FOLDER}/ticdc-drain-99.0.0.tgz", "--reset-then-reuse-values", program="helm")
+        plugin(world, "rollout", jane)
+        assert ticdc_containers(world) == running
         plugin(world, "rollout", "--remove", jane)
         world.wait_settled()
         assert sidecars(world) == 0
@@ -117,7 +124,7 @@ def scenario_pods_are_never_refused(name):
                 return False
             except RuntimeError as error:
                 return "is invalid" in str(error)
-        world.inject()
+        world.wait_injecting()
         text = world.get("sidecartemplates", "ticdc-drain")
         del text["metadata"]["resourceVersion"]  # the release's own pod writes the status
         for change in ({"resources": {"requests": {"mem": "64Mi"}}}, {"resources": {"requests": {"cpu": "-1"}}},
@@ -135,7 +142,7 @@ def start_in_spite_of(name, trouble, values=(), break_it=lambda world: None):
     """TiCDC starts, the pod is not Ready, and `check` says why."""
     with World(name, values=dict(values), start=False) as world:
         world.early_allowed = True
-        world.inject()
+        world.wait_injecting()
         break_it(world)
         world.apply(world.bare_statefulset(world.count))
         wait_for("TiCDC runs in all pods and serves", lambda: world.ticdc_settled() and len(world.sim("GET", "/sim/state")["captures"]) == world.count, 120)
@@ -157,8 +164,8 @@ def scenario_pods_account_is_missing(name):
 
 
 def scenario_pods_release_is_half_removed(name):
-    """`helm uninstall` before the pods, and then what it leaves."""
-    def uninstall(world):
-        world.kubectl("uninstall", "ticdc-drain", program="helm")
-        world.kubectl("delete", "role,rolebinding,serviceaccount,secret", "-l", "app.kubernetes.io/name=ticdc-drain")
-    return start_in_spite_of(name, "WRONG", break_it=uninstall)
+    """All of the release is deleted but its SidecarTemplate, as by a tool that prunes in an order of its own."""
+    def prune(world):
+        world.stop_controller()
+        world.kubectl("delete", "deployment,configmap,role,rolebinding,serviceaccount,secret", "-l", "app.kubernetes.io/name=ticdc-drain")
+    return start_in_spite_of(name, "WRONG", break_it=prune)

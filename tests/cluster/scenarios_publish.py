@@ -90,7 +90,7 @@ def expect_recommended_state(world):
     world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=100s")
     template = world.get("sidecartemplates", "ticdc-drain")
     assert (template["spec"]["rollout"], template["status"]["reason"]) == ("AllPods", "Complete"), template
-    assert "pause-lagging-seconds: 30" in world.text("settings.yaml")
+    assert "pause-lagging-seconds: 30" in world.settings_file()
     wait_for("the release's budget allows one eviction", lambda: budgets(world) == {"ticdc-drain": 1}, 60)
 
 

@@ -14,7 +14,7 @@ class Installed(Rollout):
 
     def __init__(self, name, **options):
         super().__init__(name, rollout="NewPods", deploy=False, **options)
-        wait_for("pods get a sidecar", lambda: "ticdc-drain" in self.would_be(), 60)
+        self.wait_injecting()
         self.apply(self.bare_statefulset(self.count))
         self.wait_settled()
         self.wait_reason("Complete")

@@ -10,10 +10,7 @@ from pod_maker import PodMaker
 from scenarios_failures import SLOW
 from scenarios_plugin import next_image
 from schedule import runs
-from world import PODS, ROOT, SIM_IMAGE, World, wait_for, wait_for_value
-
-CHART = ROOT / "charts" / "ticdc-drain"
-PREFLIGHT = "app.kubernetes.io/component=preflight"
+from world import CHART, CONTROLLER, PODS, SIM_IMAGE, World, wait_for
 
 
 def is_ready(pod):
@@ -59,7 +56,7 @@ class Rollout(World):
     def text(self, release="ticdc-drain"):
         options = [f"--set={name}={value}" for name, value in self.settings.items()]
         options += [f"--set-json={name}={json.dumps(value)}" for name, value in self.json_settings.items()]
-        return self.kubectl("template", release, str(CHART), "--skip-crds", "--kube-version=1.37.0", *options, program="helm")
+        return self.kubectl("template", release, str(CHART), "--kube-version=1.37.0", *options, program="helm")
 
     def set_values(self, rollout=None, **values):
         """values: with _ for the dot."""
@@ -67,40 +64,6 @@ class Rollout(World):
         if rollout:
             self.settings["sidecarTemplate.rollout"] = rollout
         self.kubectl("apply", "-f", "-", stdin=self.text())
-
-    # ---- the SidecarTemplate ----
-
-    def template(self, name="ticdc-drain"):
-        return self.get("sidecartemplates", name)
-
-    def status(self, name="ticdc-drain"):
-        """{} while it is about an older spec."""
-        item = self.template(name)
-        status = item.get("status", {})
-        return status if status.get("observedGeneration") == item["metadata"]["generation"] else {}
-
-    def wait_ready(self, timeout=400):
-        """As people and pipelines wait."""
-        try:
-            self.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", f"--timeout={timeout}s", timeout=timeout + 30)
-        except RuntimeError as error:
-            raise TimeoutError(f"{error}: {json.dumps(self.template().get('status'))}") from None
-        return self.status()
-
-    def wait_reason(self, reason, *words, timeout=90, name="ticdc-drain"):
-        """Until the status says this, in these words."""
-        def says():
-            status = self.status(name)
-            return status.get("reason") == reason and all(word in status["message"] for word in words) and status
-        said = wait_for_value(says, timeout)
-        assert said, f"not {reason}, {words}: {json.dumps(self.template(name).get('status'))}"
-        return said
-
-    # ---- the pods ----
-
-    def sidecars(self):
-        """The images of the sidecars that the pods have."""
-        return [c["image"].rsplit(":", 1)[1] for pod in self.pods() for c in pod["spec"]["containers"] if c["name"] == "ticdc-drain"]
 
     def replaced(self, trigger, before, began):
         """Rows for the pods that are others now, each of which was empty when it stopped."""
@@ -112,7 +75,7 @@ class Rollout(World):
 
     def kill_preflight(self):
         """As when its node is lost: without a moment to say goodbye."""
-        self.kubectl("delete", "pod", "-l", PREFLIGHT, "--force", "--grace-period=0")
+        self.kubectl("delete", "pod", "-l", CONTROLLER, "--force", "--grace-period=0")
 
 
 def ticdc(pods):
@@ -267,7 +230,7 @@ class InOrder(Rollout):
 def scenario_rollout_out_of_broken_sidecars(name):
     """No pod is Ready, and TiCDC works in all of them. Taken from the last pod on, none would come back."""
     with InOrder(name, "NewPods", deploy=False, pods=2, grace=45) as world:
-        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.wait_injecting()
         world.deploy_bare()
         world.kubectl("set", "image", "pods", "-l", PODS, "ticdc-drain=registry.local/missing:1")
         wait_for("no pod is Ready", lambda: not any(map(is_ready, world.pods())), 90)

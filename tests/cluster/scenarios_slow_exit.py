@@ -57,7 +57,7 @@ def assert_outlives_grace(world, pod, grace_s):
 def scenario_slow_exit_of_process_1(name):
     """A shorter grace period kills nothing, whether it comes while the hook waits or after SIGTERM."""
     own_grace = {"terminationGracePeriodSeconds": 600}
-    with World(name, pods=2, grace=600, move_ms=600000, pod_spec=own_grace, start=False, merged=False) as world:
+    with World(name, pods=2, grace=600, move_ms=600000, pod_spec=own_grace, start=False) as world:
         deploy(world, "exec {}")
         pod = world.pod("ticdc-1")
         delete(world, pod)
@@ -78,7 +78,7 @@ def scenario_slow_exit_of_process_1(name):
 @runs(on=("1.34", "1.37"))
 def scenario_slow_exit_in_a_shared_namespace(name):
     """The start script waits for `cdc cli`, too. So the container stays, and shows that only TiCDC got the signal."""
-    with World(name, pods=2, grace=600, pod_spec={"shareProcessNamespace": True}, start=False, merged=False) as world:
+    with World(name, pods=2, grace=600, pod_spec={"shareProcessNamespace": True}, start=False) as world:
         deploy(world, "trap '' TERM; {} & wait")
         pod = world.pod("ticdc-1")
         delete(world, pod)

@@ -3,19 +3,19 @@
 import re
 
 import guide
-from machine import CACHE, ENVIRONMENT
+from machine import CACHE, ENVIRONMENT, LAST_RELEASE
 from scenarios_on_call import injects
-from scenarios_rollout import CHART, Rollout, ticdc
+from scenarios_rollout import Rollout, ticdc
 from scenarios_upgrade import delete_a_pod
 from schedule import runs
-from world import wait_for, wait_for_value
+from world import CHART, wait_for, wait_for_value
 
 PAGE = guide.blocks(guide.PLAIN)
 STOP_ROLLOUT, = PAGE["Stop the rollout"]
 STOP_DRAINS, DELIVER = PAGE["Switch it off"]
 STOP_INJECTION, = guide.blocks("operations.md")["Switch it off"]
 MAKE_LAST, = PAGE["Make the switches last"]
-SWITCH_ON, _ = PAGE["Switch everything on again"]
+SWITCH_ON, = PAGE["Switch everything on again"]
 UPGRADE = 'helm upgrade --install ticdc-drain "$CHART" -n "$NS" --reset-then-reuse-values'
 
 
@@ -33,10 +33,11 @@ class OnCall(Rollout):
         return guide.run(commands, self.namespace, **self.variables)
 
     def start_rollout(self, values):
-        self.paste(f"{UPGRADE} --skip-crds --set image.pullPolicy=Never,sidecarTemplate.rollout=AllPods,{values}")
+        """values: for --set. Further options of Helm may follow them."""
+        self.paste(f"{UPGRADE} --set image.pullPolicy=Never,sidecarTemplate.rollout=AllPods,{values}")
 
     def setting_lines(self):
-        lines = self.get("configmaps", "ticdc-drain")["data"]["settings.yaml"].splitlines()
+        lines = self.settings_file().splitlines()
         return [line for line in lines if line and not line.startswith("#")]
 
     def switches(self):
@@ -117,9 +118,10 @@ def rollout_first(name, helm):
 
 def rollout_last(name, helm):
     """The release has the chart and the image of the last version."""
-    with OnCall(name, helm, CACHE / "last/charts/ticdc-drain", pods=2) as world:
+    with OnCall(name, helm, LAST_RELEASE / "charts/ticdc-drain", pods=2) as world:
         switches = (STOP_DRAINS, "AllPods", "0"), (STOP_INJECTION, "Look", "0"), (STOP_ROLLOUT, "Look", "0")
-        stop_a_rollout(world, switches, "image.tag=last")
+        # The chart of 0.16.0 has a copy of a CRD, which Helm 4 would apply over the one that other scenarios use.
+        stop_a_rollout(world, switches, "image.tag=last --skip-crds")
         switch_on(world)
         return world.finish()
 

@@ -1,4 +1,4 @@
-"""The system chart, by the commands of the manual: takeover, change to the policies, and removal."""
+"""The system chart, by the commands of the manual: an upgrade, the change to the policies, and removal."""
 
 import functools
 import json
@@ -7,14 +7,12 @@ import threading
 
 import guide
 import node
-from machine import CACHE, ENVIRONMENT, FOLDER, KUBERNETES
+from machine import ENVIRONMENT, FOLDER, KUBERNETES, LAST_RELEASE
 from scenarios_requests import apply, wait_phase
 from scenarios_rollout import ticdc
 from schedule import OWN_CLUSTER, runs
-from world import ROOT, SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
+from world import CHART, ROOT, SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
 
-CHART = ROOT / "charts" / "ticdc-drain"
-OLD_CHART = CACHE / "0.3.0" / "charts" / "ticdc-drain"
 HAS_POLICIES = KUBERNETES == "1.37"
 DEFAULT_LABEL = {"app.kubernetes.io/component": "ticdc"}
 
@@ -24,15 +22,16 @@ def helm(*args):
 
 
 @functools.cache
-def package():
-    """The system chart as it is published: without symbolic links, and with an image that the node has."""
-    helm("package", ROOT / "charts" / SYSTEM, "--app-version=latest", f"--destination={FOLDER}")
-    return next(FOLDER.glob(f"{SYSTEM}-*.tgz"))
+def package(tree=ROOT, tag="latest"):
+    """The system chart of a tree as it is published, but with the tag of an image that the node has."""
+    folder = FOLDER / f"charts-{tag}"
+    helm("package", tree / "charts" / SYSTEM, f"--app-version={tag}", f"--destination={folder}")
+    return next(folder.glob(f"{SYSTEM}-*.tgz"))
 
 
-def run_documented(words, page="docs/install.md"):
-    """Runs the only block of commands in the page that has these words."""
-    commands, = [block for block in guide.all_blocks(page) if words in block]
+def run_documented(words):
+    """Runs the only block of commands in docs/install.md that has these words."""
+    commands, = [block for block in guide.all_blocks("docs/install.md") if words in block]
     done = subprocess.run(["sh", "-ec", commands], cwd=FOLDER, env={**ENVIRONMENT, "SYSTEM": str(package())},
                           capture_output=True, text=True, timeout=400, check=False)
     assert done.returncode == 0, commands + done.stdout + done.stderr
@@ -43,18 +42,9 @@ def install_as_readme():
          "--reset-then-reuse-values", "--wait")
 
 
-def install_old_webhook(chart, tag, *options):
-    helm("upgrade", "--install", "ticdc-drain-webhook", chart / "webhook", "-n", SYSTEM_NAMESPACE, "--create-namespace",
-         "--reset-then-reuse-values", f"--set=image=ticdc-drain:{tag}", "--wait", *options)
-
-
-def install_loose_files(*webhook_options):
-    """What the docs of 0.3.0 tell an administrator to install on this Kubernetes."""
-    if HAS_POLICIES:
-        kubectl("apply", "-f", f"{OLD_CHART}/crds", "-f", f"{OLD_CHART}/cluster")
-    else:
-        kubectl("apply", "-f", f"{OLD_CHART}/crds", "-f", f"{OLD_CHART}/cluster/crd.yaml")
-        install_old_webhook(OLD_CHART, "0.3.0", *webhook_options)
+def install_last_system_chart(*options):
+    helm("install", SYSTEM, package(LAST_RELEASE, "last"), "-n", SYSTEM_NAMESPACE, "--create-namespace", "--wait",
+         *options)
 
 
 class EveryPodGetsASidecar(threading.Thread):
@@ -93,13 +83,15 @@ class EveryPodGetsASidecar(threading.Thread):
             assert self.count > 20 and not self.failures, (self.during, self.count, self.failures[:10])
 
 
-def webhook_pods(release):
-    selector = f"labelSelector=app.kubernetes.io/name%3D{release}"
+def webhook_pods():
+    selector = f"labelSelector=app.kubernetes.io/name%3D{SYSTEM}"
     return node.read(f"/api/v1/namespaces/{SYSTEM_NAMESPACE}/pods?{selector}")["items"]
 
 
-def wait_until_gone(release):
-    wait_for(f"the pods of {release} are gone", lambda: not webhook_pods(release), 90)
+def wait_until_old_webhook_is_gone():
+    def images():
+        return {pod["spec"]["containers"][0]["image"] for pod in webhook_pods()}
+    wait_for("the last release's webhook is gone", lambda: images() <= {"ticdc-drain:latest"}, 90)
 
 
 def asked_labels():
@@ -119,6 +111,8 @@ def expect_objects_of_the_chart():
         assert item["metadata"]["annotations"]["meta.helm.sh/release-name"] == SYSTEM, item["metadata"]
         content = item.get("spec", item.get("rules"))
         assert content == json.loads(wanted), (item["kind"], item["metadata"]["name"], json.dumps(content), wanted)
+    kinds = node.read("/apis/drain.ticdc.dev/v1alpha1")["resources"]
+    assert not any("ticdc" in kind.get("categories", []) for kind in kinds), "the name ticdc is TiDB Operator's"
 
 
 def user_objects(world):
@@ -126,28 +120,9 @@ def user_objects(world):
             [world.get("sidecartemplates", "ticdc-drain"), world.get("drainrequests", "before")]}
 
 
-def expect_usual_command_refused():
-    try:
-        install_as_readme()
-    except RuntimeError as error:
-        assert "--set takeOver=true --take-ownership" in str(error), error
-    else:
-        raise AssertionError("the usual command has taken over loose files")
-    assert SYSTEM not in helm("list", "--all-namespaces", "--short")
-
-
-def expect_crd_changed_last():
-    """The takeover's first revision, while only the old webhook serves, has the old CRD. Dry runs cannot show this:
-    with etcd 3.4 the API server hides the moment in which a changed CRD makes that webhook fail.
-    """
-    new_field = "sidecarRefusedGeneration"
-    assert new_field not in helm("get", "manifest", SYSTEM, "-n", SYSTEM_NAMESPACE, "--revision=1")
-    assert new_field in helm("get", "manifest", SYSTEM, "-n", SYSTEM_NAMESPACE, "--revision=2")
-
-
 def expect_old_values_and_add_pods():
-    """The old release's entry of `pods` outlives an upgrade that adds another team's."""
-    assert webhook_pods(SYSTEM)[0]["spec"]["imagePullSecrets"] == [{"name": "registry"}]
+    """The first installation's values outlive the upgrades, and its entry of `pods` one that adds another team's."""
+    assert webhook_pods()[0]["spec"]["imagePullSecrets"] == [{"name": "registry"}]
     run_documented("pods[0].app=cdc")
     assert asked_labels() == [DEFAULT_LABEL, {"team": "old"}, {"app": "cdc"}, None], asked_labels()
 
@@ -157,14 +132,13 @@ def change_to_webhook_and_back():
         helm("upgrade", SYSTEM, package(), "-n", SYSTEM_NAMESPACE, f"--set=admission={admission}", "--wait")
     assert not kubectl("get", "mutatingadmissionpolicies", "-o", "name")
     run_documented("admission=auto")
-    wait_until_gone(SYSTEM)
+    wait_for("the webhook's pods are gone", lambda: not webhook_pods(), 90)
     assert not kubectl("get", "mutatingwebhookconfigurations", "-o", "name")
 
 
 def remove_and_install_again(world):
-    """The CRDs and their objects stay, also after a release chart has applied its own crds/."""
+    """The CRDs and their objects stay."""
     before = user_objects(world)
-    helm("install", "other", CHART, "-n", "other", "--create-namespace", "--set=preflight.enabled=false")
     run_documented("helm uninstall ticdc-drain-system")
     assert "ticdc-drain" not in kubectl("get", "clusterroles,validatingadmissionpolicies", "-o", "name")
     install_as_readme()
@@ -172,22 +146,21 @@ def remove_and_install_again(world):
 
 
 @runs(when=OWN_CLUSTER, seconds=150)
-def scenario_takeover(name):
-    """An installation of 0.3.0 is taken over and upgraded. No TiCDC restarts, and no new pod lacks its sidecar."""
-    install_loose_files("--set=pods[0].team=old,pullSecrets={registry}")
+def scenario_system_chart(name):
+    """The last release's is upgraded and changed. No TiCDC restarts, and no new pod lacks its sidecar."""
+    install_last_system_chart("--set=pods[0].team=old,image.pullSecrets={registry}")
     with World(name, pods=2, install_with=None, start=False, labels={"team": "old"}) as world:
-        helm("install", "ticdc-drain", OLD_CHART, "-n", name, "--skip-crds",
-             "--set=image.tag=0.3.0,sidecarTemplate.rollout=AllPods")
-        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        helm("install", "ticdc-drain", LAST_RELEASE / "charts" / "ticdc-drain", "-n", name,
+             "--set=image.tag=last,sidecarTemplate.rollout=AllPods")
+        world.wait_injecting()
         world.deploy_bare()
         apply(world, "before", podName="ticdc-1", dryRun=True)
         wait_phase(world, "before", "DryRun")
         running, objects = ticdc(world.pods()), user_objects(world)
 
-        with EveryPodGetsASidecar(world, "takeover"):
-            expect_usual_command_refused()
-            run_documented("--take-ownership", "docs/reference/older-ways.md")
-            wait_until_gone("ticdc-drain-webhook")
+        with EveryPodGetsASidecar(world, "upgrade"):
+            install_as_readme()
+            wait_until_old_webhook_is_gone()
         expect_objects_of_the_chart()
         assert user_objects(world) == objects
 
@@ -196,9 +169,6 @@ def scenario_takeover(name):
             if HAS_POLICIES:
                 change_to_webhook_and_back()
             else:
-                expect_crd_changed_last()
-                # A repetition must keep the old release's values.
-                run_documented("--take-ownership", "docs/reference/older-ways.md")
                 expect_old_values_and_add_pods()
 
         helm("upgrade", "ticdc-drain", CHART, "-n", name, "--reset-then-reuse-values", "--set=image.tag=latest")

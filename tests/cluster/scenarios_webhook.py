@@ -7,10 +7,10 @@ import urllib.error
 
 import node
 from scenarios_plugin import plugin
-from scenarios_pods import scenario_pods_of_a_controller, sidecars
+from scenarios_pods import roll_out, scenario_pods_of_a_controller, sidecars
 from scenarios_rollout import Rollout
 from scenarios_stops import delete, evict, expect_drained
-from scenarios_system import CHART, EveryPodGetsASidecar, install_loose_files, install_old_webhook, run_documented, webhook_pods
+from scenarios_system import EveryPodGetsASidecar, install_as_readme, install_last_system_chart, run_documented, wait_until_old_webhook_is_gone, webhook_pods
 from schedule import OWN_CLUSTER, runs
 from world import SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
 
@@ -25,7 +25,7 @@ def evict_replicas():
             if error.code != 429:
                 raise
             return None
-    for name in [pod["metadata"]["name"] for pod in webhook_pods(SYSTEM) if "deletionTimestamp" not in pod["metadata"]]:
+    for name in [pod["metadata"]["name"] for pod in webhook_pods() if "deletionTimestamp" not in pod["metadata"]]:
         wait_for(f"{name} may go", lambda: evict(name), 60)  # noqa: B023 (called here)
 
 
@@ -54,16 +54,15 @@ def says(world, words):
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=300)
 def scenario_webhook(name):
-    """The webhook's own chart is upgraded, then taken over. A rollout, an eviction, and an operator that writes its pods again and again. The webhook's pods
+    """The system chart is upgraded from the last release's. A rollout, an eviction, and an operator that writes its pods again and again. The webhook's pods
     are evicted and its certificate is renewed, without a pod that lacks its sidecar. TiCDC starts while no webhook is there, and where its sidecar is refused."""
-    install_loose_files()
-    kubectl("apply", "-f", f"{CHART}/crds", "-f", f"{CHART}/cluster/crd.yaml")
-    with World(name, pods=2, values={"preflight.enabled": "true"}, start=False) as world:
+    install_last_system_chart()
+    with World(name, pods=2, rollout="Look", start=False) as world:
         world.deploy_bare()
-        world.inject()
-        with EveryPodGetsASidecar(world, "upgrade of the webhook's chart, takeover"):
-            install_old_webhook(CHART, "latest")
-            run_documented("--take-ownership", "docs/reference/older-ways.md")
+        world.upgrade_release("--set=sidecarTemplate.rollout=NewPods")
+        with EveryPodGetsASidecar(world, "upgrade of the system chart"):
+            install_as_readme()
+            wait_until_old_webhook_is_gone()
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             operator = pool.submit(scenario_pods_of_a_controller, "webhook-operator")
             roll_out_and_evict(world)
@@ -76,7 +75,7 @@ def scenario_webhook(name):
 
 
 def roll_out_and_evict(world):
-    plugin(world, "rollout")
+    roll_out(world)
     assert sidecars(world) == world.count
     says(world, "there is nothing to do")
     evicted = max(world.pods(), key=lambda pod: world.capture(pod)["belief"]["dispatchers"])
@@ -88,14 +87,16 @@ def roll_out_and_evict(world):
 
 def lose_two_sidecars(world):
     """One pod is made while no webhook is there, another one is refused with its sidecar."""
+    world.upgrade_release("--set=sidecarTemplate.rollout=NewPods")  # in AllPods, the controller would replace them at once
     kubectl("scale", "deployment", "-n", SYSTEM_NAMESPACE, SYSTEM, "--replicas=0")
     wait_for("no webhook is there", lambda: world.would_be() == ["ticdc"], 60)
     expect_bare(world, "ticdc-1", "no webhook")
     says(world, "admission webhook is not installed or does not answer")
     kubectl("scale", "deployment", "-n", SYSTEM_NAMESPACE, SYSTEM, "--replicas=2")
     wait_for("it is back", lambda: "ticdc-drain" in world.would_be(), 60)
-    plugin(world, "rollout")
+    roll_out(world)
     assert sidecars(world) == world.count
+    world.upgrade_release("--set=sidecarTemplate.rollout=NewPods")
     lose_refused_sidecar(world)
 
 
@@ -110,7 +111,7 @@ def lose_refused_sidecar(world):
 def scenario_sidecar_is_refused(name):
     """With the policies, too, TiCDC starts without a sidecar that the API server refuses. When the refusal is over, the rollout brings it back."""
     with Rollout(name, "AllPods", deploy=False, pods=2) as world:
-        wait_for("pods get a sidecar", lambda: "ticdc-drain" in world.would_be(), 60)
+        world.wait_injecting()
         world.deploy_bare()
         world.wait_reason("Complete")
         lose_refused_sidecar(world)

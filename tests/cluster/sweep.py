@@ -105,7 +105,7 @@ class Release:
         self.cluster, self.namespace = cluster, namespace
         self.pods = f"/api/v1/namespaces/{namespace}/pods"
         self.resources = f"/apis/drain.ticdc.dev/v1alpha1/namespaces/{namespace}"
-        cluster.shell(f"helm install ticdc-drain {CHART} -n {namespace} --create-namespace --skip-crds --wait "
+        cluster.shell(f"helm install ticdc-drain {CHART} -n {namespace} --create-namespace --wait "
                       "--set sidecarTemplate.rollout=AllPods", check=True)
         if self.template()["status"]["reason"] != "NoPods":
             raise RuntimeError(f"helm --wait has not waited for the status: {self.template()['status']}")

@@ -14,8 +14,6 @@ import ssl
 import threading
 import urllib.request
 
-from api_server import ROOT
-
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
 JSON_PATCH, MERGE_PATCH = "application/json-patch+json", "application/merge-patch+json"
 PROXY = {"name": "proxy", "image": "proxy:1", "livenessProbe": {"httpGet": {"path": "/", "port": 15021}}}
@@ -178,7 +176,7 @@ def check_large_reviews(cluster, new_pod):
 
     Outside a pod the webhook has a quarter of the chart's memory, so these reviews are not the largest possible.
     """
-    service = cluster.must("GET", "/api/v1/namespaces/ticdc-drain/services/ticdc-drain-webhook")
+    service = cluster.must("GET", "/api/v1/namespaces/ticdc-drain/services/ticdc-drain-system")
     request = {"operation": "CREATE", "namespace": "other", "object": new_pod(volumes=[{}] * 60000)}
     body = json.dumps({"request": request}, separators=(",", ":"))
     context = ssl.create_default_context(cafile=cluster.folder / "first.crt")
@@ -210,8 +208,7 @@ def check_edited_selectors(cluster, _):
         path = f"{CONFIGURATIONS}/{configuration['metadata']['name']}?fieldManager=admissionsenforcer"
         cluster.must("PUT", path, configuration)
     try:
-        cluster.run("helm", "upgrade", "ticdc-drain-webhook", ROOT / "charts" / "ticdc-drain" / "webhook",
-                    "-n", "ticdc-drain", "--reset-then-reuse-values", "--set-string=certificate.renewal=2")
+        cluster.upgrade_system_chart("--set-string=certificate.renewal=2")
     except RuntimeError as error:
         yield f"a renewal fails where the selectors were edited: {str(error)[-300:]}"
     if cluster.adds() != "webhook":
