@@ -29,9 +29,8 @@ class Budget(unittest.TestCase):
             "selector": {"matchLabels": {"app": "cdc", "shard": "1"}, "matchExpressions": ANY}})
 
     def test_it_leaves_out_the_pods_of_jobs(self):
-        for version, label in ("1.27.0", "batch.kubernetes.io/job-name"), ("1.26.9", "job-name"):
-            self.assertEqual(budget(f"--kube-version={version}")["selector"]["matchExpressions"],
-                             [{"key": label, "operator": "DoesNotExist"}])
+        self.assertEqual(budget()["selector"]["matchExpressions"],
+                         [{"key": "batch.kubernetes.io/job-name", "operator": "DoesNotExist"}])
 
     def test_a_limit_replaces_the_default(self):
         for key in "minAvailable", "maxUnavailable":
@@ -50,7 +49,6 @@ class Budget(unittest.TestCase):
     def test_the_policy_for_unready_pods(self):
         strict = budget("--set=podDisruptionBudget.unhealthyPodEvictionPolicy=IfHealthyBudget")
         self.assertEqual(strict["unhealthyPodEvictionPolicy"], "IfHealthyBudget")
-        self.assertNotIn("unhealthyPodEvictionPolicy", budget("--kube-version=1.25.0"))
 
     def test_switching_it_on_changes_no_other_object(self):
         off, on = (render(*values("sidecarTemplate.rollout=AllPods", *more)) for more in ([], [ON]))

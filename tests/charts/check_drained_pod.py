@@ -91,7 +91,7 @@ class DrainedPod(Managed):
         self.pod["status"]["containerStatuses"][0]["state"] = {"running": {"startedAt": "2030-01-01T00:02:00Z"}}
         self.assertNotIn("kept empty", self.run_plugin("status").stdout)
 
-    def test_it_is_kept_by_an_older_sidecar(self):
+    def test_it_is_kept_by_a_stored_request_without_kept_since(self):
         self.request(spec={"restartAfterSeconds": 604800}, time=AFTER)
         self.assert_not_named()
 

@@ -6,12 +6,11 @@ LOST = "WRONG  these pods were created without the sidecar"
 
 
 class LostSidecars(Managed):
-    def check(self, since=BEFORE, generation=2, managed=(), **spec):
+    def check(self, since=BEFORE, generation=2, **spec):
         """Beside two pods without a sidecar, which were created at CREATED."""
         self.api.objects["sidecartemplates"].clear()
         template = self.bring_template(**spec)
-        template["metadata"].update(generation=generation, creationTimestamp=BEFORE, managedFields=[
-            {"manager": part, "time": time, "fieldsV1": {f"f:{part}": {"f:x": {}}}} for part, time in managed])
+        template["metadata"].update(generation=generation, creationTimestamp=BEFORE)
         template["status"] = {"observedGeneration": generation, "pods": 2, "updated": 0, "reason": "OnlyNewPods",
                               "conditions": [{"type": "Ready", "status": "True"}]}
         if since:
@@ -37,10 +36,6 @@ class LostSidecars(Managed):
 
     def test_a_first_spec_needs_no_time_in_the_status(self):
         self.assertIn(LOST, self.check(since=None, generation=1, rollout="NewPods"))
-
-    def test_with_an_older_crd_the_last_change_of_the_spec_counts(self):
-        self.assertIn(LOST, self.check(since=None, managed=[("spec", BEFORE), ("status", CREATED)], rollout="NewPods"))
-        self.assertNotIn(LOST, self.check(since=None, managed=[("spec", CREATED), ("spec", BEFORE)], rollout="NewPods"))
 
     def test_pods_that_admission_skips_for_their_tls_are_left_out(self):
         with_tls, _ = pods = self.ticdc_pods()

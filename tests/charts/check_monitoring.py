@@ -72,7 +72,7 @@ class Monitoring(unittest.TestCase):
         cls.metrics = metrics()
 
     def test_every_metric_is_there_and_used_and_documented(self):
-        controller = metrics("--preflight")
+        controller = metrics("--preflight", TICDC_DRAIN_TEMPLATE="ticdc-drain/a.b")
         printed = set(re.findall(r"^# TYPE (\S+)", self.metrics + controller, re.M))
         self.assertEqual(printed, names(read(*ALERTS) + read(*DASHBOARD)))
         self.assertEqual(printed, names(read("docs", "reference", "metrics.md")))
@@ -98,7 +98,7 @@ class Monitoring(unittest.TestCase):
         self.assertEqual((asked.count('="capture"'), asked.count('"capture|ticdc-drain"'), asked.count('"ticdc"')), (4, 2, 0))
 
     def test_chart_has_both(self):
-        self.assertEqual(set(render()), {"ConfigMap", "Role", "RoleBinding", "Secret", "ServiceAccount"})
+        self.assertEqual(set(render()), {"ConfigMap", "Deployment", "Role", "RoleBinding", "Secret", "ServiceAccount", "SidecarTemplate"})
         objects = parse(template(*values("prometheusRule.enabled=true", "prometheusRule.labels.release=p", "dashboard.enabled=true")).stdout)
         rule, = (item for item in objects if item["kind"] == "PrometheusRule")
         self.assertEqual((rule["spec"], rule["metadata"]["labels"]["release"]), (parse(read(*ALERTS))[0], "p"))

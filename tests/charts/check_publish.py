@@ -11,7 +11,7 @@ import unittest
 import release_tools
 import rendering
 from check_dist import paths, users_pages
-from rendering import ROOT, must, parse, read
+from rendering import MODE, ROOT, must, parse, read
 
 REGISTRY = "registry.example:5000/team"
 VERSION = re.search(r"(?m)^version: (.*)", read("charts", "ticdc-drain", "Chart.yaml"))[1]
@@ -44,9 +44,9 @@ class Publish(unittest.TestCase):
         self.assertEqual((self.out / "digests").read_text().split(), [
             f"{REGISTRY}/{name}@{release_tools.DIGEST}"
             for name in ("ticdc-drain", "charts/ticdc-drain-system", "charts/ticdc-drain")])
-        for name, crds in ("ticdc-drain", 0), ("ticdc-drain-system", 2):
+        for name, crds, options in ("ticdc-drain", 0, [MODE]), ("ticdc-drain-system", 2, []):
             chart = str(self.out / f"{name}-{VERSION}.tgz")
-            text = must("helm", "template", name, chart, "-n", "ticdc-drain", "--include-crds", "--kube-version=1.34.0")
+            text = must("helm", "template", name, chart, "-n", "ticdc-drain", "--kube-version=1.34.0", *options)
             self.assertEqual(set(re.findall(r'image: "?([^"\s]*ticdc-drain[^"\s]*)', text)), {IMAGE})
             self.assertEqual(text.count("\nkind: CustomResourceDefinition"), crds)
             with tarfile.open(chart) as files:
@@ -64,7 +64,7 @@ class Publish(unittest.TestCase):
             named.update(paths(page.read_text().replace('"$CHART"/', "./"), chart))
         for script in chart.glob("cmd/*"):
             named.update(re.findall(r"apply -f (\w[\w./]*\w)", script.read_text()))
-        self.assertLessEqual({"manifests/crd.yaml", "./cluster", "./webhook/Chart.yaml"}, named)
+        self.assertLessEqual({"manifests/crd.yaml", "examples/recommended.yaml"}, named)
         self.assertEqual([path for path in named if not glob.glob(f"{chart}/{path}")], [])
         self.assertTrue((chart / "cmd/kubectl-ticdc_drain").exists())
 

@@ -22,7 +22,6 @@ kubectl() {
 }
 helm() {
   case "$*" in
-    'get manifest'*) printf %s "$RENDERED" ;;
     'get metadata'*) printf 'VERSION: 1\\nAPP_VERSION: 2\\n' ;;
     upgrade* | uninstall*) echo "$*" ;;
   esac
@@ -121,15 +120,14 @@ class SwitchBlocks(unittest.TestCase):
             for block in self.off, self.on:
                 self.assert_stops(block, "Nothing was changed", STORED=text)
 
-    def test_the_mode_is_stored_only_in_a_release_that_has_a_mode(self):
+    def test_a_deleted_template_is_stored_as_look(self):
         block, = blocks(PLAIN, "Make the switches last")
-        self.assertIn("values --set=maxDrainSeconds=0\n", self.written(block, STORED=OFF, RENDERED="spec:"))
+        self.assertIn(" --set=maxDrainSeconds=0\n", self.written(block, STORED=OFF))
         for live, stored in ("NewPods", "NewPods"), ("", "Look"):
-            said = self.written(block, RENDERED="spec:\n  rollout: AllPods", LIVE_MODE=live)
+            said = self.written(block, LIVE_MODE=live)
             self.assertIn(f"values --set=sidecarTemplate.rollout={stored}\n", said)
 
     def test_switching_on_guesses_no_value(self):
-        with_mode, without_mode = blocks(PLAIN, "Switch everything on again")
-        self.assert_stops(with_mode, "FORMER_MODE", FORMER_LIMIT="90")
-        self.assert_stops(with_mode, "FORMER_LIMIT", FORMER_MODE="NewPods")
-        self.assertIn("values --set maxDrainSeconds=90\n", self.written(without_mode, FORMER_LIMIT="90"))
+        block, = blocks(PLAIN, "Switch everything on again")
+        self.assert_stops(block, "FORMER_MODE", FORMER_LIMIT="90")
+        self.assert_stops(block, "FORMER_LIMIT", FORMER_MODE="NewPods")
