@@ -5,7 +5,7 @@
 Each BUILD is a folder with a ticdc-drain-sidecar; the default is build/release. The builds take turns.
 
 The simulator is calibrated to a real v8.5.6 on a busy machine. There, with 200 tables of 16 changefeeds in the pod,
-ticdc-drain 0.4.0 left 60 to 132 tables in 3 of 4 stops.
+an earlier hand-off left 60 to 132 tables in 3 of 4 stops.
 """
 
 import argparse

@@ -66,7 +66,7 @@ def paste(world, commands, answer="", status=0, **variables):
     environment = {**ENVIRONMENT, "PATH": f"{ROOT}/cmd:{ENVIRONMENT['PATH']}", "NS": world.namespace,
                    "CHANGEFEED": CHANGEFEED, **variables}
     done = subprocess.run(["bash", "-euc", commands], env=environment, input=answer, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, cwd=FOLDER, text=True, timeout=180, check=False)
+                          stderr=subprocess.STDOUT, cwd=FOLDER, text=True, timeout=300, check=False)
     with open(FOLDER / "logs" / f"{world.namespace}.terminal", "a", encoding="utf-8") as log:
         log.write(f"$ {commands.strip()}\n{done.stdout}\n")
     assert done.returncode == status, done

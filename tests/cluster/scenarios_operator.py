@@ -20,7 +20,7 @@ def expect_not_ready(world, event):
 
 
 def scenario_operator_wrong_port(name):
-    with World(name, pods=1, values={"ticdc.port": 8301}, start=False) as world:
+    with World(name, pods=1, values={"ticdc.port": 8301}, ticdc={"ports": [{"name": "ticdc", "containerPort": 8300}]}, start=False) as world:
         world.deploy(settled=False)
         expect_not_ready(world, "no TiCDC gives a valid status")
         wait_for("`check` names the value", lambda: "--set ticdc.port=8300" in plugin(world, "check", check=False), 90)

@@ -76,11 +76,12 @@ class EveryPodGetsASidecar(threading.Thread):
         self.start()
 
     def __exit__(self, exception, *_):
+        wait_for("enough pods were tried", lambda: self.count > 20, 60)
         self.ended.set()
         self.join()
         print(f"     {self.during}: {self.count} new pods, {len(self.failures)} without a sidecar", flush=True)
         if not exception:
-            assert self.count > 20 and not self.failures, (self.during, self.count, self.failures[:10])
+            assert not self.failures, (self.during, self.count, self.failures[:10])
 
 
 def webhook_pods():

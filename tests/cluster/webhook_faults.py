@@ -111,6 +111,7 @@ def check_cold_cache(cluster, new_pod):
             dry_run(cluster, new_pod())
     if failed_calls(cluster) > before:
         yield f"{failed_calls(cluster) - before} calls have failed after a change of the CRD"
+    cluster.upgrade_system_chart("--force-conflicts")  # which gives the CRD back to Helm
 
 
 def check_failing_calls(cluster, new_pod):
