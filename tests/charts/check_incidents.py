@@ -3,7 +3,6 @@ import os
 import re
 
 from check_lost_rows import OURS, THEIRS, AtOneMoment, ago, tso
-from check_plugin import Plugin
 
 DAY = 86400
 
@@ -81,10 +80,7 @@ class Incidents(AtOneMoment):
         self.assertIn(f"--pod other-0 replay default/orders --from {tso(200)}", self.both_ways("explain", "other-0"))
 
     def test_the_sidecar_alone(self):
-        self.api.objects = {plural: [] for plural in self.api.objects}
-        self.api.policies = False
-        Plugin.install(self)
-        self.api.objects["configmaps"].clear()
+        self.install_sidecar_alone()
         self.stop(60, entry(100, True))
         self.assertEqual(replays(self.both_ways("explain")), [("default/orders", tso(100))])
         self.assertIn("AT RISK", self.both_ways("status"))

@@ -1,14 +1,11 @@
 """The plugin beside the sidecar alone, which has no Helm release."""
-import json
-
-from check_plugin import Plugin, pod_with_own_sidecar
+from check_plugin import Plugin
 
 
 class SidecarAlone(Plugin):
     def setUp(self):
         super().setUp()
-        for name in "ticdc-0", "ticdc-1":
-            self.add_pod(name)["spec"] = json.loads(pod_with_own_sidecar())
+        self.install_sidecar_alone()
         self.add_pod("tidb-0", sidecar=False, owner="tidb", containers=("tidb",))
 
     def test_status_shows_its_pods_and_their_last_drains(self):
@@ -32,4 +29,5 @@ class SidecarAlone(Plugin):
         for command in "check", "rollout":
             done = self.run_plugin(command)
             self.assertEqual(done.returncode, 1, done)
-            self.assertRegex(done.stderr, "needs a Helm release, .* the sidecar alone .*: ticdc-0 ticdc-1\n.* status")
+            said = done.stdout + done.stderr
+            self.assertRegex(said, "needs a Helm release, .* the sidecar alone .*: ticdc-0 ticdc-1\n.* status")

@@ -122,7 +122,7 @@ class SwitchBlocks(unittest.TestCase):
 
     def test_a_deleted_template_is_stored_as_look(self):
         block, = blocks(PLAIN, "Make the switches last")
-        self.assertIn(" --set=maxDrainSeconds=0\n", self.written(block, STORED=OFF))
+        self.assertIn(" --set=maxDrainSeconds=0\n", self.written(block, STORED=OFF, LIVE_MODE="Look"))
         for live, stored in ("NewPods", "NewPods"), ("", "Look"):
             said = self.written(block, LIVE_MODE=live)
             self.assertIn(f"values --set=sidecarTemplate.rollout={stored}\n", said)
