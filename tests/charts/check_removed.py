@@ -19,10 +19,10 @@ class RequiredMode(unittest.TestCase):
         for settings in [], ["sidecarTemplate.rollout="], ["sidecarTemplate.rollout=null"], ["sidecarTemplate=null"]:
             self.assertRegex(self.refusal(*values(*settings)), f"sidecarTemplate.rollout is missing.*{MODES}.*=Look")
 
-    def test_an_upgrade_is_told_that_it_has_dropped_its_values(self):
+    def test_an_upgrade_is_told_that_it_would_drop_its_values(self):
         """With only a mode, it would succeed, and lose the other values."""
         said = self.refusal("--is-upgrade", "--set=logLevel=debug")
-        self.assertRegex(said, f"{MODES}.*dropped all your values: add -f")
+        self.assertRegex(said, f"{MODES}.*drop all your values: add -f")
         self.assertNotIn("--set", said)
 
 

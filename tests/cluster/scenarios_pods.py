@@ -94,7 +94,7 @@ def scenario_pods_of_a_tenant(name):
         world.deploy_bare()
         world.kubectl("create", "rolebinding", "jane", "--clusterrole=admin", "--user=jane")
         jane = f"--kubeconfig={FOLDER}/jane.kubeconfig"
-        world.kubectl(jane, "install", "ticdc-drain", str(CHART), "--set=sidecarTemplate.rollout=Look,image.tag=latest,image.pullPolicy=Never",
+        world.kubectl(jane, "install", "ticdc-drain", str(CHART), "--wait", "--set=sidecarTemplate.rollout=Look,image.tag=latest,image.pullPolicy=Never",
                       program="helm")
         wait_for("she sees what would move", lambda: world.kubectl(jane, "get", "drains", check=False).count(" native ") == world.count, 60)
         world.wait_reason("Looking")

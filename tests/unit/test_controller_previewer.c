@@ -1,4 +1,4 @@
-/* The dry runs of a controller without a SidecarTemplate. The API server answers each at once. */
+/* The dry runs of a controller whose SidecarTemplate was deleted. The API server answers each at once. */
 #include "base_test.h"
 #include "informers.h"
 #include "kube_peer.h"
@@ -50,6 +50,10 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	json_t *body = json_loads(request->body, 0, NULL);
 	const char *name = td_json_get_string(body, "metadata.name");
 
+	if (strstr(request->uri, "/sidecartemplates?")) {
+		peer_reply_list(peer, request, "");
+		return;
+	}
 	if (strcmp(request->method, "GET") == 0) {
 		peer_reply_list(peer, request, strstr(request->uri, "/pods?") ? PODS : test->drains);
 		if (strstr(request->uri, "/drainrequests?") && strstr(request->uri, "watch=1"))
@@ -77,7 +81,13 @@ static void on_change(void *userdata)
 
 static void start(struct test *test)
 {
-	static const struct td_config config = {.preflight = true, .pod_selector = (char *)"app=ticdc"};
+	static const struct td_config config = {.preflight = true,
+						.pod_selector = (char *)"app=ticdc",
+						.ticdc_ca = (char *)"",
+						.ticdc_cert = (char *)"",
+						.ticdc_key = (char *)"",
+						.ticdc_user_file = (char *)"",
+						.ticdc_password_file = (char *)""};
 	const struct td_informer_options options = {.value_size = sizeof(struct td_pod_info),
 						    .transform = td_pod_info_from_json,
 						    .changed = on_change,
@@ -93,7 +103,7 @@ static void start(struct test *test)
 					    .pod_name = "preflight",
 					    .pod_uid = "u"};
 	informers_start(&test->informers, &test->context, options);
-	test->controller = td_controller_new(&test->context, "", "");
+	test->controller = td_controller_new(&test->context, "ticdc-drain/text.image", "");
 }
 
 static void stop(struct test *test)
