@@ -10,7 +10,7 @@ from pod_maker import PodMaker
 from scenarios_failures import SLOW
 from scenarios_plugin import next_image
 from schedule import runs
-from world import CHART, CONTROLLER, PODS, SIM_IMAGE, World, wait_for
+from world import CHART, CONTROLLER, PODS, SIM_IMAGE, World, alarms, wait_for
 
 
 def is_ready(pod):
@@ -268,6 +268,7 @@ def scenario_rollout_of_operator_v1(name):
 
 
 @runs(seconds=150)
+@alarms.expect("Paused")
 def scenario_rollout_of_operator_v2(name):
     """Pods without a StatefulSet, written again and again by their operator. While its Cluster is paused, it would make no new ones."""
     with Rollout(name, None, deploy=False) as world:
