@@ -20,10 +20,17 @@ def expect_not_ready(world, event):
 
 
 def scenario_operator_wrong_port(name):
-    with World(name, pods=1, values={"ticdc.port": 8301}, ticdc={"ports": [{"name": "ticdc", "containerPort": 8300}]}, start=False) as world:
-        world.deploy(settled=False)
+    """In the dry run, `check` names the right value. A pod that gets the sidecar all the same is not Ready."""
+    ports = [{"name": "ticdc", "containerPort": 8300}]
+    with World(name, pods=1, rollout="Look", values={"ticdc.port": 8301}, ticdc={"ports": ports}, start=False) as world:
+        world.deploy_bare()
+        wait_for("`check` names the value", lambda: "ticdc.port=8300" in plugin(world, "check", check=False), 90)
+
+        world.upgrade_release("--set=sidecarTemplate.rollout=NewPods")
+        world.wait_injecting()
+        world.early_allowed = True
+        delete(world, world.pod("ticdc-0"))
         expect_not_ready(world, "no TiCDC gives a valid status")
-        wait_for("`check` names the value", lambda: "--set ticdc.port=8300" in plugin(world, "check", check=False), 90)
         return world.finish()
 
 
