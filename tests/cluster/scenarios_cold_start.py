@@ -34,6 +34,7 @@ def start_ticdc_first(world):
     kubectl("scale", "deployment", "-n", SYSTEM_NAMESPACE, SYSTEM, "--replicas=2")
     wait_for("the webhook is back", lambda: "ticdc-drain" in world.would_be(), 60)
     world.kubectl("scale", "deployment/ticdc-drain-preflight", "--replicas=1")
+    world.kubectl("rollout", "status", "deployment/ticdc-drain-preflight")
 
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=300)
