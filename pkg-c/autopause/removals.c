@@ -57,7 +57,6 @@ void td_removals_end_visit(struct td_removals *removals)
 void td_removals_add_denial(struct td_removals *removals, const char *pod)
 {
 	td_strv_add(&removals->deniers, &pod, 1);
-	td_strv_add(&removals->asked, &pod, 1);
 }
 
 /* A pod that is Pending or has lost its node counts, because it may be all that is left of the
@@ -84,8 +83,10 @@ const char *td_removals_find_unheard_pod(const struct td_removals *removals, con
 bool td_removals_turn_relay(struct td_removals *removals, struct td_relay *relay)
 {
 	unsigned running = td_pod_overview_take(removals->context).running;
+	unsigned former_turns = relay->turns;
 	const char *pod = relay->pod;
 
+	td_strv_add(&removals->asked, &pod, 1);
 	for (unsigned turns = 0; turns <= running; turns++) {
 		td_relay_advance(relay);
 		(void)td_relay_pick(relay, removals->context);
@@ -94,6 +95,8 @@ bool td_removals_turn_relay(struct td_removals *removals, struct td_relay *relay
 		td_strv_add(&removals->asked, &pod, 1);
 		return true;
 	}
+	relay->turns = former_turns;
+	(void)td_relay_pick(relay, removals->context);
 	return false;
 }
 

@@ -25,7 +25,7 @@ struct td_removals {
 	const struct td_context *context;
 	/* The pods that have denied the changefeed in this visit. */
 	struct td_strv deniers;
-	/* Those pods, and the pods to which the relay was turned in this visit. */
+	/* The pods that have been asked in this visit, with or without an answer. */
 	struct td_strv asked;
 	/* Since when all workloads have denied a changefeed, by its report and its name. */
 	json_t *denied_ms;
@@ -44,8 +44,8 @@ void td_removals_add_denial(struct td_removals *removals, const char *pod);
 const char *td_removals_find_unheard_pod(const struct td_removals *removals,
 					 const char *report_pod);
 
-/* Turns the relay to a running pod whose workload has not been asked in this visit. Returns false
- * if there is none. */
+/* Notes that the relay's pod has been asked, and turns the relay to a running pod whose workload
+ * has not been asked in this visit. If there is none, it returns false, and the relay stays. */
 bool td_removals_turn_relay(struct td_removals *removals, struct td_relay *relay);
 
 /* Records whether all workloads have denied the changefeed in this visit. */
