@@ -2,7 +2,7 @@
 #ifndef TD_API_LEASE_H
 #define TD_API_LEASE_H
 
-#include "coordinator/types.h"
+#include "core/types.h"
 #include "kube/client.h"
 #include "settings/config.h"
 

@@ -8,7 +8,7 @@
 #define TD_DAEMON_DAEMON_H
 
 #include "api/pod_endpoint.h"
-#include "coordinator/core.h"
+#include "core/core.h"
 #include "daemon/endpoints.h"
 #include "remote/remote_drain.h"
 #include "api/termination.h"

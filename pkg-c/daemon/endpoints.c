@@ -5,8 +5,8 @@
 #include "base/buf.h"
 #include "api/drainrequest.h"
 #include "autopause/overview.h"
-#include "coordinator/states.h"
-#include "coordinator/status.h"
+#include "core/states.h"
+#include "core/status.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef TD_DAEMON_POD_LIST_H
 #define TD_DAEMON_POD_LIST_H
 
-#include "coordinator/types.h"
+#include "core/types.h"
 #include "kube/informer.h"
 
 /* True if the pods have never been listed. `into` then receives the cause and the fix.

@@ -1,7 +1,7 @@
 /* Implements driver_moves.h. */
 #include "drain/driver_moves.h"
 
-#include "coordinator/single_moves.h"
+#include "core/single_moves.h"
 #include "drain/driver_responses.h"
 
 /* True if the request would begin a hand-off without enough connections. TiCDC's balancer

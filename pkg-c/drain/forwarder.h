@@ -8,7 +8,7 @@
 
 #include "api/context.h"
 #include "api/pod_endpoint.h"
-#include "coordinator/requests.h"
+#include "core/requests.h"
 #include "moves/node_manager.h"
 
 /* The struct starts zeroed. Only forwarder.c reads or writes it. */

@@ -4,7 +4,7 @@
 
 #include "api/pod_endpoint.h"
 #include "base/memory.h"
-#include "coordinator/shared_timing.h"
+#include "core/shared_timing.h"
 #include "drain/peers.h"
 
 #include <errno.h>

@@ -5,9 +5,9 @@
 #include "api/drainrequest.h"
 #include "api/pod.h"
 #include "base/hash.h"
-#include "coordinator/wait_reason.h"
-#include "coordinator/status.h"
-#include "coordinator/turn.h"
+#include "core/wait_reason.h"
+#include "core/status.h"
+#include "core/turn.h"
 #include "drain/full_stop.h"
 
 #include <string.h>

@@ -1,12 +1,12 @@
 /* Orders the DrainRequests with restartAfterSeconds, so that requests for several pods are a
  * rolling restart. The daemons do not talk to each other: each computes the same order from its
- * caches. The core adds what TiCDC shows, and does the waiting (coordinator/turn.c). */
+ * caches. The core adds what TiCDC shows, and does the waiting (core/turn.c). */
 #ifndef TD_DRAIN_RESTART_QUEUE_H
 #define TD_DRAIN_RESTART_QUEUE_H
 
 #include "api/context.h"
 #include "base/text.h"
-#include "coordinator/desired.h"
+#include "core/desired.h"
 #include "kube/reflector.h"
 
 struct td_core;

@@ -2,8 +2,8 @@
 #include "drain/target_requests.h"
 
 #include "base/text.h"
-#include "coordinator/polling.h"
-#include "coordinator/status.h"
+#include "core/polling.h"
+#include "core/status.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Reads the metrics of other captures that are draining or about to stop, to tell which pod must
- * stop first (coordinator/guard.h). Metrics can be slow, so no request waits for these reads: each
+ * stop first (core/guard.h). Metrics can be slow, so no request waits for these reads: each
  * list of the captures uses the reads that have arrived, and begins the next. */
 #ifndef TD_HEALTH_PEER_WATCH_H
 #define TD_HEALTH_PEER_WATCH_H

@@ -1,7 +1,7 @@
 /* Compares the changefeeds that remain on a capture with their checkpoints. */
 #include "health/remaining_work.h"
 
-#include "coordinator/shared_timing.h"
+#include "core/shared_timing.h"
 
 /* Kubernetes rounds the creation time of a DrainRequest down to a second. */
 #define ROUNDING_MS 1000

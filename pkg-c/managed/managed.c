@@ -13,8 +13,8 @@
 #include "moves/executor.h"
 #include "managed/idle_schedulers.h"
 #include "api/pod.h"
-#include "coordinator/facts.h"
-#include "coordinator/status.h"
+#include "core/facts.h"
+#include "core/status.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef TD_MESSAGES_DRAIN_PROGRESS_H
 #define TD_MESSAGES_DRAIN_PROGRESS_H
 
-#include "coordinator/wait_reason.h"
+#include "core/wait_reason.h"
 #include "messages/drain_types.h"
 
 void td_drain_describe_wait_reason(const struct td_core *core, enum td_wait_reason wait_reason,

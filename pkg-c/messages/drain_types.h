@@ -2,7 +2,7 @@
 #ifndef TD_MESSAGES_DRAIN_TYPES_H
 #define TD_MESSAGES_DRAIN_TYPES_H
 
-#include "coordinator/types.h"
+#include "core/types.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,7 +23,7 @@
  * discards rows. */
 #define TD_UNLESS_JUMPED "unless the command changefeeds shows a jumped checkpoint"
 
-/* What must come before any advice that stops a pod past the guard (coordinator/guard.h). */
+/* What must come before any advice that stops a pod past the guard (core/guard.h). */
 #define TD_SAFE_ORDER                                                                              \
 	"To lose no rows, first pause any lagging changefeed "                                     \
 	"(docs/operations.md#the-safe-order)"

@@ -1,9 +1,9 @@
 /* A dry run moves nothing, so its messages say what a drain would do. */
 #include "messages/dry_run_result.h"
 
-#include "coordinator/guard.h"
-#include "coordinator/status.h"
-#include "coordinator/wait_reason.h"
+#include "core/guard.h"
+#include "core/status.h"
+#include "core/wait_reason.h"
 #include "messages/advice.h"
 #include "messages/drain_phrases.h"
 

@@ -3,7 +3,7 @@
 #ifndef TD_MESSAGES_MESSAGE_H
 #define TD_MESSAGES_MESSAGE_H
 
-#include "coordinator/types.h"
+#include "core/types.h"
 
 #include <jansson.h>
 #include <stdbool.h>

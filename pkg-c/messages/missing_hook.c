@@ -1,9 +1,9 @@
 /* Implements missing_hook.h. */
 #include "messages/missing_hook.h"
 
-#include "coordinator/facts.h"
-#include "coordinator/wait_reason.h"
-#include "coordinator/status.h"
+#include "core/facts.h"
+#include "core/wait_reason.h"
+#include "core/status.h"
 #include "messages/drain_phrases.h"
 
 /* True if TiCDC's early end is all that went wrong. Other results have a cause of their own. */

@@ -16,7 +16,7 @@ struct td_remaining_work {
 	struct td_name_list still;
 	/* Those in `still` for which the capture is executing a DDL. */
 	struct td_name_list in_ddl;
-	/* True if all work that is left is hopeless (coordinator/lag.h). */
+	/* True if all work that is left is hopeless (core/lag.h). */
 	bool is_all_hopeless;
 	/* True if a checkpoint in `still` is older than the drain, perhaps only by its lag. */
 	bool has_old_checkpoint;

@@ -3,7 +3,7 @@
 #ifndef TD_MOVES_MOVE_SET_H
 #define TD_MOVES_MOVE_SET_H
 
-#include "coordinator/types.h"
+#include "core/types.h"
 
 /* Initialize the set with {0}. */
 struct td_move_set {

@@ -3,7 +3,7 @@
 #ifndef TD_MOVES_NODE_MANAGER_H
 #define TD_MOVES_NODE_MANAGER_H
 
-#include "coordinator/types.h"
+#include "core/types.h"
 
 #define TD_SCHEDULABLE_MAX 100
 /* The load that is assumed for a capture that has not responded. The value is so high that the

@@ -1,4 +1,4 @@
-/* Chooses the changefeeds that get a wave (coordinator/wave.h), and how many moves each may request
+/* Chooses the changefeeds that get a wave (core/wave.h), and how many moves each may request
  * in a pass. It chooses from the capture's metrics, so a drain without a wave makes no request for
  * it. This module does no I/O.
  *
@@ -9,7 +9,7 @@
 #define TD_MOVES_WAVE_PLAN_H
 
 #include "base/text.h"
-#include "coordinator/types.h"
+#include "core/types.h"
 #include "settings/config.h"
 
 /* The most unfinished moves of a pod's waves. Each is a table that does not replicate. A changefeed

@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "coordinator/shared_timing.h"
+#include "core/shared_timing.h"
 #include "messages/message.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #define TD_REPORTS_OUTCOME_H
 
 #include "api/drainrequest.h"
-#include "coordinator/core_state.h"
+#include "core/core_state.h"
 #include "reports/marked_pod.h"
 #include "api/termination.h"
 #include "messages/remaining_work.h"

@@ -2,9 +2,9 @@
 #include "reports/publisher.h"
 
 #include "base/text.h"
-#include "coordinator/facts.h"
-#include "coordinator/stalls.h"
-#include "coordinator/status.h"
+#include "core/facts.h"
+#include "core/stalls.h"
+#include "core/status.h"
 #include "messages/missing_hook.h"
 
 #include <string.h>

@@ -8,8 +8,8 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "coordinator/stalls.h"
-#include "coordinator/status.h"
+#include "core/stalls.h"
+#include "core/status.h"
 #include "kube/version.h"
 
 #include <stdlib.h>

@@ -3,10 +3,10 @@
  * another pod, or the controller. */
 #include "reports/write_policy.h"
 
-#include "coordinator/facts.h"
-#include "coordinator/polling.h"
-#include "coordinator/status.h"
-#include "coordinator/turn.h"
+#include "core/facts.h"
+#include "core/polling.h"
+#include "core/status.h"
+#include "core/turn.h"
 
 /* How long to wait for TiCDC's first response. A process that takes over another pod's drain writes
  * no progress to the DrainRequest during this wait. */

@@ -4,7 +4,7 @@
 #ifndef TD_SIDECAR_POD_CHECKS_H
 #define TD_SIDECAR_POD_CHECKS_H
 
-#include "coordinator/types.h"
+#include "core/types.h"
 
 #include <jansson.h>
 

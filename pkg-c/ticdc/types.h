@@ -2,7 +2,7 @@
 #ifndef TD_TICDC_TYPES_H
 #define TD_TICDC_TYPES_H
 
-#include "coordinator/requests.h"
+#include "core/requests.h"
 #include "net/http_client.h"
 #include "ticdc/login.h"
 

@@ -3,7 +3,7 @@
 #include "managed/lease.h"
 #include "api/drainrequest.h"
 #include "api/pod.h"
-#include "coordinator/core_state.h"
+#include "core/core_state.h"
 
 #include <stdio.h>
 

@@ -12,7 +12,7 @@ import sys
 import tempfile
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "pkg-c"
-HEADER = "coordinator/core_state.h"
+HEADER = "core/core_state.h"
 DEFINITION = re.compile(r"^struct td_core \{.*?^\};", re.M | re.S)
 
 
@@ -20,7 +20,7 @@ def compiles_without_members(compiler: list[str]) -> bool:
     opaque, count = DEFINITION.subn("struct td_core { char hidden; };", (SOURCES / HEADER).read_text())
     if count != 1:
         sys.exit(f"{HEADER} does not define struct td_core")
-    users = [path for path in SOURCES.rglob("*.c") if path.parent.name != "coordinator" and "core" in path.read_text()]
+    users = [path for path in SOURCES.rglob("*.c") if path.parent.name != "core" and "core" in path.read_text()]
     with tempfile.TemporaryDirectory() as folder:
         header = pathlib.Path(folder, HEADER)
         header.parent.mkdir()
@@ -30,4 +30,4 @@ def compiles_without_members(compiler: list[str]) -> bool:
 
 if __name__ == "__main__":
     if not compiles_without_members(sys.argv[1:]):
-        sys.exit("Outside coordinator/, use td_core_status() or a question in place of a member of the core.")
+        sys.exit("Outside core/, use td_core_status() or a question in place of a member of the core.")

@@ -6,7 +6,7 @@ set -eu
 build=$1
 tmp=$(mktemp)
 trap 'rm -f "$tmp"' EXIT
-ld -r -o "$tmp" --whole-archive "$build/libcoordinator.a" --no-whole-archive "$build/libbase.a"
+ld -r -o "$tmp" --whole-archive "$build/libcore.a" --no-whole-archive "$build/libbase.a"
 pure='^(_GLOBAL_OFFSET_TABLE_|malloc|calloc|realloc|free|qsort|bsearch|abort|_exit|__assert_fail|__stack_chk_fail'
 pure="$pure|mem(cpy|move|set|cmp|chr)|__mem(cpy|move|set)_chk|str(len|cmp|ncmp|chr|rchr|dup|ndup|cpy)|__str(cpy|ncpy)_chk"
 pure="$pure|strtoll|__isoc23_strtoll|__errno_location|v?snprintf|__v?snprintf_chk)\$"

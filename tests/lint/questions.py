@@ -13,7 +13,7 @@ ACTS_AND_ANSWERS = "td_core_next_request"
 
 
 def find_faults():
-    for path in sorted(SOURCES.glob("coordinator/*.[ch]")):
+    for path in sorted(SOURCES.glob("core/*.[ch]")):
         for function in DEFINITION.finditer(path.read_text()):
             answers = function["result"] != "void" and function["name"] != ACTS_AND_ANSWERS
             if answers and WRITABLE_CORE.search(function["parameters"]):

@@ -90,8 +90,8 @@ def scenario_of(mutation):
 
 def core_tests(path):
     """[(binary, command)]: first the test that is named like the file."""
-    units = [os.path.basename(unit)[:-2] for unit in glob.glob("tests/unit/test_coordinator_*.c")]
-    twin = "test_coordinator_" + os.path.basename(path)[:-2]
+    units = [os.path.basename(unit)[:-2] for unit in glob.glob("tests/unit/test_core_*.c")]
+    twin = "test_core_" + os.path.basename(path)[:-2]
     units.sort(key=lambda unit: (unit != twin, unit))
     binaries = ["%s/unit/%s" % (BUILD, unit) for unit in units]
     simulate = BUILD + "/simulate"

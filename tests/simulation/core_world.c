@@ -1,10 +1,10 @@
 /* See core_world.h. */
 #include "core_world.h"
 
-#include "coordinator/core.h"
-#include "coordinator/facts.h"
-#include "coordinator/shared_timing.h"
-#include "coordinator/single_moves.h"
+#include "core/core.h"
+#include "core/facts.h"
+#include "core/shared_timing.h"
+#include "core/single_moves.h"
 
 #include <stdio.h>
 #include <string.h>

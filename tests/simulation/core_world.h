@@ -8,7 +8,7 @@
 #include "transcript.h"
 #include "verdict.h"
 
-#include "coordinator/core_state.h"
+#include "core/core_state.h"
 
 #define PODS_MAX 5
 #define FAULTS_MAX 12

@@ -2,9 +2,9 @@
 #include "core_world.h"
 #include "model.h"
 
-#include "coordinator/core.h"
-#include "coordinator/facts.h"
-#include "coordinator/shared_timing.h"
+#include "core/core.h"
+#include "core/facts.h"
+#include "core/shared_timing.h"
 
 #include <stdio.h>
 

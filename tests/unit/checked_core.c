@@ -1,8 +1,8 @@
 /* Checks the core's invariants after each call that can change it. The linker puts these functions in the place of the
  * core's own, in every unit test and simulation. */
-#include "coordinator/core.h"
-#include "coordinator/invariants.h"
-#include "coordinator/states.h"
+#include "core/core.h"
+#include "core/invariants.h"
+#include "core/states.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef CORE_STATE_H
 #define CORE_STATE_H
 
-#include "coordinator/endings.h"
+#include "core/endings.h"
 
 /* Returns the most common cause of a state, or TD_ENDING_NONE. */
 static inline enum td_ending usual_ending(enum td_core_state state)

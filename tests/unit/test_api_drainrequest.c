@@ -3,7 +3,7 @@
 
 #include "base/hash.h"
 #include "base/json.h"
-#include "coordinator/core_state.h"
+#include "core/core_state.h"
 
 #include "base_test.h"
 

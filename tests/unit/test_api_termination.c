@@ -1,5 +1,5 @@
 /* When my pod ends, until when it may be drained, and who else leaves. */
-#include "coordinator/desired.h"
+#include "core/desired.h"
 #include "api/termination.h"
 
 #include "base_test.h"

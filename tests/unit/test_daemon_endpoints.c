@@ -3,7 +3,7 @@
 #include "kube_peer.h"
 
 #include "api/drainrequest.h"
-#include "coordinator/core.h"
+#include "core/core.h"
 #include "daemon/endpoints.h"
 
 /* A report of a pod that was deleted on the hour. */

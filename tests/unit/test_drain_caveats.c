@@ -1,8 +1,8 @@
 /* Which moves a TiCDC with the race between moves gets, and what a report says of withheld and unfinished moves. */
-#include "coordinator_script.h"
+#include "core_script.h"
 
 #include "base/text.h"
-#include "coordinator/single_moves.h"
+#include "core/single_moves.h"
 #include "messages/drain_status.h"
 
 static void set_racy_version(struct script *s, const char *version)

@@ -1,5 +1,5 @@
 /* How a drain goes if TiCDC has renamed a metric, and that a metric which is merely unused changes nothing. */
-#include "coordinator_script.h"
+#include "core_script.h"
 
 #include "messages/drain_status.h"
 

@@ -1,7 +1,7 @@
 /* Which drains get help, and what their reports say about the pace. */
-#include "coordinator/pace.h"
-#include "coordinator/single_moves.h"
-#include "coordinator_script.h"
+#include "core/pace.h"
+#include "core/single_moves.h"
+#include "core_script.h"
 
 #include "messages/drain_status.h"
 

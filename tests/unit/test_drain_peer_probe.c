@@ -4,7 +4,7 @@
 #include "kube_peer.h"
 
 #include "base/date.h"
-#include "coordinator/shared_timing.h"
+#include "core/shared_timing.h"
 #include "drain/peer_probe.h"
 #include "drain/peers.h"
 

@@ -3,7 +3,7 @@
 #include "drain_objects.h"
 
 #include "base/date.h"
-#include "coordinator/turn.h"
+#include "core/turn.h"
 #include "drain/restart_queue.h"
 
 #include <time.h>

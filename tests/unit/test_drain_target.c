@@ -3,7 +3,7 @@
 #include "drain_objects.h"
 
 #include "base/date.h"
-#include "coordinator/facts.h"
+#include "core/facts.h"
 #include "drain/target.h"
 
 #include <time.h>

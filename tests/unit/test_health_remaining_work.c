@@ -2,8 +2,8 @@
 #include "health/remaining_work.h"
 
 #include "controller/plan/history.h"
-#include "coordinator/pace.h"
-#include "coordinator_script.h"
+#include "core/pace.h"
+#include "core_script.h"
 
 #define DRAIN_MS 100000
 

@@ -1,5 +1,5 @@
 /* What people read in a status, an event and the log: always something, always whole, and what to do where there is something to do. */
-#include "coordinator/states.h"
+#include "core/states.h"
 #include "messages/drain_status.h"
 
 #include "base_test.h"

@@ -1,8 +1,8 @@
 /* What a report says beside a stall, in its message and in the condition ChangefeedStalled. */
-#include "coordinator_script.h"
+#include "core_script.h"
 
 #include "api/drainrequest.h"
-#include "coordinator/shared_timing.h"
+#include "core/shared_timing.h"
 #include "base_test.h"
 #include "messages/drain_phrases.h"
 #include "messages/drain_status.h"

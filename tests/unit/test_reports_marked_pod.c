@@ -4,7 +4,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "coordinator/core_state.h"
+#include "core/core_state.h"
 #include "reports/marked_pod.h"
 
 struct test {

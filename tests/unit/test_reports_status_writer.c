@@ -2,7 +2,7 @@
 #include "drain_cluster.h"
 
 #include "base/hash.h"
-#include "coordinator/core_state.h"
+#include "core/core_state.h"
 #include "reports/status_writer.h"
 
 #define NAME "ticdc-0-u-0"

@@ -1,6 +1,6 @@
 /* Who writes a DrainRequest's status, and what: the table of cases. */
 #include "base/hash.h"
-#include "coordinator/core_state.h"
+#include "core/core_state.h"
 #include "reports/write_policy.h"
 
 #include "base_test.h"

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "controller/plan/rules.h"
 #include "controller/queue/api_error.h"
-#include "coordinator/shared_timing.h"
+#include "core/shared_timing.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "controller/plan/plan.h"
 #include "controller/plan/rules.h"
-#include "coordinator/shared_timing.h"
+#include "core/shared_timing.h"
 
 #include <string.h>
 

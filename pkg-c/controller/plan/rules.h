@@ -65,7 +65,7 @@ bool td_own_drain_has_begun(const struct td_pod_snapshot *pod);
 /* True if the controller has begun to drain this pod, or has a cause to stop it (stops.h). */
 bool td_replacement_started(const struct td_pod_snapshot *pod);
 
-/* True if another pod may have precedence, even over a draining pod (coordinator/guard.h). */
+/* True if another pod may have precedence, even over a draining pod (core/guard.h). */
 bool td_other_pod_may_stop_first(const struct td_snapshot *snapshot,
 				 const struct td_pod_snapshot *pod);
 

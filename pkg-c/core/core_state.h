@@ -1,0 +1,435 @@
+/* What the core knows of one drain. Other folders get only a const pointer to it, and read it
+ * through status.h and the header of each topic, such as guard.h or turn.h.
+ *
+ * Times are milliseconds on the caller's monotonic clock, which must be past 0. A time of 0 means
+ * "never": the event has not happened, or the condition does not hold. So a zeroed struct has no
+ * history. td_elapsed() and td_has_lasted() in polling.h do the arithmetic on such times. */
+#ifndef TD_CORE_CORE_STATE_H
+#define TD_CORE_CORE_STATE_H
+
+#include "base/clock.h"
+#include "core/desired.h"
+#include "core/requests.h"
+
+enum td_core_state {
+	/* No drain is wanted. */
+	TD_STATE_IDLE,
+	/* The sidecar is reading the capture's ID, listing the other captures, and detecting
+	 * TiCDC's kind of drain API (enum td_family). */
+	TD_STATE_IDENTIFYING,
+	/* The local capture is TiCDC's coordinator, and must resign before it is drained. */
+	TD_STATE_MOVING_OWNERSHIP,
+	/* The drain is requested, and TiCDC has not begun it. */
+	TD_STATE_ASKING,
+	/* Work is moving to the other captures. */
+	TD_STATE_MOVING,
+	/* The capture's metrics show no work, and the sidecar is verifying that it is empty. */
+	TD_STATE_PROVING,
+	/* The capture was verified to be empty (see proof.h) less than TD_PROOF_VALID_MS ago. */
+	TD_STATE_EMPTY,
+	/* The capture is drained and its process still runs. The sidecar repeats the drain request,
+	 * so that TiCDC does not give the capture new work. */
+	TD_STATE_DRAINED,
+	/* This TiCDC has no working drain, so the sidecar itself moves the tables just before the
+	 * pod stops (a "hand-off"). */
+	TD_STATE_HANDING_OFF,
+
+	/* The states below end the drain. The preStop hook then lets the pod stop, although its
+	 * capture may still hold work. There are two exceptions: DryRun, and TimedOut with
+	 * --on-timeout=Hold. */
+
+	/* The dry run has its result. */
+	TD_STATE_DRY_RUN,
+	/* TiCDC does not know the capture: it never joined, or its work was reassigned. */
+	TD_STATE_GONE,
+	/* The TiCDC process exited before its drain was complete. */
+	TD_STATE_DIED,
+	/* No other capture can take the work. */
+	TD_STATE_NOWHERE_TO_GO,
+	/* The remaining work cannot be moved. */
+	TD_STATE_UNDRAINABLE,
+	/* The TiCDC process does not respond, or not as TiCDC's coordinator. */
+	TD_STATE_UNRESPONSIVE,
+	/* The deadline has passed. */
+	TD_STATE_TIMED_OUT,
+	TD_STATE_COUNT
+};
+
+/* Why a drain has ended without a proof that its capture is empty. The table in endings.c has the
+ * test and the resulting state of each cause. If several causes hold, the first counts. */
+enum td_ending {
+	TD_ENDING_NONE,
+	TD_ENDING_PROCESS_EXITED,
+	TD_ENDING_PROCESS_NOT_RUNNING,
+	TD_ENDING_MAINTAINER_STUCK,
+	TD_ENDING_NEW_POD_LATE,
+	TD_ENDING_DEADLINE,
+	TD_ENDING_PROCESS_SILENT,
+	TD_ENDING_COORDINATOR_STUCK,
+	TD_ENDING_PEERS_LOST,
+	TD_ENDING_ALL_PODS_STOP,
+	TD_ENDING_ALL_PODS_REFUSED,
+	TD_ENDING_TIKV_VERSION,
+	TD_ENDING_VERSION_CONFLICT,
+	TD_ENDING_UNLISTED_AND_CLOSED,
+	TD_ENDING_UNLISTED,
+	TD_ENDING_NAMESPACE_DELETED,
+	TD_ENDING_WINNER_UNREGISTERED,
+	TD_ENDING_COORDINATOR_STAYS,
+	TD_ENDING_NO_COORDINATOR,
+	TD_ENDING_NO_DESTINATION,
+	TD_ENDING_WORK_STALLED,
+	TD_ENDING_TWO_DRAINING,
+	TD_ENDING_NO_MAINTAINER,
+	TD_ENDING_MAINTAINERS_STAY,
+	TD_ENDING_HAND_OFF_ALONE,
+	TD_ENDING_HAND_OFF_OVER,
+	TD_ENDING_TABLES_STALLED,
+	TD_ENDING_LAG_GROWS,
+	TD_ENDING_COUNT
+};
+
+/* When each event last happened. observations.c updates it. */
+struct td_last_events {
+	/* The send time of the last request that the TiCDC process answered. */
+	int64_t responded_ms;
+	/* The send time of the last request that got "connection refused". */
+	int64_t refused_ms;
+	/* When the drain began, or last made progress by any sign. The coordinator's count is such
+	 * a sign, so this clock also runs for a process that hangs. The clocks in td_drain_pace,
+	 * td_mark_clocks and td_peer_loss accept less evidence of progress. */
+	int64_t progress_ms;
+	/* TiCDC accepted the move of a single table. */
+	int64_t moved_ms;
+	/* The capture's metrics showed another number of tables than before. */
+	int64_t tables_changed_ms;
+	/* Another pod began to terminate. */
+	int64_t peer_deleted_ms;
+	/* Another terminating pod disappeared. */
+	int64_t peer_gone_ms;
+	/* The drain waited for a new pod. */
+	int64_t new_pod_awaited_ms;
+};
+
+/* Since when each condition has been true, or 0 while it is false. observations.c updates it. */
+struct td_conditions {
+	/* The local capture is missing from TiCDC's list of captures. */
+	int64_t unregistered_ms;
+	/* No other capture is available to take work. */
+	int64_t no_destination_ms;
+	/* A replacement is due, and each list of the pods shows none. */
+	int64_t no_replacement_ms;
+	/* No list of the pods contradicts their watch. */
+	int64_t pods_confirmed_ms;
+	/* The captures have conflicting versions. */
+	int64_t conflict_ms;
+	/* TiCDC has no coordinator. */
+	int64_t no_coordinator_ms;
+	/* The local capture is TiCDC's coordinator, and each request for the captures times out. */
+	int64_t stuck_ms;
+	/* TiCDC responds "0 remaining" to the drain request. */
+	int64_t zero_ms;
+	/* TiCDC seems to be busy with another capture's drain. */
+	int64_t blocked_ms;
+	/* TiCDC's count does not fall, and leaves out tables of the capture. */
+	int64_t uncounted_ms;
+	/* The remaining tables are unmovable, because their changefeeds have no maintainer. */
+	int64_t unmovable_ms;
+};
+
+/* TiCDC refuses the drain request, for TiKV's version or for the login, and no drain makes
+ * progress. observations.c updates it. */
+struct td_refusal {
+	int64_t since_ms;
+	/* The time and the cause of the last refusal. */
+	int64_t last_ms;
+	enum td_error_cause cause;
+};
+
+/* The evidence that the capture is empty. proof.c updates it. */
+struct td_proof {
+	/* Since when the capture's metrics have shown no work, or 0 if they show work or have yet
+	 * to be read. */
+	int64_t empty_ms;
+	/* True if the metric counts.brokers has fallen since the capture became empty. That shows
+	 * that TiCDC has refreshed the metric. */
+	bool broker_fell;
+	/* The sequence number at which the metrics had shown no work for long enough, or 0 until
+	 * then. Only drain requests sent after that point can confirm that the capture is empty. */
+	uint64_t settled_event;
+	/* When TiCDC's current unbroken run of "0 remaining" responses began, or 0 if there is
+	 * none. An error or a new coordinator ends the run. */
+	int64_t first_zero_ms;
+	/* When the capture was last verified to be empty. */
+	int64_t proven_ms;
+};
+
+/* What is known about the metrics of the local process, as sets of enum td_metric.
+ * missing_metrics.c updates it. */
+struct td_known_metrics {
+	/* The metrics that any read has shown. */
+	unsigned seen;
+	/* The metrics that are absent although TiCDC has a use for them. */
+	unsigned missing;
+};
+
+/* The order in which pods stop, and the wait for TiKV. guard.c updates it. */
+struct td_guard_clocks {
+	/* When peers.first_to_stop was last confirmed. */
+	int64_t first_to_stop_ms;
+	/* When a list of the captures last showed a pod that must stop before the local pod. */
+	int64_t pod_ahead_ms;
+	/* While a hold is awaited: when the resolved times last showed it, or else when the wait
+	 * began. */
+	int64_t resolved_ms;
+};
+
+/* The waits that a stall can end. stalls.c updates it. */
+struct td_stall_clocks {
+	/* When a list of the captures last showed no destination. */
+	int64_t alone_ms;
+	/* When such a list last showed a capture that does not respond, or that stops first. */
+	int64_t peer_leaving_ms;
+	/* Since when still checkpoints or DDLs have withheld the drain of a terminating pod. */
+	int64_t withheld_ms;
+};
+
+/* The waits for other pods. turn.c updates it. */
+struct td_turn_clocks {
+	/* When another terminating pod was last seen draining while the local pod was not the most
+	 * urgent. */
+	int64_t peer_draining_ms;
+	/* When another terminating pod was last seen draining or drained. */
+	int64_t peer_marked_ms;
+	/* When a restart last waited for another pod, or saw an election. */
+	int64_t unsettled_ms;
+};
+
+/* The marks of other classic captures. marks.c updates it. */
+struct td_mark_clocks {
+	/* When any other capture was last seen marked, even in a pod that stays. */
+	int64_t seen_ms;
+	/* Between two marks: the lowest count of tables, and when it was first read. Otherwise
+	 * gain_ms is 0. Tables that bounce between the captures restart the other clocks of
+	 * progress all the time. */
+	uint32_t fewest_tables;
+	int64_t gain_ms;
+};
+
+/* The resignations of TiCDC's coordinator. resignation.c updates it. */
+struct td_resignation {
+	/* How many this drain has requested. */
+	unsigned requests;
+	/* Since when the present coordinator's resignation has been left to another daemon. */
+	int64_t left_ms;
+};
+
+/* Tracks for how long no other capture has been reachable. peer_loss.c updates it. */
+struct td_peer_loss {
+	/* When a response last showed that another capture is alive. */
+	int64_t seen_ms;
+	/* When the last probe found another capture alive, or 0 if it found none. */
+	int64_t alive_ms;
+	/* Since when no other capture has been reachable, or 0 if any is reachable. */
+	int64_t since_ms;
+	/* When the sidecar last tried to contact the other captures and found none alive. */
+	int64_t probed_ms;
+	/* The last check of the other captures found a TiCDC pod that is starting. */
+	bool newcomer;
+	/* The local capture's lowest count of maintainers plus tables since the other captures
+	 * became unreachable. If it drops, another capture is alive and taking the work. */
+	uint32_t least_work;
+	/* When work last moved off the local capture while this sidecar could reach no other
+	 * capture. Such a move shows that some other capture is alive after all. */
+	int64_t work_moved_ms;
+};
+
+/* The progress of a hand-off, in which the sidecar itself moves the tables of a capture that TiCDC
+ * cannot drain. Each round requests one move for each table of the local process. hand_off.c
+ * updates it. */
+struct td_hand_off {
+	/* Identifies the drain that these table moves belong to, by its start time
+	 * (desired.since_ms). */
+	int64_t desired_since_ms;
+	/* How many rounds of table moves the sidecar has begun. */
+	unsigned begun;
+	/* How many times the sidecar has finished requesting a move for every table. */
+	unsigned rounds;
+	/* The send time of the TD_REQUEST_MOVE that completed the latest pass over all tables. */
+	int64_t last_request_ms;
+	/* When the sidecar last finished requesting moves for all tables. TiCDC may still be
+	 * carrying them out. */
+	int64_t ended_ms;
+	/* How many tables TiCDC has moved back to the local capture after the sidecar began to move
+	 * them away. The true number may be higher, because the metrics show only the net
+	 * change. */
+	uint32_t returned;
+	/* When the local capture's table count last rose, because TiCDC moved a table back. */
+	int64_t returned_ms;
+	/* True if no table is moved, because the hand-off would leave too many connections. */
+	bool is_skipped;
+};
+
+/* The progress of the waves. wave.c updates it. */
+struct td_wave {
+	/* True if the capture has tables of a changefeed whose wave may begin, or goes on. */
+	bool has_tables;
+	/* When the first wave began, or 0 if none has begun. */
+	int64_t begun_ms;
+	/* True if an earlier drain or sidecar may have made the waves of this process. */
+	bool is_over;
+};
+
+/* The moves that a drain has done without because of TiCDC's version. move_race.c updates it. */
+struct td_withheld_moves {
+	/* A set of enum td_move_kind. */
+	unsigned kinds;
+	/* The version that was the reason, or "" if it could not be read. */
+	char version[TD_VERSION_MAX];
+};
+
+/* How fast tables leave the capture. pace.c updates it. */
+struct td_drain_pace {
+	/* When the capture's own metrics last showed that work had left, or 0 before the first
+	 * read. While the drain waits for its turn, each read restarts it: a wait is no lack of
+	 * progress, and no part of the pace. */
+	int64_t work_left_ms;
+	/* The read of the metrics from which the pace is measured until work_left_ms, and the read
+	 * that will replace it. Each has shown less work than the read before it. */
+	struct td_pace_sample {
+		/* When the read arrived, or 0 if there is none. */
+		int64_t at_ms;
+		int64_t work;
+	} first, next_first;
+	/* The step since which the pace has seemed too slow for the deadline, if any. */
+	struct td_pace_sample suspected;
+	/* TiCDC's own pace, from when it was found to need help. All 0 until then. */
+	struct {
+		/* When the drain would end without help, if that is too late. */
+		int64_t end_ms;
+		/* The mean duration of a move, if TiCDC makes ten at a time. */
+		int64_t move_ms;
+	} unaided;
+};
+
+/* The history of one kind of request, in the current drain. */
+struct td_poll {
+	/* The current state wants this request to be sent now. */
+	bool wanted;
+	bool in_flight;
+	/* When the request was last sent, or 0 if it was never sent. */
+	int64_t sent_ms;
+	/* The sequence number of the request that was sent last. The core resets it to 0 when that
+	 * request becomes outdated, and then ignores the response. */
+	uint64_t sent_event;
+	/* The send time and the sequence number (td_core.events) of the last successful request.
+	 * Both are 0 if no request has succeeded. */
+	int64_t fresh_ms;
+	uint64_t fresh_event;
+	/* When the last successful response arrived. */
+	int64_t received_ms;
+	/* Since when the requests fail, or 0 if the last request did not fail. A gap of TD_STALE_MS
+	 * between two failures starts it again. */
+	int64_t failing_ms;
+	/* When a request last failed. */
+	int64_t failed_ms;
+	/* The number of failures in a row. After too many, the sidecar tries sending its requests
+	 * through a different capture. */
+	unsigned strikes;
+	/* The last request was sent to another capture instead of the local capture. */
+	bool via_peer;
+};
+
+/* All state of one capture's drain. Only core/ reads or writes its members.
+ * core.c resets it for a new process or a new drain. */
+struct td_core {
+	enum td_core_state state;
+	/* The cause of a terminal state other than DryRun. TD_ENDING_NONE in all other states. */
+	enum td_ending ending;
+	/* When the current state began. */
+	int64_t entered_ms;
+	struct td_desired desired;
+	/* The core does not use clock.wall_ms. */
+	struct td_clock clock;
+
+	/* A sequence counter, incremented for each request, response and change of state. It shows
+	 * their order even if they happen in the same millisecond. */
+	uint64_t events;
+	/* The sequence number at which the current state began. Requests with a higher number were
+	 * sent in this state. */
+	uint64_t entered_event;
+	struct td_poll polls[TD_REQUEST_COUNT];
+	/* If true, requests for TiCDC's coordinator are sent to another capture, which forwards
+	 * them. */
+	bool via_peer;
+	/* The last error and its cause, for messages to the user. */
+	char last_error[TD_TEXT_MAX];
+	enum td_error_cause last_cause;
+
+	/* ---- the last responses of the local process ---- */
+
+	struct td_capture_status status;
+	struct td_work_counts counts;
+	/* The capture's peak work in this drain. Progress is reported against this total. */
+	struct td_work_counts initial;
+	bool initial_known;
+	/* The changefeed whose maintainer is stuck on the capture, or "". */
+	char stuck_changefeed[TD_NAME_MAX];
+	/* Names the changefeeds that are left if waiting helps none of them, or is "". */
+	char hopeless_changefeeds[TD_TEXT_MAX];
+	/* What the metrics and the lists of checkpoints have shown, until the drain ended. */
+	struct td_capture_health health;
+	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from
+	 * the local process. It is assumed to be on until the setting has been read. */
+	bool shares_data;
+
+	/* ---- the last responses of TiCDC's coordinator, and of the API server ---- */
+
+	struct td_peers peers;
+	enum td_family family;
+	/* The coordinator's ID at the time when `family` (the kind of drain API) was detected. A
+	 * new coordinator may run another TiCDC version, so detection is then repeated. */
+	char family_of[TD_ID_MAX];
+	/* The count of remaining work in the last response to the drain request, or -1 before the
+	 * first response. It is not always a number of tables, and it can rise. */
+	int64_t remaining;
+	/* True if TiCDC's current coordinator has reported more than 1 remaining for this drain. In
+	 * TiCDC's new architecture, that proves that the drain has begun, because a queued drain
+	 * always reports 1. */
+	bool has_slot;
+	/* True if each changefeed was paused or finished in TiCDC's last list of them. */
+	bool all_paused;
+	/* The states in TiCDC's last list of the checkpoints. */
+	struct td_changefeed_states changefeed_states;
+	/* The changefeed whose Kafka sink seemed blocked at the last look, or "". */
+	char blocked_changefeed[TD_NAME_MAX];
+	/* The pod of an election's winner that was unregistered at the last look, or "". */
+	char unregistered_winner[TD_NAME_MAX];
+	/* True if all pods were terminating in the last list of them. */
+	bool all_terminating;
+	/* What the last pass of single moves has left out, for as long as such moves are wanted. */
+	struct td_skipped_tables skipped;
+
+	/* ---- the clocks of observations.c ---- */
+
+	struct td_last_events last;
+	struct td_conditions since;
+	struct td_refusal refusal;
+
+	/* ---- what each topic remembers ---- */
+
+	struct td_guard_clocks guard;
+	struct td_hand_off hand_off;
+	struct td_mark_clocks marks;
+	struct td_known_metrics metrics;
+	struct td_drain_pace pace;
+	struct td_peer_loss peer_loss;
+	struct td_proof proof;
+	struct td_resignation resignation;
+	struct td_stall_clocks stalls;
+	struct td_turn_clocks turn;
+	struct td_wave wave;
+	struct td_withheld_moves withheld_moves;
+};
+
+#endif

@@ -1,0 +1,27 @@
+/* Implements desired.h. */
+#include "core/desired.h"
+
+#include <string.h>
+
+static bool is_same_turn(const struct td_restart_turn *a, const struct td_restart_turn *b)
+{
+	return a->is_needed == b->is_needed && strcmp(a->pod_away, b->pod_away) == 0 &&
+	       strcmp(a->pod_ahead, b->pod_ahead) == 0;
+}
+
+bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
+{
+	return a->pod_terminating == b->pod_terminating && a->hook_waits == b->hook_waits &&
+	       a->hook_left_ms == b->hook_left_ms && a->requested == b->requested &&
+	       a->dry_run == b->dry_run && a->namespace_terminating == b->namespace_terminating &&
+	       a->is_down == b->is_down && a->has_ended == b->has_ended &&
+	       a->has_other_writer == b->has_other_writer && a->since_ms == b->since_ms &&
+	       a->deadline_ms == b->deadline_ms && a->extension_ms == b->extension_ms &&
+	       a->stops_at_once == b->stops_at_once && a->allows_batches == b->allows_batches &&
+	       a->is_quick == b->is_quick && a->endpoint_is_guess == b->endpoint_is_guess &&
+	       a->waits_for_hopeless == b->waits_for_hopeless &&
+	       a->lag_limit_ms == b->lag_limit_ms && a->exit_timer_ms == b->exit_timer_ms &&
+	       a->opted_in_moves == b->opted_in_moves && a->all_terminating == b->all_terminating &&
+	       a->pause_hold == b->pause_hold && a->replacement_is_due == b->replacement_is_due &&
+	       a->peers_terminating == b->peers_terminating && is_same_turn(&a->turn, &b->turn);
+}

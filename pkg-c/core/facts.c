@@ -1,0 +1,116 @@
+/* Implements facts.h. */
+#include "core/facts.h"
+
+#include "core/polling.h"
+#include "core/timing.h"
+
+#include <string.h>
+
+bool td_state_is_terminal(enum td_core_state state)
+{
+	return state >= TD_STATE_DRY_RUN;
+}
+
+bool td_core_wants_drain(const struct td_core *core)
+{
+	return core->desired.pod_terminating || core->desired.requested;
+}
+
+bool td_core_has_helper(const struct td_core *core)
+{
+	return core->desired.has_other_writer && !core->desired.is_remote;
+}
+
+bool td_core_has_stopped_listening(const struct td_core *core)
+{
+	return core->last.responded_ms && core->last.refused_ms > core->last.responded_ms &&
+	       core->last.responded_ms >= core->desired.since_ms;
+}
+
+bool td_core_has_counts(const struct td_core *core)
+{
+	return td_core_has_succeeded(core, TD_REQUEST_COUNTS);
+}
+
+int64_t td_core_counted_ms(const struct td_core *core)
+{
+	return core->polls[TD_REQUEST_COUNTS].fresh_ms;
+}
+
+bool td_core_is_read_with_work(const struct td_core *core)
+{
+	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_work_counts_nonzero(&core->counts);
+}
+
+bool td_core_is_read_as_empty(const struct td_core *core)
+{
+	return td_core_is_fresh(core, TD_REQUEST_COUNTS) && !td_work_counts_nonzero(&core->counts);
+}
+
+bool td_core_is_marked(const struct td_core *core)
+{
+	return core->status.liveness > TD_ALIVE;
+}
+
+bool td_core_is_coordinator(const struct td_core *core)
+{
+	if (td_core_is_failing(core, TD_REQUEST_STATUS))
+		return strcmp(core->peers.coordinator, core->status.id) == 0;
+	return core->status.is_coordinator;
+}
+
+bool td_core_looks_empty(const struct td_core *core)
+{
+	return td_core_has_counts(core) && !td_work_counts_nonzero(&core->counts);
+}
+
+bool td_core_is_identified(const struct td_core *core)
+{
+	bool has_status = td_core_is_fresh(core, TD_REQUEST_STATUS) ||
+			  td_core_is_failing(core, TD_REQUEST_STATUS);
+
+	return has_status && td_core_is_fresh(core, TD_REQUEST_CAPTURES);
+}
+
+bool td_core_has_looked_at_peers(const struct td_core *core)
+{
+	const struct td_poll *captures = &core->polls[TD_REQUEST_CAPTURES];
+	int64_t deleted_ms = td_max_ms(core->desired.since_ms, core->last.peer_deleted_ms);
+
+	return td_max_ms(captures->received_ms, captures->failed_ms) > deleted_ms;
+}
+
+bool td_core_has_destination(const struct td_core *core)
+{
+	return core->peers.available && !core->desired.namespace_terminating;
+}
+
+bool td_core_awaits_new_pod(const struct td_core *core)
+{
+	const struct td_peers *peers = &core->peers;
+	bool replicates = peers->registered && peers->coordinator[0] && !td_core_is_marked(core);
+
+	if (!core->desired.pod_terminating || core->desired.namespace_terminating)
+		return false;
+	return replicates && core->since.no_destination_ms && peers->new_pod[0] &&
+	       !td_core_failing_for(core, TD_REQUEST_CAPTURES, OPTIONAL_RESPONSE_MS);
+}
+
+bool td_core_expects_new_pod(const struct td_core *core)
+{
+	int64_t listed_ms = core->polls[TD_REQUEST_CAPTURES].fresh_ms;
+	int64_t span_ms = core->peers.starting ? NEWCOMER_MS : POD_CREATION_MS;
+
+	return core->last.new_pod_awaited_ms && listed_ms - core->last.new_pod_awaited_ms < span_ms;
+}
+
+bool td_core_has_version_conflict(const struct td_core *core)
+{
+	return core->family == TD_FAMILY_CLASSIC && core->since.conflict_ms;
+}
+
+bool td_is_unauthorized(enum td_error_cause cause)
+{
+	return cause == TD_ERROR_CAUSE_NO_CREDENTIALS || cause == TD_ERROR_CAUSE_LOGIN_REFUSED ||
+	       cause == TD_ERROR_CAUSE_ACCOUNT_LOCKED || cause == TD_ERROR_CAUSE_LOGIN_UNCHECKED;
+}

@@ -1,0 +1,97 @@
+/* Keeps a drain from provoking a loss of rows.
+ *
+ * TiCDC's new architecture can lose rows if a maintainer restarts while it moves a table that
+ * cannot close, or while CREATE TABLEs wait (docs/internals/upstream.md). A drain begins such
+ * moves, and both a drain and a stop restart the pod's maintainers. But TiCDC's balancers do the
+ * same after any restart, and only a drain pauses one of them. The rules are:
+ *  1. No drain or hand-off begins while a maintainer on the capture has unfinished moves, or runs
+ *     a DDL. A still changefeed with tables there also withholds it, unless this is the only
+ *     terminating pod. With --pause-lagging-seconds, a pod that is not terminating also waits while
+ *     any changefeed lags by more. A drain that TiCDC has begun goes on.
+ *  2. A pod with such a maintainer does not stop before a draining or terminating pod of higher
+ *     precedence. All pods use the same order, so no two wait for each other. If both pods lag, the
+ *     sidecars can blame the wrong pod for a blocked sink, and the pods then stop in the wrong
+ *     order.
+ *  3. A pod that is not draining causes no election beside an unfinished drain. The next
+ *     coordinator would forget that drain, and begin a second.
+ *  4. A drain, a stop and an election wait for the automatic pause, as desired.pause_hold says.
+ *  5. A terminating pod begins no drain, causes no election and does not stop while TiKV holds a
+ *     changefeed back (health/tikv_holds.h). The move of a held table can make the checkpoint jump
+ *     past it, and the next stop then loses its rows. The wait leaves the drain half of its time.
+ */
+#ifndef TD_CORE_GUARD_H
+#define TD_CORE_GUARD_H
+
+#include "core/core_state.h"
+
+/* Rule 1: withholds a scheduled request that could begin the drain or the hand-off, or cause an
+ * election for the drain, until fresh reads show no risk. Also schedules the reads that rules 1, 2
+ * and 5 need. */
+void td_guard_run(struct td_core *core);
+
+/* Rule 1: schedules the reads from which a dry run learns whether a drain would begin. */
+void td_guard_watch_dry_run(struct td_core *core);
+
+/* True while a dry run must wait for those reads, or for a risk that may pass within seconds. */
+bool td_guard_delays_dry_run(const struct td_core *core);
+
+/* Rule 2: copies the pod that must stop first into a new list that lacks a coordinator. Such a list
+ * is empty, and so would hide that pod. */
+void td_guard_carry_over(const struct td_core *core, struct td_peers *peers);
+
+/* Rule 2: records the order of the pods in a new list of the captures. */
+void td_guard_observe_peers(struct td_core *core);
+
+/* Rule 2: true if a pod must stop first, or the captures have yet to show that none must. */
+bool td_guard_forbids_stop(const struct td_core *core);
+
+/* True if another pod is terminating, and rule 2 may make it wait for the local pod. */
+bool td_guard_may_hold_peer(const struct td_core *core);
+
+/* Rules 3 to 5. */
+bool td_guard_forbids_resignation(const struct td_core *core);
+
+/* Rule 4: returns desired.pause_hold if it concerns this drain, and else TD_PAUSE_HOLD_NONE. */
+enum td_pause_hold td_core_pause_hold(const struct td_core *core);
+
+/* Rules 4 and 5: true if the pod must not stop yet, even if it is empty. Its replacement would set
+ * off TiCDC's balancers, and the stop of a coordinator is an election. */
+bool td_guard_keeps_pod(const struct td_core *core);
+
+/* Rule 5: records the end of a TD_REQUEST_HOLDS. */
+void td_guard_observe_holds(struct td_core *core, bool shows_hold);
+
+/* Rule 5: true while an emptied pod waits to see the checkpoints advance, or else come to lag. */
+bool td_guard_looks_for_young_hold(const struct td_core *core);
+
+/* Rule 5: true if the pod would wait for a hold now. */
+bool td_core_may_wait_for_tikv(const struct td_core *core);
+
+/* Rule 5: true if the pod waits for health.hold. */
+bool td_core_waits_for_tikv(const struct td_core *core);
+
+/* True if the drain may have to ask TiCDC's coordinator to resign. */
+bool td_core_may_need_election(const struct td_core *core);
+
+/* True if the capture is, or may be, of the new architecture, which can lose rows in a restart. */
+bool td_core_can_lose_rows(const struct td_core *core);
+
+/* True if TiCDC drains the capture, or the sidecar has begun to move its work. */
+bool td_core_has_begun_drain(const struct td_core *core);
+
+/* True if the drain must not begin, because TiCDC could lose rows. */
+bool td_core_is_guarded(const struct td_core *core);
+
+/* Returns the still changefeed for which the drain must not begin, or NULL. */
+const struct td_worst_checkpoint *td_core_guarding_checkpoint(const struct td_core *core);
+
+/* True if the drain must not begin because of health.worst_lag. */
+bool td_core_waits_for_lag(const struct td_core *core);
+
+/* Returns the pod that must stop before this terminating pod may stop with its work, or NULL. */
+const char *td_core_pod_to_outlast(const struct td_core *core);
+
+/* True if the guard needs the metrics of the other captures that drain, or are about to stop. */
+bool td_core_needs_peer_health(const struct td_core *core);
+
+#endif

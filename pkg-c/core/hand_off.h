@@ -1,0 +1,32 @@
+/* Moves the tables off a capture one by one, just before its pod stops (a "hand-off"). This is the
+ * fallback if TiCDC has no working drain API. */
+#ifndef TD_CORE_HAND_OFF_H
+#define TD_CORE_HAND_OFF_H
+
+#include "core/core_state.h"
+
+/* Moves the tables off the capture one by one, in at most two rounds. The second round moves the
+ * tables that TiCDC's balancer has put back. More rounds would not help: it keeps putting them
+ * back. */
+void td_hand_off_move_tables(struct td_core *core);
+
+/* Records that the moves of a round are being requested. */
+void td_hand_off_begin_round(struct td_core *core);
+
+/* Records the response to TD_REQUEST_MOVE. */
+void td_hand_off_observe_pass(struct td_core *core, const struct td_response *response);
+
+/* Records a new count of the capture's tables. Call it before the count is stored. */
+void td_hand_off_observe_tables(struct td_core *core, uint32_t tables);
+
+/* True while the moves wait for the preStop hook of a terminating pod. */
+bool td_hand_off_awaits_hook(const struct td_core *core);
+
+/* True if the local capture must resign as TiCDC's coordinator before its tables move. */
+bool td_hand_off_resigns_first(const struct td_core *core);
+
+/* True if the sidecar should stop moving tables: no table is left, or more moves would not help.
+ * Also true if no preStop hook comes, because the moves help only just before the pod stops. */
+bool td_hand_off_is_over(const struct td_core *core);
+
+#endif

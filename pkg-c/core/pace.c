@@ -1,0 +1,197 @@
+/* The pace of a drain. Work leaves in steps, so the pace is measured between two reads that showed
+ * a step. It is measured over about the last minute, because small changefeeds leave first and
+ * faster than a large changefeed. */
+#include "core/pace.h"
+
+#include "core/facts.h"
+#include "core/polling.h"
+#include "core/timing.h"
+#include "core/turn.h"
+#include "core/wave.h"
+
+/* These times apply in the state Moving. */
+
+/* The shortest time over which a pace is measured. An ordinary drain is over by then. */
+#define SPAN_MIN_MS (10 * SECOND)
+/* The same for a quick drain, which needs only a rough pace. */
+#define QUICK_SPAN_MS (3 * SECOND)
+/* A quick drain gets no batches if it ends within this time anyway. */
+#define NEARLY_OVER_MS (10 * SECOND)
+/* The start of the measurement moves forward in steps of this length. */
+#define SPAN_STEP_MS (30 * SECOND)
+/* The time of the proof, after the last move has ended. */
+#define PROOF_MS (2 * SECOND)
+/* An empty capture waits at most this long for its last moves (see proof.c). */
+#define LAST_MOVES_MAX_MS (13 * SECOND)
+
+static_assert(USUAL_DRAIN_MS < SPAN_MIN_MS, "an ordinary drain is never too slow");
+static_assert(QUICK_SPAN_MS < SPAN_MIN_MS, "a quick drain gets its batches sooner");
+static_assert(SPAN_MIN_MS <= SPAN_STEP_MS, "a known pace stays known when its start moves");
+
+int64_t td_core_no_progress_ms(const struct td_core *core)
+{
+	if (!core->pace.work_left_ms || !td_work_counts_nonzero(&core->counts))
+		return 0;
+	return core->polls[TD_REQUEST_COUNTS].received_ms - core->pace.work_left_ms;
+}
+
+/* Returns the last step. It is valid while pace.first is set, because any rise of the work restarts
+ * the measurement. */
+static struct td_pace_sample last_step(const struct td_core *core)
+{
+	return (struct td_pace_sample){core->pace.work_left_ms, td_work_total(&core->counts)};
+}
+
+/* True if the steps since `from` span at least span_ms. */
+static bool is_measured_for(const struct td_core *core, struct td_pace_sample from, int64_t span_ms)
+{
+	return td_has_lasted(from.at_ms, last_step(core).at_ms, span_ms);
+}
+
+static bool lacks_progress(const struct td_core *core)
+{
+	return td_core_no_progress_ms(core) >= TD_NO_PROGRESS_MS;
+}
+
+/* True if tables were seen to leave for long enough, and have not stopped leaving. */
+static bool has_pace(const struct td_core *core)
+{
+	return is_measured_for(core, core->pace.first, SPAN_MIN_MS) && !lacks_progress(core);
+}
+
+/* Returns how long so much work takes to leave, at the pace between `from` and the last step. */
+static int64_t leaving_ms(const struct td_core *core, struct td_pace_sample from, int64_t work)
+{
+	struct td_pace_sample last = last_step(core);
+
+	return work * (last.at_ms - from.at_ms) / (from.work - last.work);
+}
+
+/* Returns when the capture will be proven empty, at the pace since `from`. */
+static int64_t end_ms(const struct td_core *core, struct td_pace_sample from)
+{
+	struct td_pace_sample last = last_step(core);
+	int64_t empty_ms = last.at_ms + leaving_ms(core, from, last.work);
+	int64_t last_moves_ms = leaving_ms(core, from, BATCH_SIZE);
+
+	/* A classic table leaves at the end of its move. Any other leaves at the start. */
+	if (core->family == TD_FAMILY_CLASSIC)
+		last_moves_ms = 0;
+	return empty_ms + td_min_ms(last_moves_ms, LAST_MOVES_MAX_MS) + PROOF_MS;
+}
+
+/* True if the drain misses its deadline even if the reads have seen the last step late. */
+static bool seems_too_slow(const struct td_core *core)
+{
+	struct td_pace_sample from = core->pace.first;
+
+	if (!has_pace(core) || !core->desired.deadline_ms)
+		return false;
+	from.at_ms += POLL_SLOW_MS;
+	return end_ms(core, from) > core->desired.deadline_ms;
+}
+
+/* True if the steps since the suspicion are too slow, too. A single pause, as for an election or a
+ * large table, cannot spoil both measurements. */
+static bool is_suspicion_confirmed(const struct td_core *core)
+{
+	const struct td_drain_pace *pace = &core->pace;
+
+	return is_measured_for(core, pace->suspected, SPAN_MIN_MS) &&
+	       end_ms(core, pace->suspected) > core->desired.deadline_ms;
+}
+
+bool td_core_is_too_slow(const struct td_core *core)
+{
+	return core->desired.deadline_ms && core->pace.unaided.end_ms > core->desired.deadline_ms;
+}
+
+static void add_step(struct td_drain_pace *pace, struct td_pace_sample sample)
+{
+	if (!pace->first.at_ms) {
+		pace->first = sample;
+		pace->next_first = sample;
+	} else if (sample.at_ms - pace->next_first.at_ms >= SPAN_STEP_MS) {
+		pace->first = pace->next_first;
+		pace->next_first = sample;
+	}
+}
+
+/* Records TiCDC's own pace once it is clearly too slow. Later reads may include the sidecar's
+ * moves, so they do not change the record. */
+static void judge_pace(struct td_core *core)
+{
+	struct td_drain_pace *pace = &core->pace;
+
+	if (td_core_is_too_slow(core) || !seems_too_slow(core)) {
+		pace->suspected.at_ms = 0;
+	} else if (!pace->suspected.at_ms) {
+		pace->suspected = last_step(core);
+	} else if (is_suspicion_confirmed(core)) {
+		pace->unaided.end_ms = end_ms(core, pace->first);
+		pace->unaided.move_ms = leaving_ms(core, pace->suspected, BATCH_SIZE);
+	}
+}
+
+/* Records TiCDC's own pace once a quick drain has shown that batches can gain something. */
+static void judge_quick_drain(struct td_core *core)
+{
+	struct td_drain_pace *pace = &core->pace;
+
+	if (pace->unaided.move_ms || !is_measured_for(core, pace->first, QUICK_SPAN_MS))
+		return;
+	/* A part of TiCDC's batch can take as long as all of it, so it shows too slow a pace. */
+	if (pace->first.work - last_step(core).work < BATCH_SIZE)
+		return;
+	if (leaving_ms(core, pace->first, last_step(core).work) > NEARLY_OVER_MS)
+		pace->unaided.move_ms = leaving_ms(core, pace->first, BATCH_SIZE);
+}
+
+/* True if the drain waits for another pod, which is no lack of progress. TiCDC's count alone does
+ * not show a queue: it is also 1 while a single maintainer cannot finish its move. */
+static bool is_queued(const struct td_core *core)
+{
+	return td_core_waits_for_slot(core) && core->peers.has_marked;
+}
+
+void td_pace_observe(struct td_core *core, uint32_t work_before)
+{
+	struct td_drain_pace *pace = &core->pace;
+	uint32_t work = td_work_total(&core->counts);
+	bool is_moving = core->state == TD_STATE_MOVING && !is_queued(core);
+	/* A timeout does not end TiCDC's drain. */
+	bool expects_moves = is_moving || core->state == TD_STATE_TIMED_OUT;
+	/* A time without progress, or a wave, would distort the pace. */
+	bool is_distorted = lacks_progress(core) || td_wave_is_wanted(core);
+	bool restarts = !is_moving || work > work_before || is_distorted;
+
+	if (work < work_before || !expects_moves || !core->pace.work_left_ms)
+		core->pace.work_left_ms = core->clock.now_ms;
+	if (restarts) {
+		*pace = (struct td_drain_pace){.work_left_ms = pace->work_left_ms,
+					       .unaided = pace->unaided};
+		return;
+	}
+	if (work < work_before)
+		add_step(pace, last_step(core));
+	judge_pace(core);
+	if (core->desired.is_quick)
+		judge_quick_drain(core);
+}
+
+int64_t td_core_expected_end_ms(const struct td_core *core)
+{
+	return has_pace(core) ? end_ms(core, core->pace.first) : 0;
+}
+
+bool td_pace_wants_batches(const struct td_core *core)
+{
+	if (core->state != TD_STATE_MOVING || core->family != TD_FAMILY_NATIVE)
+		return false;
+	/* More moves do not help a drain without progress. They would only stop more tables. */
+	if (td_core_waits_for_slot(core) || lacks_progress(core))
+		return false;
+	if (!core->desired.allows_batches)
+		return false;
+	return td_core_is_too_slow(core) || (core->desired.is_quick && core->pace.unaided.move_ms);
+}

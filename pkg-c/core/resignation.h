@@ -1,0 +1,39 @@
+/* Asks TiCDC's coordinator to resign, unless that would do harm now. */
+#ifndef TD_CORE_RESIGNATION_H
+#define TD_CORE_RESIGNATION_H
+
+#include "core/core_state.h"
+
+/* Schedules the request, with a backoff that begins at pause_ms. Without the backoff, two captures
+ * that are both to be drained could pass the coordinator role back and forth forever. */
+void td_resignation_request(struct td_core *core, int64_t pause_ms);
+
+/* Records that a resignation is being requested. */
+void td_resignation_record_request(struct td_core *core);
+
+/* Forgets that the last coordinator's resignation was left to another daemon. */
+void td_resignation_observe_election(struct td_core *core);
+
+/* In any state: schedules the list of checkpoints that a look at the sinks waits for. */
+void td_resignation_request_list(struct td_core *core);
+
+/* Looks at the sinks while TiCDC's family is still being detected, so that a classic owner's
+ * resignation need not wait for that. */
+void td_resignation_prepare(struct td_core *core);
+
+/* True if a resignation that this drain has requested may still be under way. */
+bool td_core_is_resigning(const struct td_core *core);
+
+/* True if the local capture is not asked to resign, because it would wait for the sink of
+ * blocked_changefeed. */
+bool td_core_spares_blocked_owner(const struct td_core *core);
+
+/* True if the pod of such an owner is terminating. TiCDC refuses to drain its owner, so the sidecar
+ * moves the tables. SIGTERM then hands the ownership over without waiting for the sink. */
+bool td_core_stops_as_owner(const struct td_core *core);
+
+/* True if the local capture still calls itself the coordinator, although TiCDC has responded for
+ * span_ms that it has none. That is how an owner looks whose resignation hangs. */
+bool td_core_stays_in_office(const struct td_core *core, int64_t span_ms);
+
+#endif

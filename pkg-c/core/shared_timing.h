@@ -1,0 +1,32 @@
+/* The times of a drain that other folders depend on, too. timing.h has the rest, and the relations
+ * between them. Each comment begins with the states in which its time applies. */
+#ifndef TD_CORE_SHARED_TIMING_H
+#define TD_CORE_SHARED_TIMING_H
+
+#include "core/lag.h"
+
+/* Any state of a drain: how long to wait for TiCDC to elect a coordinator, which takes up to 15 s.
+ */
+#define TD_ELECTION_MS 20000
+/* Any state of a drain: another capture is unresponsive if it does not respond within this time. */
+#define TD_PROBE_MS 1800
+/* Any state of a terminating pod: the captures get this long to show whether TiKV holds a
+ * changefeed back. With many tables, the first byte of their metrics can take 11 s. */
+#define TD_HOLDS_READ_MS 12000
+/* Moving, TimedOut: a drain makes no progress if no work has left for this long. */
+#define TD_NO_PROGRESS_MS 60000
+/* Moving: work of a stalled or paused changefeed gets this long to leave. */
+#define TD_LEAVE_MS 20000
+/* MovingOwnership, Moving: a checkpoint that advances differs between two lists that are this far
+ * apart, because TiKV advances it every second. */
+#define TD_SECOND_LIST_MS 1500
+/* Any state of a drain: a sick, terminating pod is released, and its TiCDC ends, within this time.
+ */
+#define TD_SICK_POD_STOPS_MS 120000
+/* Drained, terminal states: the poll interval for a terminating pod, which may stop at any moment.
+ */
+#define TD_TERMINATING_POLL_MS 3000
+/* Drained: this long after an election, the new coordinator has got the repeated drain request. */
+#define TD_DRAIN_REPEATED_MS 13000
+
+#endif

@@ -1,0 +1,161 @@
+/* These predicates only read the core. They schedule no request, and end no drain. */
+#include "core/wait_reason.h"
+
+#include "core/facts.h"
+#include "core/guard.h"
+#include "core/marks.h"
+#include "core/polling.h"
+#include "core/resignation.h"
+#include "core/shared_timing.h"
+#include "core/turn.h"
+
+bool td_core_holds_work(const struct td_core *core)
+{
+	return td_core_has_counts(core) && td_work_counts_nonzero(&core->counts);
+}
+
+bool td_core_is_refused(const struct td_core *core)
+{
+	bool has_coordinator =
+		core->peers.coordinator[0] && !td_core_is_failing(core, TD_REQUEST_CAPTURES);
+	/* How long requests may fail before another pod is asked to take over. No pod can drain
+	 * without a TiCDC coordinator, so allow time for an election. */
+	int64_t span_ms = TD_TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
+
+	/* A failing /status matters only while the capture ID is unknown. With the ID, the drain
+	 * can be requested through other captures. */
+	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) ||
+	       td_core_failing_for(core, TD_REQUEST_DRAIN, span_ms) ||
+	       (!core->status.id[0] &&
+		td_core_failing_for(core, TD_REQUEST_STATUS, TD_TRANSIENT_MS));
+}
+
+bool td_core_cannot_list_captures(const struct td_core *core)
+{
+	return core->status.is_coordinator &&
+	       td_core_failing_for(core, TD_REQUEST_CAPTURES, TD_TRANSIENT_MS);
+}
+
+/* True if another capture is marked in a pod that is not being deleted. A classic capture reports
+ * Draining even when it is empty, so slot_pod_stays misses it. */
+static bool has_mark_that_stays(const struct td_peers *peers)
+{
+	/* A silent capture may be the predecessor of the process that runs in its pod now. */
+	if (peers->has_unresponsive || !peers->slot_pod[0])
+		return false;
+	return peers->has_marked && !peers->has_drained;
+}
+
+bool td_core_waits_for_restart(const struct td_core *core)
+{
+	/* A terminating pod of the new architecture frees the slot itself. */
+	bool can_go_ahead = core->family != TD_FAMILY_CLASSIC && core->desired.pod_terminating &&
+			    !core->since.no_destination_ms;
+
+	if (can_go_ahead || core->family == TD_FAMILY_MANAGED || core->peers.has_draining)
+		return false;
+	return core->peers.slot_pod_stays || has_mark_that_stays(&core->peers);
+}
+
+bool td_core_is_blocked_by_mark(const struct td_core *core)
+{
+	bool moves_fail = core->skipped.cause != TD_SKIPPED_NONE ||
+			  td_core_failing_for(core, TD_REQUEST_MOVE, TD_TRANSIENT_MS);
+
+	return moves_fail && td_core_moves_by_table(core) && td_core_waits_for_restart(core);
+}
+
+static bool is_pending(const struct td_core *core)
+{
+	return core->state <= TD_STATE_ASKING;
+}
+
+static bool is_moving(const struct td_core *core)
+{
+	return core->state == TD_STATE_MOVING || core->state == TD_STATE_HANDING_OFF;
+}
+
+static bool is_under_way(const struct td_core *core)
+{
+	return is_pending(core) || is_moving(core) || core->state == TD_STATE_PROVING;
+}
+
+static bool is_held_up_by_versions(const struct td_core *core)
+{
+	bool would_move = is_under_way(core) || core->state == TD_STATE_DRY_RUN;
+
+	return would_move && core->state != TD_STATE_IDLE && td_core_holds_work(core) &&
+	       td_core_has_version_conflict(core);
+}
+
+/* True if the drain is prepared, and would begin if TiCDC and the other pods let it. */
+static bool waits_to_begin(const struct td_core *core)
+{
+	if (core->state == TD_STATE_IDENTIFYING)
+		return td_core_awaited_pod(core);
+	if (core->state == TD_STATE_MOVING_OWNERSHIP)
+		return td_core_request_waits(core) || td_guard_forbids_resignation(core) ||
+		       td_core_is_guarded(core);
+	return core->state == TD_STATE_ASKING;
+}
+
+/* The wait for the first list is part of every drain's preparation, so it does not count. */
+static bool is_held_up_by_pause(const struct td_core *core)
+{
+	enum td_pause_hold hold = td_core_pause_hold(core);
+
+	if (core->state == TD_STATE_MOVING_OWNERSHIP && td_core_is_resigning(core))
+		return false;
+	if (hold == TD_PAUSE_HOLD_ELECTION)
+		return core->state == TD_STATE_MOVING_OWNERSHIP;
+	if (hold == TD_PAUSE_HOLD_FOR_RESUMES)
+		return !td_core_awaited_pod(core);
+	return hold == TD_PAUSE_HOLD_FOR_PAUSES;
+}
+
+/* A drain that TiCDC has begun goes on, so only its pod's stop waits. */
+static bool is_held_up_by_tikv(const struct td_core *core)
+{
+	if (!is_under_way(core) || core->state == TD_STATE_MOVING || td_core_is_refused(core))
+		return false;
+	return td_core_waits_for_tikv(core) && !td_core_is_resigning(core);
+}
+
+static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
+{
+	if (td_core_is_refused(core) ||
+	    td_core_failing_for(core, TD_REQUEST_DRAIN, TD_TRANSIENT_MS))
+		return TD_WAIT_REASON_FAILING_CALLS;
+	if (is_held_up_by_pause(core))
+		return TD_WAIT_REASON_PAUSE;
+	if (td_core_guarding_checkpoint(core) && !td_core_awaited_pod(core))
+		return TD_WAIT_REASON_GUARD;
+	if (td_core_waits_for_lag(core) && !td_core_awaited_pod(core))
+		return TD_WAIT_REASON_GUARD;
+	if (td_core_awaited_pod(core) || core->peers.slot_pod[0] || td_core_waits_for_slot(core))
+		return TD_WAIT_REASON_SLOT;
+	/* Unfinished moves come last, because they are normal while another pod drains. */
+	return td_core_is_guarded(core) ? TD_WAIT_REASON_GUARD : TD_WAIT_REASON_NONE;
+}
+
+enum td_wait_reason td_core_wait_reason(const struct td_core *core)
+{
+	if (is_held_up_by_versions(core))
+		return TD_WAIT_REASON_VERSIONS;
+	if (is_pending(core) && td_core_stays_in_office(core, TD_TRANSIENT_MS))
+		return TD_WAIT_REASON_RESIGNATION;
+	if (is_pending(core) && td_core_cannot_list_captures(core))
+		return TD_WAIT_REASON_CAPTURE_LIST;
+	/* An empty pod needs no destination: it stops after its proof. */
+	if (is_under_way(core) && td_core_awaits_new_pod(core) && !td_core_looks_empty(core))
+		return TD_WAIT_REASON_NEW_POD;
+	if (is_held_up_by_tikv(core))
+		return TD_WAIT_REASON_TIKV;
+	if (waits_to_begin(core))
+		return wait_reason_of_beginning(core);
+	if (core->state == TD_STATE_HANDING_OFF && td_core_is_guarded(core))
+		return TD_WAIT_REASON_GUARD;
+	if (is_moving(core) && td_core_is_blocked_by_mark(core))
+		return TD_WAIT_REASON_SLOT;
+	return TD_WAIT_REASON_NONE;
+}

@@ -1,0 +1,54 @@
+/* Says what holds up a drain that has no result yet. The status follows from that, and other
+ * daemons act on the status: a helper takes over, or the controller restarts a drained pod. */
+#ifndef TD_CORE_WAIT_REASON_H
+#define TD_CORE_WAIT_REASON_H
+
+#include "core/core_state.h"
+
+/* How long a request to TiCDC must keep failing before the status reports it. Shorter failures are
+ * normal during an election or TiCDC's start. */
+#define TD_TRANSIENT_MS 5000
+
+/* If several apply, the first counts. */
+enum td_wait_reason {
+	TD_WAIT_REASON_NONE,
+	/* A classic owner has stopped for the versions of its captures. */
+	TD_WAIT_REASON_VERSIONS,
+	/* The capture neither gives up its office as coordinator nor works in it. */
+	TD_WAIT_REASON_RESIGNATION,
+	/* The capture is the coordinator, and cannot list the captures. */
+	TD_WAIT_REASON_CAPTURE_LIST,
+	/* Only a pod that has yet to start can take the work. */
+	TD_WAIT_REASON_NEW_POD,
+	/* TiKV holds a changefeed back, or may do so. */
+	TD_WAIT_REASON_TIKV,
+	/* The requests that would begin the drain fail. */
+	TD_WAIT_REASON_FAILING_CALLS,
+	/* The automatic pause of lagging changefeeds comes first. */
+	TD_WAIT_REASON_PAUSE,
+	/* A drain could make TiCDC lose rows (guard.h). */
+	TD_WAIT_REASON_GUARD,
+	/* Another pod's drain or restart comes first. The status has the reason WaitingForSlot. */
+	TD_WAIT_REASON_SLOT,
+};
+
+enum td_wait_reason td_core_wait_reason(const struct td_core *core);
+
+/* True if the capture's metrics showed work when they were last read. */
+bool td_core_holds_work(const struct td_core *core);
+
+/* True if this sidecar's requests to TiCDC keep failing, so that another pod should try the
+ * drain. */
+bool td_core_is_refused(const struct td_core *core);
+
+/* True if the capture is TiCDC's coordinator, and the request for the captures keeps failing. */
+bool td_core_cannot_list_captures(const struct td_core *core);
+
+/* True if the drain waits for the restart of the pod in peers.slot_pod. That pod's capture is
+ * marked as draining or drained, and the pod is not being deleted. */
+bool td_core_waits_for_restart(const struct td_core *core);
+
+/* True if single moves cannot empty a classic pod beside a drained pod that stays. */
+bool td_core_is_blocked_by_mark(const struct td_core *core);
+
+#endif

@@ -1,0 +1,213 @@
+/* When a hand-off lets its pod stop. test_core_states.c has how it begins, and its limits. */
+#include "core_script.h"
+
+static void begin_hand_off(struct script *s)
+{
+	script_begin(s, TD_FAMILY_UNDRAINABLE);
+	s->counts.dispatchers = 200;
+	s->moved = true;
+	script_delete(s);
+	script_until(s, TD_STATE_HANDING_OFF, 1000);
+	script_pass(s, 500);
+}
+
+static void hold_tables(struct script *s, uint32_t count, int64_t span_ms)
+{
+	s->counts.dispatchers = count;
+	script_pass(s, span_ms);
+}
+
+static void the_pod_does_not_wait_for_a_refill_after_the_last_round(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_hand_off(&s);
+	hold_tables(&s, 90, 500);
+	hold_tables(&s, 150, 500);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
+	s.counts.dispatchers = 60;
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 20000), 1000, 1600);
+}
+
+static void few_tables_are_not_worth_a_round_once_the_refill_has_begun(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_hand_off(&s);
+	hold_tables(&s, 12, 500);
+	hold_tables(&s, 24, 300);
+	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 1);
+}
+
+/* They may have come back between two reads of the metrics, or be split and unmovable. */
+static void tables_that_a_round_has_left_get_one_more_round_before_the_refill(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_hand_off(&s);
+	s.moved = false;
+	s.counts.dispatchers = 49;
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 20000), 2000, 3000);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
+}
+
+/* v8.5.4 and v8.5.5 respond to a move request only after the move. */
+static void a_short_moment_without_tables_is_noticed_during_a_round(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_UNDRAINABLE);
+	s.takes_ms[TD_REQUEST_MOVE] = 5000;
+	script_delete(&s);
+	script_until(&s, TD_STATE_HANDING_OFF, 1000);
+	hold_tables(&s, 10, 1200);
+	hold_tables(&s, 0, 300);
+	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
+}
+
+static void a_small_pod_gets_both_rounds_and_waits_for_slow_moves(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_UNDRAINABLE);
+	s.counts.dispatchers = 77;
+	s.moved = true;
+	script_delete(&s);
+	hold_tables(&s, 77, 500);
+	hold_tables(&s, 15, 500);
+	hold_tables(&s, 16, 1500);
+	hold_tables(&s, 5, 2500);
+	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 2);
+	s.counts.dispatchers = 0;
+	script_until(&s, TD_STATE_UNDRAINABLE, 1100);
+}
+
+/* ---- an empty capture, and paused changefeeds ---- */
+
+static void begin_paused(struct script *s)
+{
+	script_begin(s, TD_FAMILY_UNDRAINABLE);
+	s->counts = (struct td_work_counts){0};
+	s->all_paused = true;
+}
+
+static void an_empty_capture_is_proven_while_all_changefeeds_are_paused(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	script_delete(&s);
+	script_until(&s, TD_STATE_EMPTY, 500);
+	assert_true(script_is_empty(&s));
+	s.all_paused = false; /* the proof expires, and is not renewed */
+	script_until(&s, TD_STATE_UNDRAINABLE, 3000);
+}
+
+static void the_pause_counts_while_a_new_coordinator_is_examined(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	s.status.is_coordinator = true;
+	(void)strcpy(s.others.coordinator, "mine");
+	script_delete(&s);
+	script_until(&s, TD_STATE_HANDING_OFF, 500);
+	s.takes_ms[TD_REQUEST_FAMILY] = 2500;
+	(void)strcpy(s.others.coordinator, "other");
+	while (s.core.family != TD_FAMILY_UNKNOWN)
+		script_pass(&s, 10);
+	s.status.is_coordinator = false;
+	s.fails[TD_REQUEST_CHANGEFEEDS] = "coordinator is not fully initialized";
+	script_pass(&s, 10000);
+	s.fails[TD_REQUEST_CHANGEFEEDS] = NULL;
+	script_until(&s, TD_STATE_EMPTY, 1500);
+}
+
+static void a_request_is_drained_until_a_resumed_changefeed_brings_work(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	s.takes_ms[TD_REQUEST_COUNTS] = 4000;
+	s.goal = (struct td_desired){.requested = true, .since_ms = s.now_ms};
+	script_want(&s);
+	assert_true(script_until(&s, TD_STATE_DRAINED, 10000) >= 4000);
+	s.all_paused = false;
+	s.counts.dispatchers = 5;
+	script_until(&s, TD_STATE_UNDRAINABLE, 30000);
+}
+
+static void a_list_that_cannot_be_read_is_no_pause(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int is_silent = 0; is_silent <= 1; is_silent++) {
+		begin_paused(&s);
+		s.fails[TD_REQUEST_CHANGEFEEDS] = "400";
+		s.silent[TD_REQUEST_CHANGEFEEDS] = is_silent;
+		script_delete(&s);
+		script_until(&s, TD_STATE_UNDRAINABLE, 1400);
+		assert_true(!s.core.proof.proven_ms);
+	}
+}
+
+static void a_running_coordinator_does_not_resign_for_the_check(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	s.status.is_coordinator = true;
+	s.takes_ms[TD_REQUEST_CHANGEFEEDS] = 2000;
+	s.goal = (struct td_desired){.requested = true, .since_ms = s.now_ms};
+	script_want(&s);
+	script_until(&s, TD_STATE_DRAINED, 5000);
+	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 0);
+}
+
+static void a_pause_proves_nothing_of_a_capture_that_has_or_had_work(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_paused(&s);
+	s.counts.maintainers = 1;
+	script_delete(&s);
+	script_until(&s, TD_STATE_UNDRAINABLE, 1500);
+
+	begin_hand_off(&s);
+	s.all_paused = true;
+	s.counts = (struct td_work_counts){0};
+	script_until(&s, TD_STATE_UNDRAINABLE, 500);
+	assert_int_equal(s.asked[TD_REQUEST_CHANGEFEEDS], 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_pod_does_not_wait_for_a_refill_after_the_last_round),
+		cmocka_unit_test(few_tables_are_not_worth_a_round_once_the_refill_has_begun),
+		cmocka_unit_test(tables_that_a_round_has_left_get_one_more_round_before_the_refill),
+		cmocka_unit_test(a_short_moment_without_tables_is_noticed_during_a_round),
+		cmocka_unit_test(a_small_pod_gets_both_rounds_and_waits_for_slow_moves),
+		cmocka_unit_test(an_empty_capture_is_proven_while_all_changefeeds_are_paused),
+		cmocka_unit_test(the_pause_counts_while_a_new_coordinator_is_examined),
+		cmocka_unit_test(a_request_is_drained_until_a_resumed_changefeed_brings_work),
+		cmocka_unit_test(a_list_that_cannot_be_read_is_no_pause),
+		cmocka_unit_test(a_running_coordinator_does_not_resign_for_the_check),
+		cmocka_unit_test(a_pause_proves_nothing_of_a_capture_that_has_or_had_work),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
