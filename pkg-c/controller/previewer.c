@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "controller/objects/pod_info.h"
+#include "kube/status.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -67,7 +68,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	(void)userdata;
 	if (err->code == TD_OK || err->http_status == 409 || err->http_status == 404)
 		return;
-	if (err->http_status == 403)
+	if (td_kube_lacks_permission(err))
 		message = NOT_RENEWED ". Check the Helm release's Role and RoleBinding";
 	td_log(TD_LOG_WARN, "preflight", "error", err->text, "message", message, NULL);
 }

@@ -2,6 +2,7 @@
 #include "daemon/pod_list.h"
 
 #include "base/text.h"
+#include "kube/status.h"
 #include "messages/message.h"
 
 bool td_pod_list_is_missing(const struct td_informer *pods, const char *token_advice,
@@ -19,7 +20,7 @@ bool td_pod_list_is_missing(const struct td_informer *pods, const char *token_ad
 				 "pods cannot be listed by ticdc-drain: the Kubernetes API does "
 				 "not accept this container's token. %s. The error: %s",
 				 token_advice, err->text);
-	else if (err->http_status == 403)
+	else if (td_kube_lacks_permission(err))
 		td_snprintf_utf8(
 			into, TD_TEXT_MAX,
 			"pods cannot be listed. Check the Helm release's Role and RoleBinding. "

@@ -69,3 +69,11 @@ enum td_error_code td_kube_error_from_event(struct td_error *err, const json_t *
 		code = 410;
 	return td_kube_error_from_status(err, (int)code, status);
 }
+
+/* The API server words the refusals of all its authorizers alike: User "u" cannot get resource
+ * "pods". Only that text sets them apart from its other responses with this status. */
+bool td_kube_lacks_permission(const struct td_error *err)
+{
+	return err->http_status == 403 && strstr(err->text, " cannot ") &&
+	       strstr(err->text, " resource \"");
+}

@@ -20,4 +20,8 @@ enum td_error_code td_kube_error_from_status(struct td_error *err, int http_stat
  * HTTP status 410. Returns TD_ERR_HTTP. */
 enum td_error_code td_kube_error_from_event(struct td_error *err, const json_t *status);
 
+/* True if the API server has refused the client for lack of a permission. A quota, a policy, a
+ * webhook, a terminating namespace and a proxy also respond with 403. */
+bool td_kube_lacks_permission(const struct td_error *err);
+
 #endif

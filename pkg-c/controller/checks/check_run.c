@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "controller/queue/api_error.h"
+#include "kube/status.h"
 
 /* ---- which results are valid ---- */
 
@@ -73,7 +74,7 @@ bool td_check_is_dispensable(const struct check *check, const struct td_error *e
  * retried. */
 static bool is_definite(const struct check *check, const struct td_error *err)
 {
-	bool was_never_allowed = err->http_status == 403 && !check->answer.kept;
+	bool was_never_allowed = td_kube_lacks_permission(err) && !check->answer.kept;
 
 	if (check->type->retries_not_found && err->http_status == 404)
 		return false;

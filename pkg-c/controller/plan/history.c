@@ -8,6 +8,7 @@
 #include "controller/plan/rules.h"
 #include "controller/queue/api_error.h"
 #include "core/shared_timing.h"
+#include "kube/status.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -325,7 +326,7 @@ static void record_failure(struct td_pod_history *history, enum td_action action
 		return;
 	}
 	(void)td_strlcpy_utf8(history->action_error, sizeof(history->action_error), err->text);
-	history->may_not_delete = action == TD_ACTION_DELETE_POD && td_error_lacks_permission(err);
+	history->may_not_delete = action == TD_ACTION_DELETE_POD && td_kube_lacks_permission(err);
 }
 
 void td_history_record_drain_sent(struct td_pod_history *history, int64_t now_ms)

@@ -1,5 +1,7 @@
 #include "controller/queue/api_error.h"
 
+#include "kube/status.h"
+
 #include <string.h>
 
 /* True if the error's message contains the text. Some errors of the API server have the same HTTP
@@ -35,20 +37,14 @@ bool td_error_is_transient(const struct td_error *err)
 	return status >= 500 || status == 408 || status == 409 || status == 429;
 }
 
-bool td_error_lacks_permission(const struct td_error *err)
-{
-	return err->http_status == 403 && mentions(err, " cannot ") &&
-	       mentions(err, " resource \"");
-}
-
 bool td_error_is_rejection(const struct td_error *err)
 {
-	return !td_error_is_transient(err) && !td_error_lacks_permission(err);
+	return !td_error_is_transient(err) && !td_kube_lacks_permission(err);
 }
 
 bool td_error_is_denial(const struct td_error *err)
 {
-	return td_error_lacks_permission(err) || err->http_status == 401;
+	return td_kube_lacks_permission(err) || err->http_status == 401;
 }
 
 bool td_error_is_webhook_failure(const struct td_error *err)

@@ -8,10 +8,6 @@
  * API server or of a webhook. */
 bool td_error_is_transient(const struct td_error *err);
 
-/* True if RBAC has denied the controller's request. Such a 403 is about the controller, and says
- * nothing about the pod in a dry-run create. */
-bool td_error_lacks_permission(const struct td_error *err);
-
 /* True if the error is neither transient nor a missing permission: a retry gets it again. */
 bool td_error_is_rejection(const struct td_error *err);
 
