@@ -12,8 +12,8 @@
 #ifndef TD_AUTOPAUSE_REMOVALS_H
 #define TD_AUTOPAUSE_REMOVALS_H
 
-#include "autopause/relay.h"
 #include "base/text.h"
+#include "health/relay.h"
 
 #define TD_REMOVAL_MS 30000
 

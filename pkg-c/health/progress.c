@@ -41,13 +41,12 @@ static bool must_advance(const struct td_checkpoint *checkpoint,
 	       replicated_at(checkpoint, input->drain_wall_ms);
 }
 
-static void assess_changefeed(const struct td_checkpoints *checkpoints,
-			      const struct td_checkpoint *checkpoint,
+static void assess_changefeed(const struct td_checkpoint *checkpoint,
 			      const struct td_progress_input *input, struct td_progress *ret)
 {
 	int64_t step_ms = td_min_ms(checkpoint->step_ms, STEP_MAX_MS);
-	int64_t still_ms = td_min_ms(td_checkpoint_still_ms(checkpoints, checkpoint),
-				     checkpoints->listed_ms - input->ready_ms);
+	int64_t still_ms = td_min_ms(td_checkpoint_still_ms(checkpoint),
+				     checkpoint->listed_ms - input->ready_ms);
 	bool is_recent = input->now_ms - checkpoint->advanced_after_ms <= RECENT_MS + step_ms;
 
 	if (is_recent && checkpoint->advanced_after_ms >= input->unblocked_ms)
@@ -70,6 +69,6 @@ void td_progress_assess(const struct td_checkpoints *checkpoints,
 		const struct td_checkpoint *checkpoint = &checkpoints->at[i];
 
 		if (must_advance(checkpoint, input))
-			assess_changefeed(checkpoints, checkpoint, input, ret);
+			assess_changefeed(checkpoint, input, ret);
 	}
 }

@@ -10,11 +10,9 @@
 
 /* True if lag does not explain why the checkpoint is older than the drain. Only a list from before
  * the drain tells a changefeed that had stopped from a changefeed that lagged. */
-static bool is_beyond_lag(const struct td_checkpoints *checkpoints,
-			  const struct td_checkpoint *checkpoint, int64_t drain_wall_ms)
+static bool is_beyond_lag(const struct td_checkpoint *checkpoint, int64_t drain_wall_ms)
 {
-	int64_t seen_wall_ms =
-		checkpoints->listed_wall_ms - td_checkpoint_still_ms(checkpoints, checkpoint);
+	int64_t seen_wall_ms = checkpoint->listed_wall_ms - td_checkpoint_still_ms(checkpoint);
 
 	return seen_wall_ms <= drain_wall_ms + ROUNDING_MS ||
 	       checkpoint->value_wall_ms < drain_wall_ms - UNWATCHED_LAG_MS;
@@ -44,8 +42,8 @@ static bool is_hopeless(const struct td_checkpoints *checkpoints, const char *na
 		return false;
 	if (drain.leaves_still_work &&
 	    td_checkpoint_is_still_since(checkpoint, drain.began_wall_ms))
-		return td_checkpoint_lags_and_is_still(checkpoints, checkpoint);
-	return td_checkpoint_is_stalled(checkpoints, checkpoint);
+		return td_checkpoint_lags_and_is_still(checkpoint);
+	return td_checkpoint_is_stalled(checkpoint);
 }
 
 static void add_changefeed(struct td_remaining_work *remaining, const char *name,
@@ -54,8 +52,7 @@ static void add_changefeed(struct td_remaining_work *remaining, const char *name
 {
 	const struct td_checkpoint *checkpoint =
 		checkpoints ? td_checkpoints_find(checkpoints, name) : NULL;
-	bool is_still =
-		checkpoint && td_checkpoint_is_still_for(checkpoints, checkpoint, TD_STILL_MS);
+	bool is_still = checkpoint && td_checkpoint_is_still_for(checkpoint, TD_STILL_MS);
 
 	td_name_list_add(&remaining->left, name);
 	if (!checkpoints || !is_hopeless(checkpoints, name, drain))
@@ -68,9 +65,9 @@ static void add_changefeed(struct td_remaining_work *remaining, const char *name
 	if (td_checkpoint_replicated_since(checkpoint, drain.began_wall_ms))
 		return;
 	remaining->has_old_checkpoint = true;
-	if (is_beyond_lag(checkpoints, checkpoint, drain.began_wall_ms))
-		remaining->blocked_ms = td_max_ms(remaining->blocked_ms,
-						  td_checkpoint_still_ms(checkpoints, checkpoint));
+	if (is_beyond_lag(checkpoint, drain.began_wall_ms))
+		remaining->blocked_ms =
+			td_max_ms(remaining->blocked_ms, td_checkpoint_still_ms(checkpoint));
 }
 
 /* True if the capture holds work, and its metrics name the changefeeds of all of it. */

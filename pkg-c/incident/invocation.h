@@ -6,7 +6,7 @@
 #ifndef TD_INCIDENT_INVOCATION_H
 #define TD_INCIDENT_INVOCATION_H
 
-#include "autopause/inventory.h"
+#include "health/inventory.h"
 
 /* The interval between two rounds of reads. */
 #define TD_ROUND_MS 1000

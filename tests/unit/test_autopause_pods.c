@@ -4,7 +4,7 @@
 #include "kube_peer.h"
 
 #include "autopause/overview.h"
-#include "autopause/relay.h"
+#include "health/relay.h"
 #include "autopause/removals.h"
 #include "base/date.h"
 

@@ -1,5 +1,5 @@
 /* Implements relay.h. */
-#include "autopause/relay.h"
+#include "health/relay.h"
 
 #include <string.h>
 

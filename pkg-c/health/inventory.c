@@ -1,5 +1,5 @@
 /* Implements inventory.h. */
-#include "autopause/inventory.h"
+#include "health/inventory.h"
 
 #include "base/memory.h"
 #include "health/checkpoints.h"

@@ -1,7 +1,7 @@
 /* Which hazards of a pause the result of an inventory shows. */
 #include "base_test.h"
 
-#include "autopause/inventory.h"
+#include "health/inventory.h"
 
 #define ORDERS "default/orders"
 #define NOW_MS INT64_C(1800000000000)

@@ -4,10 +4,10 @@
  *
  * Three jumps go unseen: a jump after the inventory, a jump outside the keyspace "default", and a
  * jump of a changefeed that TiCDC already shows as "stopped". */
-#ifndef TD_AUTOPAUSE_INVENTORY_H
-#define TD_AUTOPAUSE_INVENTORY_H
+#ifndef TD_HEALTH_INVENTORY_H
+#define TD_HEALTH_INVENTORY_H
 
-#include "autopause/relay.h"
+#include "health/relay.h"
 #include "messages/lagging.h"
 #include "pause/steps.h"
 
