@@ -13,7 +13,7 @@ int64_t td_checkpoint_lag_ms(const struct td_checkpoint *checkpoint)
 
 int64_t td_checkpoint_still_ms(const struct td_checkpoint *checkpoint)
 {
-	return checkpoint->listed_ms - checkpoint->seen_ms;
+	return checkpoint->listed_ms - td_max_ms(checkpoint->seen_ms, checkpoint->waited_ms);
 }
 
 bool td_checkpoint_is_still_for(const struct td_checkpoint *checkpoint, int64_t span_ms)
@@ -31,7 +31,8 @@ static int64_t age_ms(const struct td_checkpoint *checkpoint)
 
 static bool has_advanced_lately(const struct td_checkpoint *checkpoint)
 {
-	return checkpoint->advanced_after_ms >= checkpoint->listed_ms - TD_STALL_MS;
+	return checkpoint->advanced_after_ms >=
+	       td_max_ms(checkpoint->listed_ms - TD_STALL_MS, checkpoint->waited_ms);
 }
 
 bool td_checkpoint_may_be_still(const struct td_checkpoint *checkpoint)

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 struct td_checkpoint {
-	/* The changefeed, as "keyspace/name". */
+	/* The changefeed, as "keyspace/name". It is NULL in a record that has the name itself. */
 	char *name;
 	int64_t value_wall_ms;
 	/* When the last list with this checkpoint was requested. */
@@ -28,11 +28,26 @@ struct td_checkpoint {
 	/* The time of the last list before the changefeed appeared, or TD_NEVER_MS if the first
 	 * list had it. */
 	int64_t absent_wall_ms;
-	/* By how much the lag exceeds its lowest value in these lists. */
+	/* The last list during which a terminating pod waited for a hold of the changefeed, or
+	 * TD_NEVER_MS. The hold explains all up to then, so the questions below count from there.
+	 */
+	int64_t waited_ms;
+	/* By how much the lag exceeds its lowest value in these lists, or since that wait. */
 	int64_t added_lag_ms;
 	/* True if the changefeed does not run, as after a failure. */
 	bool lacks_sink;
 };
+
+/* A TSO (TiDB's timestamp) is a time in milliseconds, followed by a counter of 18 bits. */
+#define TD_TSO_LOGICAL_BITS 18
+#define TD_TSO_PER_MS ((double)(1 << TD_TSO_LOGICAL_BITS))
+
+/* Returns the last TSO before a checkpoint from a capture's metrics. The metric is a floating-point
+ * number, which can round the last TSO of a millisecond up to the next. */
+static inline uint64_t td_tso_before(int64_t own_wall_ms)
+{
+	return ((uint64_t)own_wall_ms << TD_TSO_LOGICAL_BITS) - 1;
+}
 
 /* Returns the lag in the last list. */
 int64_t td_checkpoint_lag_ms(const struct td_checkpoint *checkpoint);

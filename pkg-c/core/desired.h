@@ -49,7 +49,7 @@ struct td_desired {
 	 * once the status names it. */
 	bool has_other_writer;
 	/* True if this sidecar is draining the capture of another pod (a "remote drain").
-	 * drain/driver.c sets the value, and it never changes. */
+	 * The value never changes. */
 	bool is_remote;
 	/* True while the sidecar has not read the pod's spec, and so has to guess TiCDC's port
 	 * (8300) or the name in its certificate (127.0.0.1). */

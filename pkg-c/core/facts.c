@@ -114,3 +114,16 @@ bool td_is_unauthorized(enum td_error_cause cause)
 	return cause == TD_ERROR_CAUSE_NO_CREDENTIALS || cause == TD_ERROR_CAUSE_LOGIN_REFUSED ||
 	       cause == TD_ERROR_CAUSE_ACCOUNT_LOCKED || cause == TD_ERROR_CAUSE_LOGIN_UNCHECKED;
 }
+
+bool td_core_can_lose_rows(const struct td_core *core)
+{
+	return core->family != TD_FAMILY_CLASSIC && !core->health.is_classic;
+}
+
+bool td_core_has_begun_drain(const struct td_core *core)
+{
+	bool has_begun = td_core_is_marked(core) || core->has_slot;
+	bool is_handing_off = core->state == TD_STATE_HANDING_OFF && core->hand_off.begun;
+
+	return has_begun || is_handing_off;
+}

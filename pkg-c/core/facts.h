@@ -66,4 +66,10 @@ bool td_core_awaits_new_pod(const struct td_core *core);
 /* True if the last list of the captures showed versions for which their classic owner stops. */
 bool td_core_has_version_conflict(const struct td_core *core);
 
+/* True if the capture is, or may be, of the new architecture, which can lose rows in a restart. */
+bool td_core_can_lose_rows(const struct td_core *core);
+
+/* True if TiCDC drains the capture, or the sidecar has begun to move its work. */
+bool td_core_has_begun_drain(const struct td_core *core);
+
 #endif

@@ -1,24 +1,16 @@
-/* Keeps a drain from provoking a loss of rows.
- *
- * TiCDC's new architecture can lose rows if a maintainer restarts while it moves a table that
- * cannot close, or while CREATE TABLEs wait (docs/internals/upstream.md). A drain begins such
- * moves, and both a drain and a stop restart the pod's maintainers. But TiCDC's balancers do the
- * same after any restart, and only a drain pauses one of them. The rules are:
- *  1. No drain or hand-off begins while a maintainer on the capture has unfinished moves, or runs
- *     a DDL. A still changefeed with tables there also withholds it, unless this is the only
- *     terminating pod. With --pause-lagging-seconds, a pod that is not terminating also waits while
- *     any changefeed lags by more. A drain that TiCDC has begun goes on.
- *  2. A pod with such a maintainer does not stop before a draining or terminating pod of higher
- *     precedence. All pods use the same order, so no two wait for each other. If both pods lag, the
- *     sidecars can blame the wrong pod for a blocked sink, and the pods then stop in the wrong
- *     order.
+/* Keeps a drain from provoking a loss of rows. needs.c says how TiCDC loses them, and what each
+ * changefeed needs against that. The guard carries those needs out, and orders the pods:
+ *  1. No drain or hand-off begins while a changefeed needs a wait before it, or before fresh reads
+ *     have shown that none does. A drain that TiCDC has begun goes on.
+ *  2. A pod whose maintainer has unfinished moves does not stop before a draining or terminating
+ * pod of higher precedence. All pods use the same order, so no two wait for each other. If both
+ * pods lag, the sidecars can blame the wrong pod for a blocked sink, and the pods then stop in the
+ * wrong order.
  *  3. A pod that is not draining causes no election beside an unfinished drain. The next
  *     coordinator would forget that drain, and begin a second.
  *  4. A drain, a stop and an election wait for the automatic pause, as desired.pause_hold says.
- *  5. A terminating pod begins no drain, causes no election and does not stop while TiKV holds a
- *     changefeed back (health/tikv_holds.h). The move of a held table can make the checkpoint jump
- *     past it, and the next stop then loses its rows. The wait leaves the drain half of its time.
- */
+ *  5. A terminating pod begins no drain, causes no election and does not stop while a changefeed
+ *     needs a wait for TiKV. */
 #ifndef TD_CORE_GUARD_H
 #define TD_CORE_GUARD_H
 
@@ -61,29 +53,25 @@ bool td_guard_keeps_pod(const struct td_core *core);
 /* Rule 5: records the end of a TD_REQUEST_HOLDS. */
 void td_guard_observe_holds(struct td_core *core, bool shows_hold);
 
-/* Rule 5: true while an emptied pod waits to see the checkpoints advance, or else come to lag. */
-bool td_guard_looks_for_young_hold(const struct td_core *core);
-
-/* Rule 5: true if the pod would wait for a hold now. */
-bool td_core_may_wait_for_tikv(const struct td_core *core);
-
-/* Rule 5: true if the pod waits for health.hold. */
+/* Rule 5: true if the pod waits for TiKV. */
 bool td_core_waits_for_tikv(const struct td_core *core);
 
 /* True if the drain may have to ask TiCDC's coordinator to resign. */
 bool td_core_may_need_election(const struct td_core *core);
 
-/* True if the capture is, or may be, of the new architecture, which can lose rows in a restart. */
-bool td_core_can_lose_rows(const struct td_core *core);
-
-/* True if TiCDC drains the capture, or the sidecar has begun to move its work. */
-bool td_core_has_begun_drain(const struct td_core *core);
-
 /* True if the drain must not begin, because TiCDC could lose rows. */
 bool td_core_is_guarded(const struct td_core *core);
 
-/* Returns the still changefeed for which the drain must not begin, or NULL. */
-const struct td_worst_checkpoint *td_core_guarding_checkpoint(const struct td_core *core);
+struct td_still_checkpoint {
+	const char *changefeed;
+	bool is_stalled;
+	/* True if the capture's own tables show it. */
+	bool is_own;
+};
+
+/* Returns the still checkpoint for which the drain must not begin. It is zeroed if there is none.
+ */
+struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core);
 
 /* True if the drain must not begin because of health.worst_lag. */
 bool td_core_waits_for_lag(const struct td_core *core);

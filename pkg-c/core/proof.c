@@ -3,6 +3,7 @@
 
 #include "core/facts.h"
 #include "core/guard.h"
+#include "core/needs.h"
 #include "core/polling.h"
 #include "core/resignation.h"
 #include "core/stalls.h"
@@ -126,7 +127,7 @@ static bool may_be_getting_work(const struct td_core *core)
 static void accept_if_recent(struct td_core *core, int64_t evidence_ms)
 {
 	bool may_have_to_wait =
-		td_core_awaits_checkpoints(core) || td_guard_looks_for_young_hold(core);
+		td_core_awaits_checkpoints(core) || td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP);
 
 	if (td_core_waits_for_tikv(core) || may_have_to_wait)
 		return;

@@ -43,7 +43,7 @@ static bool has_forgotten_tables(const struct td_core *core)
  */
 static bool may_be_blocked(const struct td_core *core)
 {
-	bool may_be_still = core->health.listed.changefeed[0];
+	bool may_be_still = td_health_shows(&core->health, TD_RULE_STILL);
 	bool has_not_advanced = core->health.has_still_tables &&
 				td_elapsed(core, core->desired.since_ms, TD_SECOND_LIST_MS);
 

@@ -27,7 +27,8 @@ static bool is_withheld(const struct td_core *core)
 {
 	if (!core->desired.pod_terminating || !td_core_is_guarded(core))
 		return false;
-	return td_core_guarding_checkpoint(core) || core->health.in_ddl[0];
+	return td_core_guarding_checkpoint(core).changefeed ||
+	       td_health_shows(&core->health, TD_RULE_DDL);
 }
 
 /* True if the read is the first since the pod's deletion, and may still come for the report. */
@@ -204,7 +205,8 @@ static bool must_stop_first(const struct td_core *core)
  * The moves and still checkpoints that another pod's drain has caused get time to pass. */
 static bool is_withheld_for_good(const struct td_core *core)
 {
-	bool has_stall = td_core_guarding_checkpoint(core) && core->health.listed.is_stalled &&
+	bool has_stall = td_core_guarding_checkpoint(core).changefeed &&
+			 td_health_shows(&core->health, TD_RULE_STALL) &&
 			 is_current(core, TD_REQUEST_CHECKPOINTS);
 
 	if (!core->stalls.withheld_ms || !is_withheld(core))
@@ -216,7 +218,8 @@ static bool is_withheld_for_good(const struct td_core *core)
 
 bool td_stalls_hold_tables(const struct td_core *core)
 {
-	bool is_sick = core->health.own.is_stalled && is_current(core, TD_REQUEST_COUNTS);
+	bool is_sick = td_health_shows(&core->health, TD_RULE_OWN_STALL) &&
+		       is_current(core, TD_REQUEST_COUNTS);
 
 	if (!allows_release(core))
 		return is_sick && must_stop_first(core);
@@ -257,15 +260,16 @@ bool td_stalls_cost_too_much(const struct td_core *core)
 const char *td_core_stall(const struct td_core *core)
 {
 	const struct td_capture_health *health = &core->health;
-	const struct td_worst_checkpoint *guarding = td_core_guarding_checkpoint(core);
+	const struct td_still_checkpoint guarding = td_core_guarding_checkpoint(core);
 
 	if (core->ending == TD_ENDING_WORK_STALLED)
 		return core->hopeless_changefeeds;
 	if (core->ending == TD_ENDING_LAG_GROWS)
 		return health->added_lag_ms >= SLOW_MS ? health->slowest : "";
-	if (health->own.is_stalled)
-		return health->own.changefeed;
+	if (td_health_shows(health, TD_RULE_OWN_STALL))
+		return health->subjects[TD_RULE_OWN_STALL];
 	if (core->ending == TD_ENDING_TABLES_STALLED)
-		return health->listed.is_stalled ? health->listed.changefeed : NULL;
-	return guarding && guarding->is_stalled ? guarding->changefeed : NULL;
+		return td_health_shows(health, TD_RULE_STALL) ? health->subjects[TD_RULE_STALL]
+							      : NULL;
+	return guarding.is_stalled ? guarding.changefeed : NULL;
 }

@@ -154,6 +154,11 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 /* Any state of a terminating pod: how long it waits for TiKV unless the resolved times show a hold.
  * They are absent for about 10 s after the log coordinator's pod has stopped. */
 #define RESOLVED_TIMES_MS (15 * SECOND)
+/* Any state of a terminating pod: it waits for a hold, or a series of holds, up to this age. */
+#define HOLD_AGE_MAX_MS (120 * SECOND)
+/* Any state of a terminating pod: its own moves stop checkpoints, so a checkpoint must stand still
+ * for at least this long to be paused for that. */
+#define PAUSE_STILL_MIN_MS (30 * SECOND)
 /* Proving: how long an emptied, terminating pod waits for the checkpoints to advance. By then, a
  * held checkpoint lags, unless the lists fail or the node's clock is behind. */
 #define YOUNG_HOLD_MS (TD_LAG_MS + POLL_SLOW_MS)

@@ -14,14 +14,17 @@ const char *td_family_name(enum td_family family)
 	return names[family];
 }
 
-bool td_lag_exceeds(const struct td_worst_lag *lag, int64_t limit_ms)
+void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_t lag_ms)
 {
-	return limit_ms && lag->lag_ms > limit_ms;
+	if (lag_ms <= worst->lag_ms)
+		return;
+	worst->lag_ms = lag_ms;
+	(void)td_strlcpy_utf8(worst->changefeed, sizeof(worst->changefeed), changefeed);
 }
 
 bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms)
 {
-	return td_lag_exceeds(lag, limit_ms) || lag->lag_ms > TD_STALL_MS;
+	return (limit_ms && lag->lag_ms > limit_ms) || lag->lag_ms > TD_STALL_MS;
 }
 
 uint32_t td_work_total(const struct td_work_counts *counts)

@@ -212,53 +212,43 @@ struct td_capture_load {
 	size_t resolved_count;
 };
 
-/* The worst of several checkpoints: a stalled checkpoint if there is any, or else a still one.
- * lag.h defines those words. */
-struct td_worst_checkpoint {
-	/* A changefeed whose checkpoint may be still, or "". */
-	char changefeed[TD_NAME_MAX];
-	bool is_stalled;
-};
-
 /* The running changefeed of the cluster that lags most. The struct is zeroed if there is none. */
 struct td_worst_lag {
 	char changefeed[TD_NAME_MAX];
 	int64_t lag_ms;
 };
 
-/* A changefeed of the cluster for which it can help to wait for TiKV (health/tikv_holds.h). */
-struct td_awaited_hold {
-	/* The name is "" if there is no such changefeed. */
-	char changefeed[TD_NAME_MAX];
-	/* True if TiKV was seen to hold it back. Otherwise the cause of its lag is not known yet.
-	 */
-	bool is_seen;
+/* The rows of the table in needs.c, in its order. */
+enum td_rule {
+	TD_RULE_HOLD,
+	TD_RULE_UNKNOWN_LAG,
+	TD_RULE_PAUSE_LAG,
+	TD_RULE_PAUSE_STILL,
+	TD_RULE_OWN_STALL,
+	TD_RULE_STALL,
+	TD_RULE_OWN_STILL,
+	TD_RULE_STILL,
+	TD_RULE_MOVES,
+	TD_RULE_DDL,
+	TD_RULE_LAG,
+	TD_RULE_DOUBT,
+	TD_RULE_YOUNG_HOLD,
+	TD_RULE_COUNT
 };
 
 /* Whether replication advances around one capture. The zeroed struct means that it does. */
 struct td_capture_health {
 	/* True if the capture's metrics are those of the classic architecture. */
 	bool is_classic;
-	/* A changefeed whose maintainer is on the capture, and has unfinished moves, or "".
-	 * While one of TD_METRICS_OF_RISKS is missing, a still changefeed counts, too. */
-	char moving[TD_NAME_MAX];
-	/* A changefeed whose maintainer is on the capture, and has just run a DDL, or "". */
-	char in_ddl[TD_NAME_MAX];
+	/* For each rule, the first changefeed that passes its test of a changefeed, or "". */
+	char subjects[TD_RULE_COUNT][TD_NAME_MAX];
 	/* True if the lag of a changefeed with tables on the capture has grown by TD_STALL_MS. */
 	bool has_added_lag_here;
 	/* True if such a changefeed has not advanced since the drain was requested. */
 	bool has_still_tables;
-	/* True if the drain has moved the capture's last tables, and a running changefeed has since
-	 * neither advanced nor come to lag. */
-	bool may_hide_hold;
-	/* The checkpoints of the capture's own tables. A classic capture does not show them. */
-	struct td_worst_checkpoint own;
-	/* The checkpoints in TiCDC's list, of the changefeeds with tables on the capture. */
-	struct td_worst_checkpoint listed;
-	/* True if any running changefeed in that list may be still, wherever its tables are. */
+	/* True if any running changefeed may be still, wherever its tables are. */
 	bool may_any_be_still;
 	struct td_worst_lag worst_lag;
-	struct td_awaited_hold hold;
 	/* The changefeed whose lag has grown most during the drain, and by how much. */
 	char slowest[TD_NAME_MAX];
 	int64_t added_lag_ms;
@@ -277,11 +267,17 @@ struct td_changefeed_states {
 /* Returns the name that statuses and logs use, such as "native". */
 const char *td_family_name(enum td_family family);
 
-/* True if the lag is above limit_ms, which is --pause-lagging-seconds, or 0 if that is unset. */
-bool td_lag_exceeds(const struct td_worst_lag *lag, int64_t limit_ms);
+/* True if any changefeed passes the rule's test of a changefeed. */
+static inline bool td_health_shows(const struct td_capture_health *health, enum td_rule rule)
+{
+	return health->subjects[rule][0] != '\0';
+}
 
-/* True if the lag deserves a warning: it exceeds that limit, or what a sink that writes once a
- * minute explains. */
+/* Makes the changefeed the worst, if it lags more than the worst so far. */
+void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_t lag_ms);
+
+/* True if the lag deserves a warning: it exceeds what a sink that writes once a minute explains,
+ * or limit_ms, which is --pause-lagging-seconds, or 0 if that is unset. */
 bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms);
 
 /* Returns the number of maintainers and tables, which is what a drain moves. */

@@ -128,7 +128,7 @@ static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
 		return TD_WAIT_REASON_FAILING_CALLS;
 	if (is_held_up_by_pause(core))
 		return TD_WAIT_REASON_PAUSE;
-	if (td_core_guarding_checkpoint(core) && !td_core_awaited_pod(core))
+	if (td_core_guarding_checkpoint(core).changefeed && !td_core_awaited_pod(core))
 		return TD_WAIT_REASON_GUARD;
 	if (td_core_waits_for_lag(core) && !td_core_awaited_pod(core))
 		return TD_WAIT_REASON_GUARD;

@@ -156,7 +156,7 @@ static bool is_kept(const struct td_context *context, const struct td_kube_objec
 static const char *find_pod_away(const struct td_context *context, const struct td_core *core)
 {
 	/* A pod can be kept without a time limit, which must not put off a cure. */
-	bool awaits_kept_pod = !td_core_status(core).health->own.is_stalled;
+	bool awaits_kept_pod = !td_health_shows(td_core_status(core).health, TD_RULE_OWN_STALL);
 	const struct td_kube_object *pod;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {

@@ -5,7 +5,7 @@
 #define TD_HEALTH_PEER_WATCH_H
 
 #include "api/context.h"
-#include "health/drain_watch.h"
+#include "health/known_changefeeds.h"
 #include "ticdc/captures.h"
 
 /* To initialize the struct, set `context`, and zero the rest. */
@@ -23,7 +23,8 @@ void td_peer_watch_read(struct td_peer_watch *watch, const char *capture, const 
 void td_peer_watch_expire(struct td_peer_watch *watch);
 
 /* Sets may_be_still, is_empty and is_caught_up. `drain` knows which changefeeds are paused. */
-void td_peer_watch_report(const struct td_peer_watch *watch, const struct td_drain_watch *drain,
+void td_peer_watch_report(const struct td_peer_watch *watch,
+			  const struct td_known_changefeeds *known,
 			  struct td_probed_capture *probed);
 
 #endif

@@ -1,6 +1,7 @@
 /* A dry run moves nothing, so its messages say what a drain would do. */
 #include "messages/dry_run_result.h"
 
+#include "core/facts.h"
 #include "core/guard.h"
 #include "core/status.h"
 #include "core/wait_reason.h"

@@ -19,7 +19,7 @@ struct td_lagging_changefeed {
 	/* The changefeed, as "keyspace/name". */
 	char *name;
 	uint64_t checkpoint_tso;
-	/* True if TiCDC may lose rows of the changefeed, by the rule of health/lag_record.h, or
+	/* True if TiCDC may lose rows of the changefeed, by the rule of core/risks.c, or
 	 * because its checkpoint has jumped (pause/steps.h). */
 	bool is_at_risk;
 	/* True if the report has no verdict. A drain's own list sets it for a risk that counts only

@@ -237,7 +237,7 @@ static struct content content_of(const struct td_status_update *update)
 		content.initial = drain.initial;
 		content.deadline_ms = drain.desired->deadline_ms;
 		content.has_stall = td_core_stall(update->core) != NULL;
-		content.has_own_stall = drain.health->own.is_stalled;
+		content.has_own_stall = td_health_shows(drain.health, TD_RULE_OWN_STALL);
 	}
 	return content;
 }

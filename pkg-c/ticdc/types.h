@@ -2,6 +2,7 @@
 #ifndef TD_TICDC_TYPES_H
 #define TD_TICDC_TYPES_H
 
+#include "core/checkpoint.h"
 #include "core/requests.h"
 #include "net/http_client.h"
 #include "ticdc/login.h"
@@ -24,9 +25,5 @@ struct td_ticdc_options {
 
 typedef void (*td_ticdc_response_fn)(const struct td_response *response, const struct td_error *err,
 				     void *userdata);
-
-/* A TSO (TiDB's timestamp) is a time in milliseconds, followed by a counter of 18 bits. */
-#define TD_TSO_LOGICAL_BITS 18
-#define TD_TSO_PER_MS ((double)(1 << TD_TSO_LOGICAL_BITS))
 
 #endif

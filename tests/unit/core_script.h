@@ -15,6 +15,18 @@
 
 #define SCRIPT_TIMEOUT_MS 10000
 
+/* Members of a struct td_capture_health, for a changefeed whose checkpoint is still or stalled. */
+#define OWN_STILL(name) .subjects[TD_RULE_OWN_STILL] = name
+#define OWN_STALL(name) OWN_STILL(name), .subjects[TD_RULE_OWN_STALL] = name
+#define STILL(name) .subjects[TD_RULE_STILL] = name, .subjects[TD_RULE_DOUBT] = name
+#define STALL(name) STILL(name), .subjects[TD_RULE_STALL] = name
+
+/* Makes the changefeed the subject of the rule. With "", the rule has none. */
+static inline void set_subject(struct td_capture_health *health, enum td_rule rule, const char *changefeed)
+{
+	(void)td_strlcpy_utf8(health->subjects[rule], TD_NAME_MAX, changefeed);
+}
+
 struct script {
 	struct td_core core;
 	int64_t now_ms;

@@ -114,7 +114,7 @@ static void arrange(struct script *s, enum td_ending ending)
 		s->winner = "ticdc-2";
 		break;
 	case TD_ENDING_TABLES_STALLED:
-		s->health.own = (struct td_worst_checkpoint){"default/orders", true};
+		s->health = (struct td_capture_health){OWN_STALL("default/orders")};
 		break;
 	case TD_ENDING_LAG_GROWS:
 		s->health.added_lag_ms = TD_STALL_MS;

@@ -7,13 +7,13 @@
 #define ORDERS "default/orders"
 
 static const struct td_capture_health healthy;
-static const struct td_capture_health moving = {.moving = ORDERS};
-static const struct td_capture_health in_ddl = {.in_ddl = ORDERS};
-static const struct td_capture_health still_here = {.own = {ORDERS, false}};
-static const struct td_capture_health still_elsewhere = {.listed = {ORDERS, false}};
-static const struct td_capture_health stalled_elsewhere = {.listed = {ORDERS, true}};
-static const struct td_capture_health sick = {.moving = ORDERS, .own = {ORDERS, true}, .listed = {ORDERS, true}};
-static const struct td_capture_health beside_sick_pod = {.moving = ORDERS, .listed = {ORDERS, true}};
+static const struct td_capture_health moving = {.subjects[TD_RULE_MOVES] = ORDERS};
+static const struct td_capture_health in_ddl = {.subjects[TD_RULE_DDL] = ORDERS};
+static const struct td_capture_health still_here = {OWN_STILL(ORDERS)};
+static const struct td_capture_health still_elsewhere = {STILL(ORDERS)};
+static const struct td_capture_health stalled_elsewhere = {STALL(ORDERS)};
+static const struct td_capture_health sick = {.subjects[TD_RULE_MOVES] = ORDERS, OWN_STALL(ORDERS), STALL(ORDERS)};
+static const struct td_capture_health beside_sick_pod = {.subjects[TD_RULE_MOVES] = ORDERS, STALL(ORDERS)};
 
 static void begin(struct script *s, const struct td_capture_health *health)
 {
@@ -210,7 +210,7 @@ static void no_pod_is_released_before_the_captures_are_listed(void **state)
 		begin(&s, &sick);
 		s.takes_ms[TD_REQUEST_CAPTURES] = 1000;
 		if (is_last_pod) {
-			s.health.moving[0] = '\0';
+			set_subject(&s.health, TD_RULE_MOVES, "");
 			s.others = (struct td_peers){.registered = true, .coordinator = "other", .starting = 1};
 		} else {
 			s.stuck_changefeed = ORDERS;
@@ -434,6 +434,7 @@ static void only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit(vo
 	for (int i = 0; i < CASES; i++) {
 		begin(&s, &healthy);
 		s.health.worst_lag = (struct td_worst_lag){ORDERS, i == AT_LIMIT ? 30000 : 30001};
+		set_subject(&s.health, TD_RULE_LAG, i == AT_LIMIT ? "" : ORDERS);
 		s.goal.lag_limit_ms = i == NO_LIMIT ? 0 : 30000;
 		if (i == IS_EMPTY)
 			s.counts = (struct td_work_counts){0};

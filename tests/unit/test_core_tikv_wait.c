@@ -7,7 +7,7 @@
 
 static void show_hold(struct script *s)
 {
-	s->health.hold = (struct td_awaited_hold){.changefeed = "default/orders", .is_seen = true};
+	set_subject(&s->health, TD_RULE_HOLD, "default/orders");
 	s->health.worst_lag = (struct td_worst_lag){"default/orders", 20000};
 	s->shows_hold = true;
 }
@@ -94,11 +94,11 @@ static void an_emptied_pod_sees_the_checkpoints_advance(void **state)
 		script_begin(&s, TD_FAMILY_NATIVE);
 		script_drain(&s);
 		script_leave_nothing(&s);
-		s.health.may_hide_hold = true;
+		set_subject(&s.health, TD_RULE_YOUNG_HOLD, "default/orders");
 		script_until(&s, TD_STATE_PROVING, 1000);
 		script_pass(&s, 5000);
 		assert_int_equal(s.core.proof.proven_ms, 0);
-		s.health.may_hide_hold = !advances;
+		set_subject(&s.health, TD_RULE_YOUNG_HOLD, advances ? "" : "default/orders");
 		assert_in_range(script_until(&s, TD_STATE_EMPTY, 7000), advances ? 0 : 5900, advances ? 300 : 6200);
 	}
 }
@@ -110,7 +110,7 @@ static void an_empty_pod_awaits_its_first_list(void **state)
 	(void)state;
 	begin_with_hold(&s);
 	script_leave_nothing(&s);
-	s.health.hold.changefeed[0] = '\0';
+	set_subject(&s.health, TD_RULE_HOLD, "");
 	s.shares_data = false;
 	s.takes_ms[TD_REQUEST_CHECKPOINTS] = 1500;
 	script_delete(&s);
@@ -141,10 +141,10 @@ static void the_wait_does_not_count_as_a_withheld_drain(void **state)
 	begin_with_hold(&s);
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
-	s.health.listed = (struct td_worst_checkpoint){"default/orders", false};
+	set_subject(&s.health, TD_RULE_STILL, "default/orders");
 	script_delete(&s);
 	script_pass(&s, 100000);
-	s.health.hold.changefeed[0] = '\0';
+	set_subject(&s.health, TD_RULE_HOLD, "");
 	script_pass(&s, 10000);
 	assert_int_equal(s.core.ending, TD_ENDING_NONE);
 }
@@ -216,7 +216,7 @@ static void a_classic_pod_moves_its_tables_beside_a_still_checkpoint(void **stat
 		struct td_capture_health health;
 		unsigned moves_at_once, moves_later;
 	} cases[] = {
-		{TD_FAMILY_CLASSIC, {.listed.changefeed = "default/orders"}, TD_MOVES_STEADY, TD_MOVES_STEADY},
+		{TD_FAMILY_CLASSIC, {STILL("default/orders")}, TD_MOVES_STEADY, TD_MOVES_STEADY},
 		{TD_FAMILY_CLASSIC, {.has_still_tables = true}, 0, TD_MOVES_STEADY},
 		{TD_FAMILY_CLASSIC, {.may_any_be_still = true}, 0, 0},
 		{TD_FAMILY_NATIVE, {.has_still_tables = true}, 0, 0},

@@ -196,13 +196,13 @@ static void a_sick_pod_waits_for_a_terminating_pod_but_not_for_a_kept_pod(void *
 	start(&test, BOTH, RESTART(0, 5, SICK) "," RESTART(1, 4, KEPT_IN("app=ticdc")));
 	(void)td_strlcpy_utf8(test.core.peers.slot_pod, TD_NAME_MAX, "ticdc-1");
 	assert_string_equal(reconcile_for(&test, 1)->pod_away, "ticdc-1");
-	test.core.health.own.is_stalled = true;
+	strcpy(test.core.health.subjects[TD_RULE_OWN_STALL], "default/orders");
 	(void)reconcile_for(&test, 1);
 	assert_null(td_core_awaited_pod(&test.core));
 	stop(&test);
 
 	start(&test, HEALTHY(0) "," POD(1, TERMINATING, RUNS, RUNS, READY), RESTART(0, 5, SICK));
-	test.core.health.own.is_stalled = true;
+	strcpy(test.core.health.subjects[TD_RULE_OWN_STALL], "default/orders");
 	assert_string_equal(reconcile_for(&test, 1)->pod_away, "ticdc-1");
 	stop(&test);
 }

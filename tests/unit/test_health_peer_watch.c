@@ -11,7 +11,7 @@ static struct {
 	struct peer *peer;
 	struct td_context context;
 	struct td_peer_watch watch;
-	struct td_drain_watch drain;
+	struct td_known_changefeeds known;
 	char metrics[1024];
 	struct rule rules[3];
 } test;
@@ -31,7 +31,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	td_peer_watch_done(&test.watch);
-	td_drain_watch_done(&test.drain);
+	td_known_done(&test.known);
 	return peer_teardown(state);
 }
 
@@ -70,7 +70,7 @@ static struct td_probed_capture report(void)
 	struct td_probed_capture probed = {.capture.id = ID};
 
 	td_peer_watch_expire(&test.watch);
-	td_peer_watch_report(&test.watch, &test.drain, &probed);
+	td_peer_watch_report(&test.watch, &test.known, &probed);
 	return probed;
 }
 
@@ -105,7 +105,7 @@ static void a_paused_changefeed_makes_no_capture_still(void **state)
 	(void)state;
 	set_metrics(2, 60000);
 	read_metrics();
-	assert_true(td_drain_watch_add_list(&test.drain, &paused, 1, &(struct td_error){0}, 1, 1));
+	assert_true(td_known_add_list(&test.known, "", &paused, 1, &(struct td_error){0}, 1, 1));
 	assert_false(report().may_be_still);
 }
 

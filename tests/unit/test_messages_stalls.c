@@ -71,10 +71,10 @@ static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **
 		struct td_capture_health health;
 		const char *says;
 	} cases[] = {
-		{{.moving = ORDERS}, ORDERS " has unfinished moves"},
-		{{.own = {ORDERS, false}}, ORDERS " stands still in this pod"},
-		{{.listed = {ORDERS, false}}, ORDERS " stands still, so"},
-		{{.own = {"default/search", false}, .listed = {ORDERS, true}}, ORDERS " stands still, so"},
+		{{.subjects[TD_RULE_MOVES] = ORDERS}, ORDERS " has unfinished moves"},
+		{{OWN_STILL(ORDERS)}, ORDERS " stands still in this pod"},
+		{{STILL(ORDERS)}, ORDERS " stands still, so"},
+		{{OWN_STILL("default/search"), STALL(ORDERS)}, ORDERS " stands still, so"},
 	};
 	struct script s;
 
@@ -90,7 +90,7 @@ static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **
 		expect(TD_PAUSE_ADVICE);
 		assert_null(strstr(status.message, "delete"));
 		assert_string_equal(read_report(&s).awaited_changefeed, ORDERS);
-		assert_int_equal(reports_stall(&s), s.health.listed.is_stalled);
+		assert_int_equal(reports_stall(&s), td_health_shows(&s.health, TD_RULE_STALL));
 	}
 }
 
@@ -100,8 +100,8 @@ static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(v
 		struct td_capture_health health;
 		const char *says;
 	} cases[] = {
-		{{.own = {LONG_NAME, true}}, LONG_NAME " has stalled in this pod"},
-		{{.moving = LONG_NAME, .listed = {LONG_NAME, true}}, LONG_NAME " has stalled, so a drain"},
+		{{OWN_STALL(LONG_NAME)}, LONG_NAME " has stalled in this pod"},
+		{{.subjects[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)}, LONG_NAME " has stalled, so a drain"},
 		{{.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true}, LONG_NAME " grew by 70 s"},
 	};
 	struct script s;
@@ -137,7 +137,7 @@ static void a_waiting_pod_names_the_pod_that_must_stop_first(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health = (struct td_capture_health){.moving = LONG_NAME, .listed = {LONG_NAME, true}};
+	s.health = (struct td_capture_health){.subjects[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)};
 	s.others.first_to_stop = (struct td_first_to_stop){TD_PRECEDENCE_STILL, "ticdc-2"};
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
@@ -151,7 +151,7 @@ static void a_timeout_beside_a_stall_does_not_blame_the_time(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health.own = (struct td_worst_checkpoint){ORDERS, false};
+	s.health = (struct td_capture_health){OWN_STILL(ORDERS)};
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
 	s.goal.deadline_ms = s.now_ms + 4000;
@@ -168,7 +168,7 @@ static void a_drain_beside_a_ddl_names_it_although_the_changefeed_stands_still(v
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health = (struct td_capture_health){.in_ddl = ORDERS, .listed = {ORDERS, false}};
+	s.health = (struct td_capture_health){.subjects[TD_RULE_DDL] = ORDERS, STILL(ORDERS)};
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
 	delete_pod(&s, 5000);
@@ -182,9 +182,9 @@ static void a_release_without_a_stall_names_what_has_withheld_the_drain(void **s
 		struct td_capture_health health;
 		const char *says;
 	} cases[] = {
-		{{.in_ddl = LONG_NAME}, LONG_NAME " is replicating a DDL"},
-		{{.own = {LONG_NAME, false}}, LONG_NAME " stands still"},
-		{{.listed = {LONG_NAME, false}}, LONG_NAME " stands still"},
+		{{.subjects[TD_RULE_DDL] = LONG_NAME}, LONG_NAME " is replicating a DDL"},
+		{{OWN_STILL(LONG_NAME)}, LONG_NAME " stands still"},
+		{{STILL(LONG_NAME)}, LONG_NAME " stands still"},
 	};
 	struct script s;
 
@@ -204,8 +204,10 @@ static void a_release_without_a_stall_names_what_has_withheld_the_drain(void **s
 
 static void a_dry_run_names_the_changefeed_that_would_hold_a_request(void **state)
 {
-	static const struct td_capture_health risks[] = {
-		{.moving = ORDERS}, {.in_ddl = ORDERS}, {.own = {ORDERS, false}}, {.listed = {ORDERS, true}}};
+	static const struct td_capture_health risks[] = {{.subjects[TD_RULE_MOVES] = ORDERS},
+							 {.subjects[TD_RULE_DDL] = ORDERS},
+							 {OWN_STILL(ORDERS)},
+							 {STALL(ORDERS)}};
 	struct script s;
 
 	(void)state;
@@ -226,14 +228,14 @@ static void a_dry_run_names_no_risk_that_passes_and_none_in_classic(void **state
 	struct script s;
 
 	(void)state;
-	begin_dry_run(&s, TD_FAMILY_NATIVE, (struct td_capture_health){.listed = {ORDERS, false}});
+	begin_dry_run(&s, TD_FAMILY_NATIVE, (struct td_capture_health){STILL(ORDERS)});
 	script_pass(&s, 3000);
 	s.health = (struct td_capture_health){0};
 	script_until(&s, TD_STATE_DRY_RUN, 1100);
 	compute_status(&s);
 	assert_null(strstr(status.message, ORDERS));
 
-	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){.listed = {ORDERS, true}});
+	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){STALL(ORDERS)});
 	script_until(&s, TD_STATE_DRY_RUN, 100);
 	compute_status(&s);
 	assert_string_equal(read_report(&s).awaited_changefeed, "");
@@ -247,6 +249,7 @@ static void a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is(void **s
 	(void)state;
 	for (int64_t limit_ms = 0; limit_ms <= 6000000; limit_ms += 3000000) {
 		begin_dry_run(&s, TD_FAMILY_NATIVE, (struct td_capture_health){.worst_lag = {ORDERS, 3600000}});
+		set_subject(&s.health, TD_RULE_LAG, limit_ms < 3600000 ? ORDERS : "");
 		s.goal.lag_limit_ms = limit_ms;
 		script_want(&s);
 		script_until(&s, TD_STATE_DRY_RUN, 11000);

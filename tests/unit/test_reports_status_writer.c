@@ -334,12 +334,13 @@ static void a_stall_is_written_under_the_same_message(void **state)
 
 	(void)state;
 	start(&test, OBJECT("r", ""), "r");
-	test.core.health = (struct td_capture_health){.own.changefeed = "default/a", .listed.changefeed = "default/a"};
+	test.core.health = (struct td_capture_health){.subjects[TD_RULE_OWN_STILL] = "default/a",
+						      .subjects[TD_RULE_STILL] = "default/a"};
 	assert_false(publish(&test, TD_PHASE_PENDING)->has_stall);
-	test.core.health.listed.is_stalled = true;
+	strcpy(test.core.health.subjects[TD_RULE_STALL], "default/a");
 	assert_true(publish(&test, TD_PHASE_PENDING)->has_stall);
 	assert_false(td_status_writer_object(test.writer)->has_own_stall);
-	test.core.health.own.is_stalled = true;
+	strcpy(test.core.health.subjects[TD_RULE_OWN_STALL], "default/a");
 	assert_true(publish(&test, TD_PHASE_PENDING)->has_own_stall);
 	stop(&test);
 }
@@ -353,7 +354,7 @@ static void a_report_names_the_pod_that_must_stop_first_until_its_drain_ends(voi
 	test.core.desired.pod_terminating = true;
 	test.core.peers.first_to_stop = (struct td_first_to_stop){TD_PRECEDENCE_DRAINING, "ticdc-1"};
 	assert_int_equal(publish(&test, TD_PHASE_PENDING)->awaited_pod, 0);
-	test.core.health = (struct td_capture_health){.moving = "default/a"};
+	test.core.health = (struct td_capture_health){.subjects[TD_RULE_MOVES] = "default/a"};
 	assert_int_equal(publish(&test, TD_PHASE_DRAINING)->awaited_pod, td_hash_string("ticdc-1"));
 	assert_int_equal(publish(&test, TD_PHASE_UNDRAINED)->awaited_pod, 0);
 	stop(&test);

@@ -1,5 +1,5 @@
 /* What "still" and "stalled" mean for a drain, and how far a changefeed has fallen behind. */
-#include "health/drain_watch.h"
+#include "health/verdicts.h"
 
 #include "base_test.h"
 
@@ -8,7 +8,7 @@
 static const struct td_error no_error;
 
 static struct {
-	struct td_drain_watch watch;
+	struct td_known_changefeeds known;
 	struct td_capture_health health;
 	struct td_changefeed orders;
 	/* By how much the capture's own tables are ahead of the listed checkpoint. */
@@ -19,7 +19,7 @@ static struct {
 
 static void begin(int64_t age_ms)
 {
-	td_drain_watch_done(&test.watch);
+	td_known_done(&test.known);
 	test.now_ms = 1000000;
 	test.own_lead_ms = 0;
 	test.runs_ddl = false;
@@ -30,9 +30,9 @@ static bool list(size_t count, const struct td_error *err)
 {
 	bool is_usable;
 
-	td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
-	is_usable = td_drain_watch_add_list(&test.watch, &test.orders, count, err, test.now_ms, test.now_ms);
-	td_drain_watch_judge(&test.watch, &test.health);
+	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
+	is_usable = td_known_add_list(&test.known, "", &test.orders, count, err, test.now_ms, test.now_ms);
+	td_verdicts_summarize(&test.known, &test.health);
 	return is_usable;
 }
 
@@ -51,9 +51,9 @@ static void read_metrics(const char *name)
 					     .moves = moves,
 					     .move_count = 2};
 
-	td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
-	td_drain_watch_add_load(&test.watch, &load, test.now_ms, test.now_ms);
-	td_drain_watch_judge(&test.watch, &test.health);
+	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
+	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
+	td_verdicts_summarize(&test.known, &test.health);
 }
 
 /* Observes once a second, while the checkpoint advances by step_ms each time. */
@@ -67,12 +67,17 @@ static void observe(int times, int64_t step_ms)
 	}
 }
 
+static bool shows(enum td_rule rule)
+{
+	return td_health_shows(&test.health, rule);
+}
+
 static void expect(const char *still, bool is_stalled)
 {
-	assert_string_equal(test.health.own.changefeed, still);
-	assert_string_equal(test.health.listed.changefeed, still);
-	assert_int_equal(test.health.own.is_stalled, is_stalled);
-	assert_int_equal(test.health.listed.is_stalled, is_stalled);
+	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], still);
+	assert_string_equal(test.health.subjects[TD_RULE_STILL], still);
+	assert_int_equal(shows(TD_RULE_OWN_STALL), is_stalled);
+	assert_int_equal(shows(TD_RULE_STALL), is_stalled);
 }
 
 static void a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahead(void **state)
@@ -97,9 +102,9 @@ static void a_fall_by_over_10_s_begins_a_new_history(void **state)
 	begin(0);
 	observe(3, 1000);
 	observe(1, -10001);
-	assert_int_equal(test.watch.listed.at[0].value_wall_ms, test.orders.checkpoint_wall_ms);
+	assert_int_equal(test.known.at[0].listed.value_wall_ms, test.orders.checkpoint_wall_ms);
 	observe(80, 100);
-	assert_string_equal(test.health.listed.changefeed, "");
+	assert_string_equal(test.health.subjects[TD_RULE_STILL], "");
 }
 
 static void the_return_from_a_smaller_fall_is_no_advance(void **state)
@@ -109,7 +114,7 @@ static void the_return_from_a_smaller_fall_is_no_advance(void **state)
 	observe(71, 0);
 	observe(1, -10000);
 	observe(1, 10000);
-	assert_true(test.health.listed.is_stalled);
+	assert_true(shows(TD_RULE_STALL));
 }
 
 static void a_failed_changefeed_without_a_checkpoint_has_not_fallen(void **state)
@@ -119,7 +124,7 @@ static void a_failed_changefeed_without_a_checkpoint_has_not_fallen(void **state
 	observe(1, 0);
 	test.orders = (struct td_changefeed){.name = ORDERS, .lacks_sink = true};
 	assert_true(list(1, &no_error));
-	assert_int_equal(test.watch.listed.at[0].value_wall_ms, 1000000);
+	assert_int_equal(test.known.at[0].listed.value_wall_ms, 1000000);
 }
 
 static void a_checkpoint_in_the_future_is_still_until_it_advances(void **state)
@@ -163,7 +168,7 @@ static void a_lagging_table_that_arrives_and_catches_up_is_no_stall(void **state
 	observe(1, 0);
 	observe(1, -600000);
 	observe(80, 3000);
-	assert_string_equal(test.health.own.changefeed, "");
+	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], "");
 }
 
 /* This fall is too small to begin a new history, and the table stays below the earlier value. */
@@ -174,7 +179,7 @@ static void a_table_that_arrives_slightly_behind_and_advances_is_not_still(void 
 	observe(1, 0);
 	observe(1, -5000);
 	observe(20, 100);
-	assert_string_equal(test.health.own.changefeed, "");
+	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], "");
 }
 
 static void a_gap_in_the_observation_is_no_stall(void **state)
@@ -213,10 +218,10 @@ static void a_paused_or_failed_changefeed_holds_nothing_up(void **state)
 		test.orders.lacks_sink = true;
 		assert_true(list(count, &no_error));
 		expect("", false);
-		assert_string_equal(test.health.moving, "");
+		assert_string_equal(test.health.subjects[TD_RULE_MOVES], "");
 		test.now_ms += 1000;
 		read_metrics(ORDERS);
-		assert_string_equal(test.health.in_ddl, "");
+		assert_string_equal(test.health.subjects[TD_RULE_DDL], "");
 		assert_int_equal(test.health.added_lag_ms, 0);
 	}
 }
@@ -232,11 +237,11 @@ static void a_list_that_cannot_show_a_changefeed_does_not_pass_it_for_paused(voi
 		begin(600000);
 		observe(11, 0);
 		assert_int_equal(list(0, &err), statuses[i] != 500);
-		assert_int_equal(test.health.listed.is_stalled, statuses[i] == 500);
-		assert_true(test.health.own.is_stalled);
+		assert_int_equal(shows(TD_RULE_STALL), statuses[i] == 500);
+		assert_true(shows(TD_RULE_OWN_STALL));
 	}
 	read_metrics("tenant/orders");
-	assert_string_equal(test.health.own.changefeed, "tenant/orders");
+	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], "tenant/orders");
 }
 
 static void only_work_that_may_be_on_the_capture_counts(void **state)
@@ -244,12 +249,12 @@ static void only_work_that_may_be_on_the_capture_counts(void **state)
 	(void)state;
 	begin(600000);
 	assert_true(list(1, &no_error));
-	assert_string_equal(test.health.listed.changefeed, ORDERS);
+	assert_string_equal(test.health.subjects[TD_RULE_STILL], ORDERS);
 	read_metrics("default/search");
-	assert_string_equal(test.health.listed.changefeed, "");
-	assert_string_equal(test.health.moving, "");
+	assert_string_equal(test.health.subjects[TD_RULE_STILL], "");
+	assert_string_equal(test.health.subjects[TD_RULE_MOVES], "");
 	read_metrics(ORDERS);
-	assert_string_equal(test.health.moving, ORDERS);
+	assert_string_equal(test.health.subjects[TD_RULE_MOVES], ORDERS);
 }
 
 static void the_moves_of_a_paused_changefeed_hide_no_other_moves(void **state)
@@ -263,9 +268,9 @@ static void the_moves_of_a_paused_changefeed_hide_no_other_moves(void **state)
 	load.changefeed_counts[TD_WORK_MAINTAINERS] = COUNT(maintainers);
 	begin(0);
 	assert_true(list(1, &no_error)); /* it lacks items */
-	td_drain_watch_add_load(&test.watch, &load, test.now_ms, test.now_ms);
-	td_drain_watch_judge(&test.watch, &test.health);
-	assert_string_equal(test.health.moving, ORDERS);
+	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
+	td_verdicts_summarize(&test.known, &test.health);
+	assert_string_equal(test.health.subjects[TD_RULE_MOVES], ORDERS);
 }
 
 static void a_ddl_of_a_maintainer_here_counts_for_two_seconds(void **state)
@@ -274,15 +279,15 @@ static void a_ddl_of_a_maintainer_here_counts_for_two_seconds(void **state)
 	begin(0);
 	test.runs_ddl = true;
 	read_metrics("default/search");
-	assert_string_equal(test.health.in_ddl, "");
+	assert_string_equal(test.health.subjects[TD_RULE_DDL], "");
 	read_metrics(ORDERS);
 	test.runs_ddl = false;
 	test.now_ms += 1999;
 	read_metrics(ORDERS);
-	assert_string_equal(test.health.in_ddl, ORDERS);
+	assert_string_equal(test.health.subjects[TD_RULE_DDL], ORDERS);
 	test.now_ms++;
 	read_metrics(ORDERS);
-	assert_string_equal(test.health.in_ddl, "");
+	assert_string_equal(test.health.subjects[TD_RULE_DDL], "");
 }
 
 static void tables_that_wait_at_a_barrier_do_not_make_their_pod_sick(void **state)
@@ -292,8 +297,8 @@ static void tables_that_wait_at_a_barrier_do_not_make_their_pod_sick(void **stat
 		begin(600000);
 		test.own_lead_ms = lead_ms;
 		observe(11, 0);
-		assert_true(test.health.listed.is_stalled);
-		assert_int_equal(test.health.own.is_stalled, lead_ms < 10000);
+		assert_true(shows(TD_RULE_STALL));
+		assert_int_equal(shows(TD_RULE_OWN_STALL), lead_ms < 10000);
 	}
 }
 
@@ -325,7 +330,7 @@ static void tables_at_a_barrier_are_not_sick_beside_a_backlog_unless_the_list_is
 			assert_int_equal(list(1, has_lists ? &no_error : &(struct td_error){.code = TD_ERR_HTTP}),
 					 has_lists);
 		}
-		assert_int_equal(test.health.own.is_stalled, !has_lists);
+		assert_int_equal(shows(TD_RULE_OWN_STALL), !has_lists);
 	}
 }
 
@@ -337,9 +342,9 @@ static void a_lagging_table_that_arrives_at_a_barrier_is_watched_before_it_has_s
 	observe(20, 0);
 	test.own_lead_ms = 0;
 	observe(10, 0);
-	assert_false(test.health.own.is_stalled);
+	assert_false(shows(TD_RULE_OWN_STALL));
 	observe(1, 0);
-	assert_true(test.health.own.is_stalled);
+	assert_true(shows(TD_RULE_OWN_STALL));
 }
 
 static void the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock(void **state)
@@ -371,15 +376,13 @@ static void a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier(void **st
 	for (int64_t local_lag_ms = 0; local_lag_ms <= 120000; local_lag_ms += 60000) {
 		struct td_changefeed later_hang = {.name = ORDERS};
 		struct td_checkpoints peer = {0};
-		struct td_worst_checkpoint worst;
 
 		begin(180000);
 		test.own_lead_ms = 180000 - local_lag_ms;
 		later_hang.checkpoint_wall_ms = test.now_ms - 120000;
 		td_checkpoints_add_list(&peer, &later_hang, 1, test.now_ms, test.now_ms);
 		observe(1, 0);
-		td_drain_watch_judge_own(&test.watch, &peer, &worst);
-		assert_string_equal(worst.changefeed, local_lag_ms ? "" : ORDERS);
+		assert_int_equal(td_verdicts_find_still_tables(&test.known, &peer), local_lag_ms == 0);
 		td_checkpoints_done(&peer);
 	}
 }
@@ -414,18 +417,18 @@ static void a_standstill_counts_as_unfinished_moves_while_their_metric_is_missin
 						     .changefeed_counts[TD_WORK_MAINTAINERS] = 1};
 
 		begin(cases[i].age_ms);
-		td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
-		td_drain_watch_add_load(&test.watch, &load, test.now_ms, test.now_ms);
+		td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
+		td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
 		assert_true(list(1, &no_error));
-		assert_string_equal(test.health.moving, cases[i].moving);
+		assert_string_equal(test.health.subjects[TD_RULE_MOVES], cases[i].moving);
 	}
 }
 
 static void read_no_tables(void)
 {
-	td_drain_watch_expire(&test.watch, "capture", test.since_ms, test.now_ms);
-	td_drain_watch_add_load(&test.watch, &(struct td_capture_load){0}, test.now_ms, test.now_ms);
-	td_drain_watch_judge(&test.watch, &test.health);
+	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
+	td_known_add_load(&test.known, &(struct td_capture_load){0}, test.now_ms, test.now_ms);
+	td_verdicts_summarize(&test.known, &test.health);
 }
 
 static void list_after(int64_t span_ms, int64_t step_ms)
@@ -441,21 +444,21 @@ static void a_hold_may_hide_until_the_checkpoint_advances_after_the_last_move_or
 	for (int64_t step_ms = 0; step_ms <= 1000; step_ms += 1000) {
 		begin(2000);
 		observe(2, 1000);
-		assert_false(test.health.may_hide_hold);
+		assert_false(shows(TD_RULE_YOUNG_HOLD));
 		read_no_tables();
 		/* This advance may have come with the last move. */
 		list_after(100, 1000);
-		assert_true(test.health.may_hide_hold);
+		assert_true(shows(TD_RULE_YOUNG_HOLD));
 		list_after(900, step_ms);
-		assert_int_equal(test.health.may_hide_hold, step_ms == 0);
+		assert_int_equal(shows(TD_RULE_YOUNG_HOLD), step_ms == 0);
 		list_after(9000, 0);
-		assert_false(test.health.may_hide_hold);
+		assert_false(shows(TD_RULE_YOUNG_HOLD));
 	}
 
 	begin(2000);
 	read_no_tables();
 	list_after(100, 0);
-	assert_false(test.health.may_hide_hold);
+	assert_false(shows(TD_RULE_YOUNG_HOLD));
 }
 
 int main(void)

@@ -1,5 +1,6 @@
 /* Which changefeeds the report of a stopping pod names, and with which checkpoint. */
-#include "health/lag_record.h"
+#include "health/history.h"
+#include "health/verdicts.h"
 
 #include "base_test.h"
 
@@ -10,11 +11,10 @@
 #define LOGICAL 7
 
 static struct {
-	struct td_drain_watch watch;
-	struct td_lag_record record;
+	struct td_known_changefeeds known;
+	struct td_core core;
 	struct td_lagging_list lagging;
 	int64_t now_ms;
-	int64_t pause_limit_ms;
 
 	/* What is true. */
 	const char *name;
@@ -26,8 +26,7 @@ static struct {
 
 static void begin(int64_t lag_ms)
 {
-	td_drain_watch_done(&test.watch);
-	td_lag_record_done(&test.record);
+	td_known_done(&test.known);
 	td_lagging_list_done(&test.lagging);
 	memset(&test, 0, sizeof(test));
 	test.now_ms = START_MS;
@@ -35,8 +34,10 @@ static void begin(int64_t lag_ms)
 	test.listed_ms = START_MS - lag_ms;
 	test.own_ms = test.listed_ms;
 	test.has_tables = true;
-	td_lag_record_expire(&test.record, START_MS, START_MS, false);
-	td_lag_record_add_captures(&test.record, 0, false);
+	test.core.state = TD_STATE_ASKING;
+	test.core.desired.pod_terminating = true;
+	td_known_begin(&test.known, START_MS, false, START_MS, START_MS);
+	td_history_add_captures(&test.known.drain.history, 0, false);
 }
 
 static void read_metrics(void)
@@ -52,8 +53,7 @@ static void read_metrics(void)
 		.moves = &moves,
 		.move_count = 1};
 
-	td_drain_watch_add_load(&test.watch, &load, test.now_ms, test.now_ms);
-	td_lag_record_add_load(&test.record, &load, test.now_ms);
+	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
 }
 
 static void list(void)
@@ -63,9 +63,14 @@ static void list(void)
 		{.name = ORDERS, .checkpoint_wall_ms = test.listed_ms, .checkpoint_tso = TSO(test.listed_ms) + LOGICAL}};
 	size_t count = test.is_paused ? 1 : 2;
 
-	assert_true(
-		td_drain_watch_add_list(&test.watch, changefeeds, count, &(struct td_error){0}, test.now_ms, test.now_ms));
-	td_lag_record_add_list(&test.record, changefeeds, count, test.now_ms);
+	assert_true(td_known_add_list(&test.known, "", changefeeds, count, &(struct td_error){0}, test.now_ms, test.now_ms));
+}
+
+static void judge(void)
+{
+	td_known_note_waits(&test.known, &test.core, test.now_ms);
+	td_known_note_progress(&test.known, &test.core, test.now_ms);
+	td_verdicts_list_risks(&test.known, (struct td_risk_stage){.metrics_fail = test.metrics_fail}, &test.lagging);
 }
 
 /* Observes once, and then lets a second pass, in which both checkpoints advance by step_ms. */
@@ -74,7 +79,7 @@ static void observe(int64_t step_ms)
 	if (!test.metrics_fail)
 		read_metrics();
 	list();
-	td_lag_record_judge(&test.record, &test.watch, test.metrics_fail, &test.lagging);
+	judge();
 	test.now_ms += 1000;
 	test.listed_ms += step_ms;
 	test.own_ms += step_ms;
@@ -89,7 +94,8 @@ static void stand_still(int seconds)
 static void begin_drain(void)
 {
 	test.liveness = TD_DRAINING;
-	td_lag_record_begin_drain(&test.record, test.pause_limit_ms);
+	test.core.has_slot = true;
+	td_known_note_progress(&test.known, &test.core, test.now_ms);
 }
 
 static void finish_drain(void)
@@ -236,7 +242,7 @@ static void a_deletion_keeps_only_what_has_lagged_in_a_drain_that_has_begun(void
 		begin(90000);
 		observe(89000);
 		test.has_tables = false;
-		td_lag_record_expire(&test.record, test.now_ms, test.now_ms, is_draining);
+		td_known_begin(&test.known, test.now_ms, is_draining, test.now_ms, test.now_ms);
 		observe(0);
 		if (is_draining)
 			expect(TSO(START_MS - 90000) + LOGICAL, false);
@@ -253,7 +259,7 @@ static void a_deletion_reads_a_changefeed_again_that_has_left_without_a_lag(void
 	begin_drain();
 	test.has_tables = false;
 	test.now_ms += 60000;
-	td_lag_record_expire(&test.record, test.now_ms, test.now_ms, true);
+	td_known_begin(&test.known, test.now_ms, true, test.now_ms, test.now_ms);
 	observe(0);
 	expect(TSO(START_MS + 4000) + LOGICAL, false);
 }
@@ -322,7 +328,7 @@ static void a_backlog_is_at_risk_if_a_late_list_has_cost_it_the_pause(void **sta
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		begin(cases[i].lag_ms);
-		test.pause_limit_ms = cases[i].pause_limit_ms;
+		test.known.drain.lag_limit_ms = cases[i].pause_limit_ms;
 		if (!cases[i].is_list_late)
 			list();
 		begin_drain();
@@ -383,7 +389,7 @@ static void a_deletion_does_not_count_the_lag_that_a_requested_drain_has_caused(
 	observe(0);
 	begin_drain();
 	stand_still(15);
-	td_lag_record_expire(&test.record, test.now_ms, test.now_ms, true);
+	td_known_begin(&test.known, test.now_ms, true, test.now_ms, test.now_ms);
 	observe(0);
 	finish_drain();
 	expect(TSO(START_MS - 1000) + LOGICAL, false);
@@ -418,14 +424,13 @@ static void a_missing_metric_calls_no_lag_harmless(void **state)
 	}
 }
 
-/* The pod waits for TiKV, as the driver reports that before each verdict. */
+/* TiKV holds the changefeed back for so long, and the pod waits for it. */
 static void wait_for_tikv(int seconds)
 {
-	for (int i = 0; i < seconds; i++) {
-		td_drain_watch_excuse(&test.watch, ORDERS);
-		td_lag_record_excuse(&test.record, ORDERS);
-		observe(0);
-	}
+	list();
+	td_known_find(&test.known, ORDERS)->hold.stage = TD_HOLD_LASTS;
+	stand_still(seconds);
+	td_known_find(&test.known, ORDERS)->hold.stage = TD_HOLD_NONE;
 }
 
 static void a_held_changefeed_that_has_caught_up_is_not_at_risk(void **state)
@@ -463,7 +468,7 @@ static void a_hold_that_outlasts_the_wait_stays_at_risk(void **state)
 	/* The drain ends before the next list. */
 	test.has_tables = false;
 	read_metrics();
-	td_lag_record_judge(&test.record, &test.watch, false, &test.lagging);
+	judge();
 	expect(TSO(START_MS - 20000) + LOGICAL, true);
 }
 
@@ -516,10 +521,10 @@ static void a_lag_that_began_in_another_drain_is_no_hang(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		begin(cases[i].lag_ms);
 		/* The checkpoints can arrive before the captures. */
-		test.record.has_captures = false;
+		test.known.drain.history.has_captures = false;
 		observe(0);
 		assert_true(cases[i].lag_ms < TD_LAG_MS || test.lagging.at[0].is_undecided || cases[i].is_at_risk);
-		td_lag_record_add_captures(&test.record, START_MS - cases[i].other_drain_age_ms, false);
+		td_history_add_captures(&test.known.drain.history, START_MS - cases[i].other_drain_age_ms, false);
 		stand_still(cases[i].still_s);
 		begin_drain();
 		finish_drain();
@@ -544,10 +549,10 @@ static void a_drain_whose_pod_has_failed_explains_no_lag(void **state)
 {
 	(void)state;
 	begin(5000);
-	td_lag_record_add_captures(&test.record, START_MS, false);
+	td_history_add_captures(&test.known.drain.history, START_MS, false);
 	stand_still(3);
-	td_lag_record_add_captures(&test.record, 0, true);
-	td_lag_record_add_captures(&test.record, 0, false);
+	td_history_add_captures(&test.known.drain.history, 0, true);
+	td_history_add_captures(&test.known.drain.history, 0, false);
 	stand_still(20);
 	begin_drain();
 	finish_drain();
@@ -560,10 +565,10 @@ static void a_drain_that_is_requested_later_explains_a_later_lag(void **state)
 	begin(1000);
 	for (int i = 0; i < 15; i++)
 		observe(1000);
-	td_lag_record_add_captures(&test.record, test.now_ms, false);
+	td_history_add_captures(&test.known.drain.history, test.now_ms, false);
 	stand_still(25);
 	/* A third pod's drain does not replace the second's. */
-	td_lag_record_add_captures(&test.record, test.now_ms, false);
+	td_history_add_captures(&test.known.drain.history, test.now_ms, false);
 	begin_drain();
 	finish_drain();
 	expect(TSO(START_MS - 1000) + LOGICAL, false);

@@ -1,0 +1,167 @@
+/* All that a drain knows of one changefeed. The record has observations, and no verdicts:
+ *
+ *	health/known_changefeeds.h	keeps the records up to date
+ *	needs.c				says what a changefeed needs: a wait, a pause or to keep
+ *running risks.c				says whether its rows are at risk, and why
+ *
+ * "Here" means on the capture that is drained. */
+#ifndef TD_CORE_CHANGEFEED_H
+#define TD_CORE_CHANGEFEED_H
+
+#include "core/checkpoint.h"
+#include "core/types.h"
+
+/* Whether TiKV holds the changefeed back. health/tikv_holds.h follows that. */
+struct td_tikv_hold {
+	enum td_hold_stage {
+		/* The changefeed does not lag, or does not run. All other members are then 0. */
+		TD_HOLD_NO_LAG,
+		/* No read has shown the cause since the changefeed began to lag. */
+		TD_HOLD_UNKNOWN,
+		TD_HOLD_LASTS,
+		/* The hold has ended, and the changefeed has time to catch up. */
+		TD_HOLD_ENDED,
+		/* The lag has another cause, or has had that time. */
+		TD_HOLD_NONE,
+	} stage;
+	/* When the stage began. */
+	int64_t stage_ms;
+	/* The last resolved time, and when it was first and last read. */
+	int64_t resolved_wall_ms;
+	int64_t first_read_ms;
+	int64_t last_read_ms;
+	/* When a hold was first read since the changefeed began to lag. */
+	int64_t first_held_ms;
+	/* The resolved time at which the changefeed was last held, or 0. */
+	int64_t last_held_wall_ms;
+	/* How long the hold, or a series of holds, had lasted then. */
+	int64_t age_ms;
+	/* True if the checkpoint has jumped since the changefeed began to lag. */
+	bool has_jumped;
+};
+
+/* A lag that the pod's own drain cannot have caused. */
+struct td_prior_lag {
+	bool exists;
+	int64_t lag_ms;
+	/* The oldest checkpoint that has shown such a lag. */
+	int64_t checkpoint_wall_ms;
+	/* True if the listed checkpoint has advanced since, which may have been a jump. */
+	bool has_advanced;
+	/* True if the checkpoint has since advanced in a way that rules out a hang. */
+	bool has_replicated;
+};
+
+/* What has happened to the changefeed in the present drain. health/history.h follows that. */
+struct td_changefeed_history {
+	/* True if a read has shown its maintainer or its tables here. */
+	bool had_work_here;
+	/* True if it was stopped before the drain began, and has not run since. */
+	bool was_paused_first;
+	/* When each of these was last seen, or 0: the changefeed lagged; it showed a hang; the pod
+	 * waited for its hold before the drain began; it had caught up after that, and the drain
+	 * had still not begun. */
+	int64_t lagged_ms;
+	int64_t hung_ms;
+	int64_t waited_ms;
+	int64_t recovered_ms;
+	struct td_prior_lag prior;
+	/* Its checkpoint in the first and in the last list that showed it running, or 0. A later
+	 * checkpoint would not serve for a repair, because it can have jumped. */
+	uint64_t first_tso;
+	int64_t last_wall_ms;
+	/* The lowest checkpoint of its tables here, or 0. */
+	int64_t own_wall_ms;
+};
+
+struct td_known_changefeed {
+	/* The changefeed, as "keyspace/name". */
+	char *name;
+
+	/* ---- from TiCDC's lists ---- */
+
+	/* True if the last list has the changefeed. */
+	bool is_listed;
+	/* True if the last list that was not empty has it. A new classic owner lists nothing for a
+	 * moment. `listed` is valid only then. */
+	bool was_listed;
+	struct td_checkpoint listed;
+	/* True if the last list shows that it is paused, removed or failed. Its metrics stay until
+	 * its sink has closed, but it has no maintainer that could restart. */
+	bool is_stopped;
+
+	/* ---- from the capture's metrics ---- */
+
+	bool has_maintainer_here;
+	bool has_tables_here;
+	/* True if that maintainer has unfinished moves. */
+	bool has_moves;
+	/* When that maintainer was last seen to run a DDL, or 0 once a gap has followed. */
+	int64_t ddl_ms;
+	/* The checkpoint of the tables here. A classic capture does not show it. */
+	bool has_own_checkpoint;
+	struct td_checkpoint own;
+
+	/* ---- from the metrics of all captures ---- */
+
+	struct td_tikv_hold hold;
+	/* The oldest checkpoint of a table past which the listed checkpoint has jumped, or 0. */
+	uint64_t jumped_tso;
+
+	/* ---- from the drain ---- */
+
+	struct td_changefeed_history history;
+	/* True if the changefeed has had its turn to be paused in this termination. */
+	bool is_chosen_for_pause;
+};
+
+/* What has happened in the present drain, beside the changefeeds' histories. */
+struct td_drain_history {
+	/* When the drain was requested. */
+	int64_t since_wall_ms;
+	/* True once the drain may have moved work. */
+	bool has_begun;
+	/* True if a list of the changefeeds has arrived before that. */
+	bool has_early_list;
+	/* True once the metrics have shown which changefeeds have work here. */
+	bool has_load;
+	/* True once TiCDC has listed its captures. */
+	bool has_captures;
+	/* The earliest request for another pod's drain that those lists have shown, or 0. */
+	int64_t other_drain_wall_ms;
+	/* True if another capture has failed while TiCDC drained it. */
+	bool has_broken_drain;
+};
+
+/* What the rules need to know beside a changefeed's record. */
+struct td_known_drain {
+	/* The value of --pause-lagging-seconds, or 0 if it is unset. */
+	int64_t lag_limit_ms;
+	/* True in a helper, which drains another pod, and pauses nothing. */
+	bool is_remote;
+
+	/* True once the metrics of the capture's present process have been read. The next three
+	 * members describe the last read. */
+	bool has_load;
+	/* The set of enum td_metric that it was missing. */
+	unsigned missing_metrics;
+	/* True if TiCDC drained the capture. */
+	bool is_draining;
+	/* True if all tables here lagged by less than TD_LAG_MS. */
+	bool is_caught_up;
+	/* When the last tables were seen to leave in this drain, or 0. */
+	int64_t emptied_ms;
+
+	/* True once a list has decided which changefeeds are paused for their lag. A later lag may
+	 * be the drain's own. */
+	bool has_judged_lags;
+	struct td_drain_history history;
+};
+
+/* The input of each rule. */
+struct td_changefeed_facts {
+	const struct td_known_changefeed *changefeed;
+	const struct td_known_drain *drain;
+};
+
+#endif

@@ -1,0 +1,344 @@
+/* What each changefeed needs. The table is at the end, after the tests of its rows.
+ *
+ * TiCDC's new architecture can lose rows if a maintainer restarts while it moves a table that
+ * cannot close, or while CREATE TABLEs wait (docs/internals/upstream.md). A drain begins such
+ * moves, and both a drain and a stop restart the pod's maintainers. But TiCDC's balancers do the
+ * same after any restart, and only a drain pauses one of them. */
+#include "core/needs.h"
+
+#include "core/facts.h"
+#include "core/polling.h"
+#include "core/timing.h"
+
+/* ---- tests of a changefeed ---- */
+
+static bool is_running(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->is_listed && !facts.changefeed->is_stopped;
+}
+
+/* Without the capture's metric of tables, any changefeed may have tables there. */
+bool td_changefeed_may_run_here(struct td_changefeed_facts facts)
+{
+	const struct td_known_drain *drain = facts.drain;
+	bool knows_tables = drain->has_load && !(drain->missing_metrics & TD_METRIC_TABLES);
+
+	return is_running(facts) && (facts.changefeed->has_tables_here || !knows_tables);
+}
+
+/* An old hold may be a hung puller, which the pod's restart cures. But after a jump, both a pause
+ * and a stop would discard rows, which outweighs that cure. */
+bool td_hold_is_awaited(const struct td_tikv_hold *hold)
+{
+	if (hold->stage == TD_HOLD_NO_LAG || hold->stage == TD_HOLD_NONE)
+		return false;
+	return hold->age_ms < HOLD_AGE_MAX_MS || hold->has_jumped;
+}
+
+/* True if TiKV holds the changefeed back, or has done so until a moment ago. */
+static bool is_held(struct td_changefeed_facts facts)
+{
+	const struct td_tikv_hold *hold = &facts.changefeed->hold;
+
+	return td_hold_is_awaited(hold) && hold->stage != TD_HOLD_UNKNOWN;
+}
+
+static bool lags_for_unknown_cause(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->hold.stage == TD_HOLD_UNKNOWN;
+}
+
+static bool lags_beyond_limit(struct td_changefeed_facts facts)
+{
+	return is_running(facts) &&
+	       td_checkpoint_lag_ms(&facts.changefeed->listed) > facts.drain->lag_limit_ms;
+}
+
+static bool lags_when_pod_terminates(struct td_changefeed_facts facts)
+{
+	return lags_beyond_limit(facts) && !facts.drain->has_judged_lags;
+}
+
+static bool is_still_beyond_limit(struct td_changefeed_facts facts)
+{
+	int64_t limit_ms = td_max_ms(facts.drain->lag_limit_ms, PAUSE_STILL_MIN_MS);
+
+	return is_running(facts) && td_checkpoint_is_still_for(&facts.changefeed->listed, limit_ms);
+}
+
+/* True if the tables here have passed another capture's, which a sync point would forbid. That
+ * capture cannot see this, and may wait for any pod that lags. So only a pod that has caught up
+ * draws this conclusion, or the two could wait for each other. */
+static bool has_overtaken(struct td_changefeed_facts facts, const struct td_checkpoint *tables)
+{
+	if (!facts.changefeed->has_own_checkpoint || !facts.drain->is_caught_up)
+		return false;
+	return facts.changefeed->own.value_wall_ms - tables->value_wall_ms >= TD_LAG_MS;
+}
+
+/* True if a list since these tables have stopped shows their changefeed further back. They then
+ * only wait for another pod's tables, at a sync point or a DDL. */
+static bool waits_for_others(struct td_changefeed_facts facts, const struct td_checkpoint *tables)
+{
+	const struct td_checkpoint *listed = &facts.changefeed->listed;
+	int64_t stopped_ms = tables->listed_ms - td_checkpoint_still_ms(tables);
+
+	if (!facts.changefeed->is_listed || listed->listed_ms < stopped_ms)
+		return false;
+	if (has_overtaken(facts, tables))
+		return false;
+	return tables->value_wall_ms - listed->value_wall_ms >= TD_LAG_MS;
+}
+
+bool td_tables_may_be_still(struct td_changefeed_facts facts, const struct td_checkpoint *tables)
+{
+	if (facts.changefeed->is_stopped || waits_for_others(facts, tables))
+		return false;
+	return td_checkpoint_may_be_still(tables);
+}
+
+static bool own_tables_are_still(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->has_own_checkpoint &&
+	       td_tables_may_be_still(facts, &facts.changefeed->own);
+}
+
+static bool own_tables_are_stalled(struct td_changefeed_facts facts)
+{
+	return own_tables_are_still(facts) && td_checkpoint_is_stalled(&facts.changefeed->own);
+}
+
+/* The listed checkpoint also shows a standstill in another pod, which can block the tables that a
+ * drain moves there. */
+static bool is_still(struct td_changefeed_facts facts)
+{
+	return td_changefeed_may_run_here(facts) &&
+	       td_checkpoint_may_be_still(&facts.changefeed->listed);
+}
+
+static bool is_stalled(struct td_changefeed_facts facts)
+{
+	return is_still(facts) && td_checkpoint_is_stalled(&facts.changefeed->listed);
+}
+
+/* True if the maintainer here has unfinished moves. If the metric of moves or that of DDLs is
+ * missing, a still checkpoint counts, because either would stop it. */
+static bool may_have_moves(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	bool is_blind = facts.drain->missing_metrics & TD_METRICS_OF_RISKS;
+
+	if (!facts.drain->has_load || !changefeed->has_maintainer_here || changefeed->is_stopped)
+		return false;
+	if (changefeed->has_moves)
+		return true;
+	return is_blind && changefeed->is_listed && td_checkpoint_may_be_still(&changefeed->listed);
+}
+
+/* TiCDC's counters would also show quick DDLs, but waiting for those lost more new tables' rows
+ * than draining amid them, and left most pods undrained. */
+static bool runs_ddl(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->ddl_ms && !facts.changefeed->is_stopped;
+}
+
+/* True if a hold that is too young to lag may have met the drain. An advance from before the last
+ * tables left does not count, because their moves can make the checkpoint jump. */
+static bool may_hide_hold(struct td_changefeed_facts facts)
+{
+	const struct td_checkpoint *listed = &facts.changefeed->listed;
+	int64_t emptied_ms = facts.drain->emptied_ms;
+
+	if (!emptied_ms || !is_running(facts) || td_checkpoint_lag_ms(listed) > TD_LAG_MS)
+		return false;
+	return listed->advanced_after_ms < emptied_ms;
+}
+
+/* ---- tests of the drain ---- */
+
+bool td_core_has_time_for_tikv(const struct td_core *core)
+{
+	const struct td_desired *desired = &core->desired;
+	int64_t half_ms = (desired->deadline_ms - desired->since_ms) / 2;
+	bool is_under_way = core->state >= TD_STATE_IDENTIFYING &&
+			    core->state != TD_STATE_DRAINED && !td_state_is_terminal(core->state);
+
+	if (!desired->pod_terminating || !td_core_can_lose_rows(core) || !is_under_way)
+		return false;
+	/* TiKV may be deleted with the namespace, and its hold would then never end. */
+	if (desired->namespace_terminating)
+		return false;
+	return !desired->deadline_ms || !td_elapsed(core, desired->since_ms, half_ms);
+}
+
+/* A wait for TiKV also ends when the resolved times have shown no hold for RESOLVED_TIMES_MS. */
+bool td_core_may_wait_for_tikv(const struct td_core *core)
+{
+	bool lacks_signal =
+		td_has_lasted(core->guard.resolved_ms, core->clock.now_ms, RESOLVED_TIMES_MS);
+
+	return td_core_has_time_for_tikv(core) && !lacks_signal;
+}
+
+bool td_desired_allows_pause(const struct td_desired *desired, int64_t now_ms)
+{
+	if (!desired->lag_limit_ms || !desired->pod_terminating || desired->is_remote)
+		return false;
+	return !desired->stops_at_once && now_ms < desired->deadline_ms;
+}
+
+static bool may_pause(const struct td_core *core)
+{
+	return td_core_can_lose_rows(core) &&
+	       td_desired_allows_pause(&core->desired, core->clock.now_ms);
+}
+
+bool td_core_may_withhold_drain(const struct td_core *core)
+{
+	return td_core_can_lose_rows(core) && !td_core_has_begun_drain(core);
+}
+
+/* True if another terminating pod may still have a capture. A pod on a dead node stays terminating
+ * long after TiCDC has dropped its capture. */
+static bool may_have_terminating_peer(const struct td_core *core)
+{
+	const struct td_peers *peers = &core->peers;
+
+	if (!core->desired.peers_terminating)
+		return false;
+	return peers->has_terminating || peers->has_unresponsive || !peers->coordinator[0];
+}
+
+/* The only terminating pod stops in any case, so it drains beside a still changefeed: only a drain
+ * pauses the balancer that would begin moves which cannot end. But of several terminating pods, the
+ * sick pod must stop first. And a still checkpoint beside unfinished moves shows that those are
+ * stuck. */
+static bool heeds_standstill(const struct td_core *core)
+{
+	bool stops_alone = core->desired.pod_terminating && !may_have_terminating_peer(core);
+
+	if (!td_core_may_withhold_drain(core))
+		return false;
+	return !stops_alone || td_health_shows(&core->health, TD_RULE_MOVES);
+}
+
+bool td_core_heeds_lag(const struct td_core *core)
+{
+	return core->desired.lag_limit_ms && !core->desired.pod_terminating &&
+	       td_core_may_withhold_drain(core);
+}
+
+bool td_core_is_in_doubt(const struct td_core *core)
+{
+	return td_health_shows(&core->health, TD_RULE_DOUBT) &&
+	       !td_health_shows(&core->health, TD_RULE_STALL) && !td_core_looks_empty(core);
+}
+
+/* The wait for an advance takes at most a tenth of a terminating pod's time. */
+static bool may_await_advance(const struct td_core *core)
+{
+	const struct td_desired *desired = &core->desired;
+	int64_t wait_ms = ADVANCE_WAIT_MS;
+
+	if (!desired->pod_terminating || !td_core_is_in_doubt(core))
+		return false;
+	if (desired->deadline_ms)
+		wait_ms = td_min_ms(wait_ms, (desired->deadline_ms - desired->since_ms) / 10);
+	return !td_elapsed(core, desired->since_ms, wait_ms);
+}
+
+static bool is_just_emptied(const struct td_core *core)
+{
+	return td_core_has_time_for_tikv(core) &&
+	       !td_elapsed(core, core->last.tables_changed_ms, YOUNG_HOLD_MS);
+}
+
+/* ---- the table ---- */
+
+struct need_rule {
+	bool (*changefeed_test)(struct td_changefeed_facts facts);
+	bool (*drain_test)(const struct td_core *core);
+	enum td_changefeed_need need;
+};
+
+/* A row applies if both of its tests are true, and a changefeed without such a row needs nothing.
+ * Each row that applies counts, except that a pause is put off while a row above it applies. */
+/* clang-format off */
+static const struct need_rule rules[] = {
+	/* The move of a held table can make the checkpoint jump past it, and the next stop then
+	 * loses its rows. A hold hides whether the sink works, so the pause is judged after it. */
+	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV},
+	[TD_RULE_UNKNOWN_LAG] = {lags_for_unknown_cause, td_core_may_wait_for_tikv,
+				 TD_NEEDS_WAIT_FOR_TIKV},
+
+	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. */
+	[TD_RULE_PAUSE_LAG]   = {lags_when_pod_terminates, may_pause, TD_NEEDS_PAUSE},
+	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, may_pause, TD_NEEDS_PAUSE},
+
+	/* A table that stands still may not close. Messages name the first of these four. */
+	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
+	[TD_RULE_STALL]       = {is_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
+	[TD_RULE_OWN_STILL]   = {own_tables_are_still, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
+	[TD_RULE_STILL]       = {is_still, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
+	/* The drain would restart the maintainer amid this work. */
+	[TD_RULE_MOVES]       = {may_have_moves, td_core_may_withhold_drain,
+				 TD_NEEDS_WAIT_FOR_SAFETY},
+	[TD_RULE_DDL]         = {runs_ddl, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_SAFETY},
+	/* The restart that follows a request would have to pause the changefeed. */
+	[TD_RULE_LAG]         = {lags_beyond_limit, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_SAFETY},
+
+	/* Once the drain's moves stop the checkpoint, the report cannot tell a steady lag from a
+	 * hang. */
+	[TD_RULE_DOUBT]       = {is_still, may_await_advance, TD_NEEDS_LOOK_BEFORE_DRAIN},
+	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
+	[TD_RULE_YOUNG_HOLD]  = {may_hide_hold, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
+};
+/* clang-format on */
+static_assert(sizeof(rules) / sizeof(rules[0]) == TD_RULE_COUNT, "each rule has a row");
+
+bool td_changefeed_needs(struct td_changefeed_facts facts, const struct td_core *core,
+			 enum td_changefeed_need need)
+{
+	for (int rule = 0; rule < TD_RULE_COUNT; rule++) {
+		const struct need_rule *row = &rules[rule];
+
+		if (!row->changefeed_test(facts) || !row->drain_test(core))
+			continue;
+		if (row->need == need)
+			return true;
+		if (need == TD_NEEDS_PAUSE)
+			return false;
+	}
+	return false;
+}
+
+void td_changefeed_add_to_subjects(struct td_changefeed_facts facts,
+				   struct td_capture_health *health)
+{
+	for (int rule = 0; rule < TD_RULE_COUNT; rule++) {
+		char *subject = health->subjects[rule];
+
+		if (!subject[0] && rules[rule].changefeed_test(facts))
+			(void)td_strlcpy_utf8(subject, TD_NAME_MAX, facts.changefeed->name);
+	}
+}
+
+const char *td_core_subject(const struct td_core *core, enum td_rule rule)
+{
+	bool applies = td_health_shows(&core->health, rule) && rules[rule].drain_test(core);
+
+	return applies ? core->health.subjects[rule] : NULL;
+}
+
+enum td_rule td_core_first_rule(const struct td_core *core, enum td_changefeed_need need)
+{
+	for (int rule = 0; rule < TD_RULE_COUNT; rule++)
+		if (rules[rule].need == need && td_core_subject(core, (enum td_rule)rule))
+			return (enum td_rule)rule;
+	return TD_RULE_COUNT;
+}
+
+bool td_core_needs(const struct td_core *core, enum td_changefeed_need need)
+{
+	return td_core_first_rule(core, need) != TD_RULE_COUNT;
+}

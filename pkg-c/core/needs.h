@@ -1,0 +1,71 @@
+/* Says what a changefeed needs of a drain. All rules are rows of the table in needs.c.
+ *
+ * A row has two tests: one of the changefeed's record, and one of the drain. The core keeps no
+ * records. Each response brings it the first changefeed that passes each test of the first kind,
+ * and the core applies the other test whenever it is asked. */
+#ifndef TD_CORE_NEEDS_H
+#define TD_CORE_NEEDS_H
+
+#include "core/changefeed.h"
+#include "core/core_state.h"
+
+enum td_changefeed_need {
+	/* The pod begins no drain, causes no election, and does not stop. */
+	TD_NEEDS_WAIT_FOR_TIKV,
+	/* The pod begins no drain and no hand-off, and says why. A drain that has begun goes on. */
+	TD_NEEDS_WAIT_FOR_SAFETY,
+	/* The pod takes a few seconds for further lists before it begins its drain. */
+	TD_NEEDS_LOOK_BEFORE_DRAIN,
+	/* The pod takes a few seconds for further lists before it counts as drained. */
+	TD_NEEDS_LOOK_BEFORE_STOP,
+	TD_NEEDS_PAUSE,
+};
+
+/* True if the changefeed has this need now. */
+bool td_changefeed_needs(struct td_changefeed_facts facts, const struct td_core *core,
+			 enum td_changefeed_need need);
+
+/* Names the changefeed in health->subjects, for each rule whose test it is the first to pass. */
+void td_changefeed_add_to_subjects(struct td_changefeed_facts facts,
+				   struct td_capture_health *health);
+
+/* Returns the changefeed to which the rule applies now, or NULL. */
+const char *td_core_subject(const struct td_core *core, enum td_rule rule);
+
+/* Returns the first rule that gives any changefeed this need now, or else TD_RULE_COUNT. */
+enum td_rule td_core_first_rule(const struct td_core *core, enum td_changefeed_need need);
+
+/* True if any changefeed has this need now. */
+bool td_core_needs(const struct td_core *core, enum td_changefeed_need need);
+
+/* ---- the rows' tests that others share ---- */
+
+/* True if a capture's tables of the changefeed, with this checkpoint, may stand still by their own
+ * fault. The capture may be the local one or another. */
+bool td_tables_may_be_still(struct td_changefeed_facts facts, const struct td_checkpoint *tables);
+
+/* True if the changefeed runs, and may have tables here. */
+bool td_changefeed_may_run_here(struct td_changefeed_facts facts);
+
+/* True if waiting for TiKV can help the changefeed, or if that is not known yet. */
+bool td_hold_is_awaited(const struct td_tikv_hold *hold);
+
+/* True if the drain has yet to begin, in an architecture that can lose rows. */
+bool td_core_may_withhold_drain(const struct td_core *core);
+
+/* True if a lag can withhold the drain. A terminating pod cannot wait, and pauses instead. */
+bool td_core_heeds_lag(const struct td_core *core);
+
+/* True if a changefeed with tables here may be still, or may merely lag, as a second list shows. */
+bool td_core_is_in_doubt(const struct td_core *core);
+
+/* True if this terminating pod has used less than half of its time. */
+bool td_core_has_time_for_tikv(const struct td_core *core);
+
+/* True if the pod would wait for a hold now. */
+bool td_core_may_wait_for_tikv(const struct td_core *core);
+
+/* True if the automatic pause is on, and the pod's own sidecar has time for it. */
+bool td_desired_allows_pause(const struct td_desired *desired, int64_t now_ms);
+
+#endif

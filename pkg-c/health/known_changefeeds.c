@@ -1,0 +1,465 @@
+/* Implements known_changefeeds.h. An observation first adds the records that it lacks, and then
+ * updates every record, because a changefeed's absence from it is a fact, too. */
+#include "health/known_changefeeds.h"
+
+#include "base/memory.h"
+#include "core/facts.h"
+#include "core/needs.h"
+#include "core/risks.h"
+#include "core/status.h"
+#include "health/history.h"
+#include "health/inventory.h"
+#include "health/tikv_holds.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A DDL counts for this long, because the metrics show nothing between two DDLs of a queue. */
+#define DDL_GAP_MS 2000
+
+/* ---- the records ---- */
+
+void td_known_done(struct td_known_changefeeds *known)
+{
+	for (size_t i = 0; i < known->count; i++)
+		free(known->at[i].name);
+	free(known->at);
+	*known = (struct td_known_changefeeds){0};
+}
+
+static int compare_with_record(const void *name, const void *record)
+{
+	return strcmp(name, ((const struct td_known_changefeed *)record)->name);
+}
+
+static int compare_records(const void *a, const void *b)
+{
+	return compare_with_record(((const struct td_known_changefeed *)a)->name, b);
+}
+
+static struct td_known_changefeed *find_among(const struct td_known_changefeeds *known,
+					      size_t sorted_count, const char *name)
+{
+	if (!sorted_count)
+		return NULL;
+	return bsearch(name, known->at, sorted_count, sizeof(*known->at), compare_with_record);
+}
+
+struct td_known_changefeed *td_known_find(const struct td_known_changefeeds *known,
+					  const char *name)
+{
+	return find_among(known, known->count, name);
+}
+
+/* TiCDC's list leaves out a changefeed that is paused, but it covers only one keyspace. */
+static bool is_stopped_if_unlisted(const struct td_known_changefeeds *known, const char *name)
+{
+	return known->listed_ms && td_ticdc_is_in_default_keyspace(name);
+}
+
+bool td_known_is_stopped(const struct td_known_changefeeds *known, const char *name)
+{
+	const struct td_known_changefeed *changefeed = td_known_find(known, name);
+
+	return changefeed ? changefeed->is_stopped : is_stopped_if_unlisted(known, name);
+}
+
+/* Appends a record, unless the first sorted_count have the name. The caller then sorts them. */
+static void append_if_new(struct td_known_changefeeds *known, size_t sorted_count, const char *name)
+{
+	if (find_among(known, sorted_count, name))
+		return;
+	known->at = td_realloc(known->at, (known->count + 1) * sizeof(*known->at));
+	known->at[known->count++] = (struct td_known_changefeed){
+		.name = td_strdup(name), .is_stopped = is_stopped_if_unlisted(known, name)};
+}
+
+static void sort_if_grown(struct td_known_changefeeds *known, size_t sorted_count)
+{
+	if (known->count > sorted_count)
+		qsort(known->at, known->count, sizeof(*known->at), compare_records);
+}
+
+/* ---- what outdates an observation ---- */
+
+static void outdate_lists(struct td_known_changefeeds *known)
+{
+	known->listed_ms = 0;
+	known->listed_wall_ms = 0;
+	known->empty_lists = 0;
+	for (size_t i = 0; i < known->count; i++) {
+		known->at[i].is_listed = false;
+		known->at[i].was_listed = false;
+		known->at[i].is_stopped = false;
+	}
+}
+
+/* The histories stay, because the pod's report covers all its processes. */
+static void follow_new_process(struct td_known_changefeeds *known, const char *capture)
+{
+	(void)td_strlcpy_utf8(known->capture, sizeof(known->capture), capture);
+	known->is_classic = false;
+	known->drain.has_load = false;
+	known->drain.emptied_ms = 0;
+	outdate_lists(known);
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_known_changefeed *changefeed = &known->at[i];
+
+		changefeed->has_moves = false;
+		changefeed->ddl_ms = 0;
+		changefeed->has_own_checkpoint = false;
+		changefeed->hold = (struct td_tikv_hold){0};
+	}
+}
+
+static void expire(struct td_known_changefeeds *known, const char *capture, int64_t now_ms)
+{
+	if (strcmp(known->capture, capture) != 0)
+		follow_new_process(known, capture);
+	if (now_ms - known->tried_ms > TD_GAP_MS)
+		outdate_lists(known);
+}
+
+/* Drops the records of changefeeds that no observation has any more. */
+static void drop_unused(struct td_known_changefeeds *known)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_known_changefeed *changefeed = &known->at[i];
+		bool is_here = changefeed->has_maintainer_here || changefeed->has_tables_here;
+
+		if (changefeed->was_listed || is_here || changefeed->jumped_tso)
+			known->at[count++] = *changefeed;
+		else
+			free(changefeed->name);
+	}
+	known->count = count;
+}
+
+static void begin_history(struct td_changefeed_history *history, bool goes_on)
+{
+	if (!goes_on) {
+		*history = (struct td_changefeed_history){0};
+	} else if (!td_changefeed_has_lagged(history)) {
+		history->first_tso = 0;
+		history->own_wall_ms = 0;
+	}
+}
+
+void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool is_draining,
+		    int64_t now_ms, int64_t wall_ms)
+{
+	if (known->since_ms == since_ms)
+		return;
+	known->since_ms = since_ms;
+	known->drain.emptied_ms = 0;
+	if (!is_draining) {
+		known->drain.history = (struct td_drain_history){0};
+		drop_unused(known);
+	}
+	/* A drain that these records have watched keeps its beginning when the pod is deleted. */
+	if (!is_draining || !known->count)
+		known->drain.history.since_wall_ms = since_ms + wall_ms - now_ms;
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_checkpoint *listed = &known->at[i].listed;
+
+		begin_history(&known->at[i].history, is_draining);
+		/* The time that replication has lost during a request does not count against a
+		 * deletion. The next list adds all the time since the last, so this is below 0. */
+		listed->added_lag_ms = listed->listed_ms - now_ms;
+	}
+}
+
+/* ---- the capture's metrics ---- */
+
+static void add_names(struct td_known_changefeeds *known, const char *const *names, size_t count)
+{
+	size_t sorted_count = known->count;
+
+	for (size_t i = 0; i < count; i++)
+		append_if_new(known, sorted_count, names[i]);
+	sort_if_grown(known, sorted_count);
+}
+
+/* Fills *ret with the sorted names of the changefeeds with unfinished moves, without keyspaces. */
+static void list_moves(const struct td_capture_load *load, struct td_strv *ret)
+{
+	for (size_t i = 0; i < load->move_count; i++) {
+		const char *name = load->moves[i].changefeed;
+
+		if (load->moves[i].unfinished)
+			td_strv_add(ret, &name, 1);
+	}
+	td_strv_sort(ret->at, ret->count);
+}
+
+static void observe_maintainer(struct td_known_changefeed *changefeed,
+			       const struct td_capture_load *load, const struct td_strv *moving,
+			       int64_t now_ms)
+{
+	const char *slash = strchr(changefeed->name, '/');
+	bool is_here = td_load_holds(load, TD_WORK_MAINTAINERS, changefeed->name);
+	bool is_moving = slash && td_strv_contains((const char *const *)moving->at, moving->count,
+						   slash + 1);
+
+	changefeed->has_maintainer_here = is_here;
+	changefeed->has_moves = is_here && is_moving;
+	if (is_here && td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed->name))
+		changefeed->ddl_ms = now_ms;
+	else if (now_ms - changefeed->ddl_ms >= DDL_GAP_MS)
+		changefeed->ddl_ms = 0;
+}
+
+static int compare_with_name(const void *name, const void *item)
+{
+	return strcmp(name, *(const char *const *)item);
+}
+
+/* Returns the counts of the changefeed's tables on the capture, or NULL if it has none there. */
+static const struct td_dispatcher_counts *find_tables(const struct td_capture_load *load,
+						      const char *name)
+{
+	const char *const *names = load->changefeeds[TD_WORK_DISPATCHERS];
+	size_t count = load->changefeed_counts[TD_WORK_DISPATCHERS];
+	const char *const *found =
+		count ? bsearch(name, names, count, sizeof(*names), compare_with_name) : NULL;
+
+	return found ? &load->dispatchers[found - names] : NULL;
+}
+
+static void observe_tables(const struct td_known_drain *drain,
+			   struct td_known_changefeed *changefeed,
+			   const struct td_capture_load *load, int64_t now_ms, int64_t wall_ms)
+{
+	const struct td_dispatcher_counts *tables = find_tables(load, changefeed->name);
+	const struct td_sample sample = {.checkpoint_wall_ms =
+						 tables ? tables->checkpoint_wall_ms : 0,
+					 .now_ms = now_ms,
+					 .wall_ms = wall_ms};
+	struct td_checkpoint *before = changefeed->has_own_checkpoint ? &changefeed->own : NULL;
+
+	changefeed->has_tables_here = tables != NULL;
+	changefeed->has_own_checkpoint = sample.checkpoint_wall_ms != 0;
+	if (!changefeed->has_own_checkpoint)
+		return;
+	if (before)
+		td_checkpoint_note_arrival(before, sample);
+	changefeed->own = td_checkpoint_follow(before, sample, false);
+	td_history_add_own(&changefeed->history, &drain->history, sample);
+}
+
+static bool has_any_tables(const struct td_known_changefeeds *known)
+{
+	for (size_t i = 0; i < known->count; i++)
+		if (known->at[i].has_tables_here)
+			return true;
+	return false;
+}
+
+static void observe_capture(struct td_known_changefeeds *known, const struct td_capture_load *load,
+			    int64_t now_ms, int64_t wall_ms)
+{
+	struct td_known_drain *drain = &known->drain;
+
+	if (load->changefeed_counts[TD_WORK_DISPATCHERS])
+		drain->emptied_ms = 0;
+	else if (drain->has_load && has_any_tables(known))
+		drain->emptied_ms = now_ms;
+	known->is_classic = load->is_classic;
+	drain->has_load = true;
+	drain->history.has_load = true;
+	drain->missing_metrics = load->gaps.missing;
+	drain->is_draining = load->status.liveness == TD_DRAINING;
+	drain->is_caught_up = td_load_is_caught_up(load, wall_ms);
+}
+
+void td_known_add_load(struct td_known_changefeeds *known, const struct td_capture_load *load,
+		       int64_t now_ms, int64_t wall_ms)
+{
+	struct td_strv moving = {0};
+
+	expire(known, load->status.id, now_ms);
+	observe_capture(known, load, now_ms, wall_ms);
+	for (int work = 0; work < TD_WORK_COUNT; work++)
+		add_names(known, load->changefeeds[work], load->changefeed_counts[work]);
+	list_moves(load, &moving);
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_known_changefeed *changefeed = &known->at[i];
+
+		observe_maintainer(changefeed, load, &moving, now_ms);
+		observe_tables(&known->drain, changefeed, load, now_ms, wall_ms);
+		changefeed->history.had_work_here |=
+			changefeed->has_maintainer_here || changefeed->has_tables_here;
+	}
+	td_strv_done(&moving);
+}
+
+/* ---- TiCDC's lists ---- */
+
+static void observe_listed(const struct td_known_changefeeds *known,
+			   struct td_known_changefeed *changefeed,
+			   const struct td_changefeed *entry)
+{
+	const struct td_drain_history *drain = &known->drain.history;
+	const struct td_checkpoint *before = changefeed->was_listed ? &changefeed->listed : NULL;
+	const struct td_sample sample = {.checkpoint_wall_ms = entry->checkpoint_wall_ms,
+					 .now_ms = known->listed_ms,
+					 .wall_ms = known->listed_wall_ms};
+
+	changefeed->listed = td_checkpoint_follow(before, sample, entry->lacks_sink);
+	changefeed->is_listed = true;
+	changefeed->was_listed = true;
+	changefeed->is_stopped = entry->lacks_sink;
+	if (entry->lacks_sink)
+		td_history_add_unlisted(&changefeed->history, drain);
+	else
+		td_history_add_listed(&changefeed->history, drain, sample, entry->checkpoint_tso);
+}
+
+static void observe_unlisted(const struct td_known_changefeeds *known,
+			     struct td_known_changefeed *changefeed)
+{
+	changefeed->is_listed = false;
+	changefeed->was_listed &= known->empty_lists > 0;
+	changefeed->is_stopped = is_stopped_if_unlisted(known, changefeed->name);
+	td_history_add_unlisted(&changefeed->history, &known->drain.history);
+}
+
+static int compare_with_entry(const void *name, const void *entry)
+{
+	return strcmp(name, ((const struct td_changefeed *)entry)->name);
+}
+
+static void observe_list(struct td_known_changefeeds *known, const struct td_changefeed *entries,
+			 size_t count)
+{
+	size_t sorted_count = known->count;
+
+	if (!count && !known->empty_lists)
+		known->first_empty_ms = known->listed_ms;
+	known->empty_lists = count ? 0 : known->empty_lists + 1;
+	known->drain.history.has_early_list |= !known->drain.history.has_begun;
+	for (size_t i = 0; i < count; i++)
+		append_if_new(known, sorted_count, entries[i].name);
+	sort_if_grown(known, sorted_count);
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_known_changefeed *changefeed = &known->at[i];
+		const struct td_changefeed *entry =
+			count ? bsearch(changefeed->name, entries, count, sizeof(*entries),
+					compare_with_entry)
+			      : NULL;
+
+		if (entry)
+			observe_listed(known, changefeed, entry);
+		else
+			observe_unlisted(known, changefeed);
+		td_tikv_hold_follow_list(changefeed);
+	}
+}
+
+bool td_known_add_list(struct td_known_changefeeds *known, const char *capture,
+		       const struct td_changefeed *changefeeds, size_t count,
+		       const struct td_error *err, int64_t now_ms, int64_t wall_ms)
+{
+	expire(known, capture, now_ms);
+	known->tried_ms = now_ms;
+	if (err->code == TD_OK) {
+		known->listed_ms = now_ms;
+		known->listed_wall_ms = wall_ms;
+		observe_list(known, changefeeds, count);
+		return true;
+	}
+	if (!td_checkpoints_are_refused(err))
+		return false;
+	outdate_lists(known);
+	return true;
+}
+
+void td_known_copy_list(const struct td_known_changefeeds *known, struct td_checkpoints *ret)
+{
+	*ret = (struct td_checkpoints){.at = td_alloc(known->count * sizeof(*ret->at)),
+				       .listed_ms = known->listed_ms,
+				       .listed_wall_ms = known->listed_wall_ms,
+				       .empty_lists = known->empty_lists,
+				       .first_empty_ms = known->first_empty_ms,
+				       .last_empty_ms = known->listed_ms};
+	for (size_t i = 0; i < known->count; i++) {
+		if (!known->at[i].is_listed)
+			continue;
+		ret->at[ret->count] = known->at[i].listed;
+		ret->at[ret->count++].name = td_strdup(known->at[i].name);
+	}
+}
+
+/* ---- the metrics of all captures ---- */
+
+static bool observe_hold(struct td_known_changefeed *changefeed,
+			 const struct td_inventory *inventory, bool has_jumped)
+{
+	const struct td_hold_reading reading = {
+		.checkpoint_wall_ms = changefeed->listed.value_wall_ms,
+		.resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed->name),
+		.has_jumped = has_jumped,
+		.lacks_capture = inventory->silent_pod[0] != '\0',
+		.now_ms = inventory->ended_ms,
+		.wall_ms = inventory->began_wall_ms};
+
+	return td_tikv_hold_observe(&changefeed->hold, &reading);
+}
+
+bool td_known_add_inventory(struct td_known_changefeeds *known,
+			    const struct td_inventory *inventory)
+{
+	bool shows_hold = false;
+
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_known_changefeed *changefeed = &known->at[i];
+		const struct td_pause_hazards hazards =
+			td_inventory_find_hazards(inventory, changefeed->name);
+		bool is_older =
+			!changefeed->jumped_tso || hazards.true_tso < changefeed->jumped_tso;
+
+		if (hazards.jump_pod && is_older)
+			changefeed->jumped_tso = hazards.true_tso;
+		shows_hold |= observe_hold(changefeed, inventory, hazards.jump_pod != NULL);
+	}
+	return shows_hold;
+}
+
+/* ---- the drain ---- */
+
+static void note_wait(struct td_checkpoint *checkpoint)
+{
+	checkpoint->waited_ms = checkpoint->listed_ms;
+	checkpoint->added_lag_ms = 0;
+}
+
+void td_known_note_waits(struct td_known_changefeeds *known, const struct td_core *core,
+			 int64_t now_ms)
+{
+	if (td_core_has_begun_drain(core))
+		return;
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_known_changefeed *changefeed = &known->at[i];
+		const struct td_changefeed_facts facts = td_known_facts(known, changefeed);
+
+		if (changefeed->hold.stage != TD_HOLD_LASTS ||
+		    !td_changefeed_needs(facts, core, TD_NEEDS_WAIT_FOR_TIKV))
+			continue;
+		changefeed->history.waited_ms = now_ms;
+		note_wait(&changefeed->listed);
+		note_wait(&changefeed->own);
+	}
+}
+
+void td_known_note_progress(struct td_known_changefeeds *known, const struct td_core *core,
+			    int64_t now_ms)
+{
+	known->drain.history.has_begun |= td_core_has_begun_drain(core);
+	if (!td_core_status(core).desired->pod_terminating)
+		return;
+	for (size_t i = 0; i < known->count; i++)
+		if (td_changefeed_shows_hang(td_known_facts(known, &known->at[i])))
+			known->at[i].history.hung_ms = now_ms;
+}

@@ -1,0 +1,79 @@
+/* Implements verdicts.h. */
+#include "health/verdicts.h"
+
+/* Adds a running changefeed's figures, by which core/stalls.h bounds every wait. */
+static void add_figures(struct td_changefeed_facts facts, int64_t since_wall_ms,
+			struct td_capture_health *health)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	const struct td_checkpoint *listed = &changefeed->listed;
+
+	td_worst_lag_add(&health->worst_lag, changefeed->name, td_checkpoint_lag_ms(listed));
+	health->may_any_be_still |= td_checkpoint_may_be_still(listed);
+	if (td_changefeed_may_run_here(facts)) {
+		health->has_added_lag_here |= listed->added_lag_ms >= TD_STALL_MS;
+		health->has_still_tables |= td_checkpoint_is_still_since(listed, since_wall_ms);
+	}
+	if (listed->added_lag_ms > health->added_lag_ms) {
+		health->added_lag_ms = listed->added_lag_ms;
+		(void)td_strlcpy_utf8(health->slowest, sizeof(health->slowest), changefeed->name);
+	}
+}
+
+void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_capture_health *ret)
+{
+	int64_t since_wall_ms = known->since_ms + known->listed_wall_ms - known->listed_ms;
+
+	*ret = (struct td_capture_health){.is_classic = known->is_classic};
+	for (size_t i = 0; i < known->count; i++) {
+		const struct td_known_changefeed *changefeed = &known->at[i];
+
+		td_changefeed_add_to_subjects(td_known_facts(known, changefeed), ret);
+		if (changefeed->is_listed && !changefeed->is_stopped)
+			add_figures(td_known_facts(known, changefeed), since_wall_ms, ret);
+	}
+}
+
+bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struct td_core *core,
+			   enum td_changefeed_need need)
+{
+	for (size_t i = 0; i < known->count; i++)
+		if (td_changefeed_needs(td_known_facts(known, &known->at[i]), core, need))
+			return true;
+	return false;
+}
+
+bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
+				   const struct td_checkpoints *tables)
+{
+	for (size_t i = 0; i < td_checkpoints_current_count(tables); i++) {
+		const char *name = tables->at[i].name;
+		const struct td_known_changefeed *found = td_known_find(known, name);
+		const struct td_known_changefeed unknown = {
+			.is_stopped = td_known_is_stopped(known, name)};
+
+		if (td_tables_may_be_still(td_known_facts(known, found ? found : &unknown),
+					   &tables->at[i]))
+			return true;
+	}
+	return false;
+}
+
+void td_verdicts_list_risks(const struct td_known_changefeeds *known, struct td_risk_stage stage,
+			    struct td_lagging_list *ret)
+{
+	td_lagging_list_done(ret);
+	for (size_t i = 0; i < known->count; i++) {
+		const struct td_known_changefeed *changefeed = &known->at[i];
+		const struct td_risk_verdict verdict =
+			td_changefeed_risk(td_known_facts(known, changefeed), stage);
+		struct td_lagging_changefeed *entry;
+
+		if (!verdict.is_reported)
+			continue;
+		entry = td_lagging_list_add(ret, changefeed->name, verdict.checkpoint_tso,
+					    verdict.risk != TD_RISK_NONE);
+		entry->is_undecided = verdict.is_undecided;
+	}
+	td_lagging_list_sort(ret);
+}

@@ -1,0 +1,27 @@
+/* Asks the rules of core/needs.c and core/risks.c about all of a drain's changefeeds, for the core,
+ * the pauser and the report. This module has no rules of its own, and does no I/O. */
+#ifndef TD_HEALTH_VERDICTS_H
+#define TD_HEALTH_VERDICTS_H
+
+#include "core/needs.h"
+#include "core/risks.h"
+#include "health/known_changefeeds.h"
+#include "messages/lagging.h"
+
+/* Finds what the core needs to know of the changefeeds. */
+void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_capture_health *ret);
+
+/* True if any changefeed has this need now. The core's own answer can be older by one response. */
+bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struct td_core *core,
+			   enum td_changefeed_need need);
+
+/* True if any running changefeed may stand still by the fault of another capture's tables. `tables`
+ * follows that capture's metrics. */
+bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
+				   const struct td_checkpoints *tables);
+
+/* Replaces *ret with the sorted list of the changefeeds for a terminating pod's report. */
+void td_verdicts_list_risks(const struct td_known_changefeeds *known, struct td_risk_stage stage,
+			    struct td_lagging_list *ret);
+
+#endif
