@@ -3,17 +3,24 @@
 #define TD_AUTOPAUSE_PAUSER_H
 
 #include "api/context.h"
-#include "messages/lagging.h"
+#include "health/known_inventory.h"
 
 struct td_core;
 struct td_pauser;
 
-/* `core` is the pod's drain. `risks` gets each changefeed whose checkpoint has jumped, or that is
- * paused although a jump may be hidden. Both must outlive the pauser. `changed` runs when a batch
- * has ended, or a jump was found. */
-struct td_pauser *td_pauser_new(const struct td_context *context, const struct td_core *core,
-				struct td_lagging_list *risks, void (*changed)(void *userdata),
-				void *userdata);
+/* The parts of the pod's drain that the automatic pause uses. All must outlive it. */
+struct td_pausing_drain {
+	const struct td_context *context;
+	const struct td_core *core;
+	struct td_known_changefeeds *known;
+	/* The drain's inventory, whose results arrive in `known`. */
+	struct td_inventory *inventory;
+	/* Runs from the event loop when a batch has ended. */
+	void (*changed)(void *userdata);
+	void *userdata;
+};
+
+struct td_pauser *td_pauser_new(const struct td_pausing_drain *drain);
 
 /* Cancels all requests. Accepts NULL, and returns NULL. */
 struct td_pauser *td_pauser_free(struct td_pauser *pauser);
@@ -23,12 +30,6 @@ bool td_pauser_is_busy(const struct td_pauser *pauser);
 
 /* True if any pause has been requested. Accepts NULL. */
 bool td_pauser_has_requested(const struct td_pauser *pauser);
-
-/* Looks for changefeeds whose checkpoints have jumped, without a batch. */
-void td_pauser_look_for_jumps(struct td_pauser *pauser);
-
-/* True if the last look has failed at least ago_ms ago, as it can during an election. */
-bool td_pauser_look_has_failed(const struct td_pauser *pauser, int64_t ago_ms);
 
 /* Begins a batch, unless the report could not be written before. No pause of it is requested after
  * until_ms. The pauser must not be busy. */

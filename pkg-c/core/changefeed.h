@@ -1,8 +1,7 @@
 /* All that a drain knows of one changefeed. The record has observations, and no verdicts:
- *
- *	health/known_changefeeds.h	keeps the records up to date
- *	needs.c				says what a changefeed needs: a wait, a pause or to keep
- *running risks.c				says whether its rows are at risk, and why
+ *  - health/known_changefeeds.h keeps the records up to date.
+ *  - needs.c says what a changefeed needs: a wait, a pause, or to keep running.
+ *  - risks.c says whether its rows are at risk, and why.
  *
  * "Here" means on the capture that is drained. */
 #ifndef TD_CORE_CHANGEFEED_H
@@ -38,6 +37,15 @@ struct td_tikv_hold {
 	int64_t age_ms;
 	/* True if the checkpoint has jumped since the changefeed began to lag. */
 	bool has_jumped;
+};
+
+/* Whether the listed checkpoint has jumped past a table, which still has the rows between. */
+struct td_jump {
+	/* That table's pod and checkpoint. The latter is 0 if there is no jump now. */
+	char pod[TD_NAME_MAX];
+	uint64_t true_tso;
+	/* The oldest such checkpoint that this drain has seen, or 0. */
+	uint64_t seen_tso;
 };
 
 /* A lag that the pod's own drain cannot have caused. */
@@ -105,14 +113,20 @@ struct td_known_changefeed {
 	/* ---- from the metrics of all captures ---- */
 
 	struct td_tikv_hold hold;
-	/* The oldest checkpoint of a table past which the listed checkpoint has jumped, or 0. */
-	uint64_t jumped_tso;
+	struct td_jump jump;
+	/* True if the last read has compared the checkpoints of all its tables. */
+	bool is_compared;
+	/* True if the last read has shown a maintainer of it, or a DDL, on any capture. */
+	bool has_any_maintainer;
+	bool runs_any_ddl;
 
 	/* ---- from the drain ---- */
 
 	struct td_changefeed_history history;
 	/* True if the changefeed has had its turn to be paused in this termination. */
 	bool is_chosen_for_pause;
+	/* Its checkpoint before a pause that was sent while is_compared was false, or 0. */
+	uint64_t unchecked_pause_tso;
 };
 
 /* What has happened in the present drain, beside the changefeeds' histories. */

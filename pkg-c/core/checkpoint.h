@@ -49,6 +49,12 @@ static inline uint64_t td_tso_before(int64_t own_wall_ms)
 	return ((uint64_t)own_wall_ms << TD_TSO_LOGICAL_BITS) - 1;
 }
 
+/* Returns the earlier of two TSOs, of which 0 is none. */
+static inline uint64_t td_tso_earlier(uint64_t a, uint64_t b)
+{
+	return a && (a < b || !b) ? a : b;
+}
+
 /* Returns the lag in the last list. */
 int64_t td_checkpoint_lag_ms(const struct td_checkpoint *checkpoint);
 

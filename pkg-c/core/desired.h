@@ -15,17 +15,17 @@ struct td_restart_turn {
 };
 
 /* What a drain holds back for the automatic pause of lagging changefeeds (autopause/). */
-enum td_pause_hold {
-	TD_PAUSE_HOLD_NONE,
+enum td_pause_wait {
+	TD_PAUSE_WAIT_NONE,
 	/* A terminating pod neither resigns, drains nor stops until it has listed the changefeeds.
 	 */
-	TD_PAUSE_HOLD_FOR_LIST,
+	TD_PAUSE_WAIT_FOR_LIST,
 	/* The same, until the lagging changefeeds have the state "stopped". */
-	TD_PAUSE_HOLD_FOR_PAUSES,
+	TD_PAUSE_WAIT_FOR_PAUSES,
 	/* A terminating pod causes no election until the pauses have finished. */
-	TD_PAUSE_HOLD_ELECTION,
+	TD_PAUSE_WAIT_BEFORE_ELECTION,
 	/* A request's drain does not begin until the paused changefeeds are resumed. */
-	TD_PAUSE_HOLD_FOR_RESUMES,
+	TD_PAUSE_WAIT_FOR_RESUMES,
 };
 
 struct td_desired {
@@ -37,7 +37,7 @@ struct td_desired {
 	/* A DrainRequest asks to drain the capture even though its pod is not terminating. */
 	bool requested;
 	struct td_restart_turn turn;
-	enum td_pause_hold pause_hold;
+	enum td_pause_wait pause_wait;
 	/* A DrainRequest asks what a drain would move. Nothing is changed in TiCDC. */
 	bool dry_run;
 	bool namespace_terminating;

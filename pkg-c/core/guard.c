@@ -91,9 +91,9 @@ static bool awaits_reads(const struct td_core *core)
 /* True if rule 4 keeps the drain from beginning. */
 static bool awaits_pauses(const struct td_core *core)
 {
-	enum td_pause_hold hold = td_core_pause_hold(core);
+	enum td_pause_wait hold = td_core_pause_wait(core);
 
-	return hold != TD_PAUSE_HOLD_NONE && hold != TD_PAUSE_HOLD_ELECTION;
+	return hold != TD_PAUSE_WAIT_NONE && hold != TD_PAUSE_WAIT_BEFORE_ELECTION;
 }
 
 static void wake_when_hanging(struct td_core *core, enum td_request_kind kind)
@@ -221,7 +221,7 @@ static bool depends_on_order(const struct td_core *core)
 
 bool td_guard_forbids_resignation(const struct td_core *core)
 {
-	if (td_core_pause_hold(core) != TD_PAUSE_HOLD_NONE || td_core_waits_for_tikv(core))
+	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_NONE || td_core_waits_for_tikv(core))
 		return true;
 	return td_core_can_lose_rows(core) && core->peers.has_unfinished_drain &&
 	       !td_core_is_marked(core);
@@ -229,17 +229,17 @@ bool td_guard_forbids_resignation(const struct td_core *core)
 
 /* ---- rule 4: the automatic pause comes first ---- */
 
-enum td_pause_hold td_core_pause_hold(const struct td_core *core)
+enum td_pause_wait td_core_pause_wait(const struct td_core *core)
 {
 	bool is_concerned = core->desired.pod_terminating ? td_core_can_lose_rows(core)
 							  : td_core_may_withhold_drain(core);
 
-	return is_concerned ? core->desired.pause_hold : TD_PAUSE_HOLD_NONE;
+	return is_concerned ? core->desired.pause_wait : TD_PAUSE_WAIT_NONE;
 }
 
 static bool holds_pod_for_pauses(const struct td_core *core)
 {
-	if (td_core_pause_hold(core) == TD_PAUSE_HOLD_ELECTION)
+	if (td_core_pause_wait(core) == TD_PAUSE_WAIT_BEFORE_ELECTION)
 		return td_core_is_coordinator(core) && !core->since.no_coordinator_ms;
 	return core->desired.pod_terminating && awaits_pauses(core);
 }
@@ -276,11 +276,11 @@ static void watch_holds(struct td_core *core)
 	if (td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP))
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_FAST_MS);
 	if (td_core_waits_for_tikv(core)) {
-		td_poll_every(core, TD_REQUEST_HOLDS, RETRY_MS);
+		td_poll_every(core, TD_REQUEST_INVENTORY, RETRY_MS);
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_SLOW_MS);
 		td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
 	} else if (has_time && core->health.may_any_be_still) {
-		td_poll_every(core, TD_REQUEST_HOLDS, REMIND_MS);
+		td_poll_every(core, TD_REQUEST_INVENTORY, REMIND_MS);
 	}
 }
 

@@ -2,13 +2,13 @@
  * changefeed needs against that. The guard carries those needs out, and orders the pods:
  *  1. No drain or hand-off begins while a changefeed needs a wait before it, or before fresh reads
  *     have shown that none does. A drain that TiCDC has begun goes on.
- *  2. A pod whose maintainer has unfinished moves does not stop before a draining or terminating
- * pod of higher precedence. All pods use the same order, so no two wait for each other. If both
- * pods lag, the sidecars can blame the wrong pod for a blocked sink, and the pods then stop in the
- * wrong order.
+ *  2. A pod whose maintainer has unfinished moves does not stop before a draining or
+ *     terminating pod of higher precedence. All pods use the same order, so no two wait for each
+ *     other. If both pods lag, the sidecars can blame the wrong pod for a blocked sink, and the
+ *     pods then stop in the wrong order.
  *  3. A pod that is not draining causes no election beside an unfinished drain. The next
  *     coordinator would forget that drain, and begin a second.
- *  4. A drain, a stop and an election wait for the automatic pause, as desired.pause_hold says.
+ *  4. A drain, a stop and an election wait for the automatic pause, as desired.pause_wait says.
  *  5. A terminating pod begins no drain, causes no election and does not stop while a changefeed
  *     needs a wait for TiKV. */
 #ifndef TD_CORE_GUARD_H
@@ -43,14 +43,14 @@ bool td_guard_may_hold_peer(const struct td_core *core);
 /* Rules 3 to 5. */
 bool td_guard_forbids_resignation(const struct td_core *core);
 
-/* Rule 4: returns desired.pause_hold if it concerns this drain, and else TD_PAUSE_HOLD_NONE. */
-enum td_pause_hold td_core_pause_hold(const struct td_core *core);
+/* Rule 4: returns desired.pause_wait if it concerns this drain, and else TD_PAUSE_WAIT_NONE. */
+enum td_pause_wait td_core_pause_wait(const struct td_core *core);
 
 /* Rules 4 and 5: true if the pod must not stop yet, even if it is empty. Its replacement would set
  * off TiCDC's balancers, and the stop of a coordinator is an election. */
 bool td_guard_keeps_pod(const struct td_core *core);
 
-/* Rule 5: records the end of a TD_REQUEST_HOLDS. */
+/* Rule 5: records the end of a TD_REQUEST_INVENTORY. */
 void td_guard_observe_holds(struct td_core *core, bool shows_hold);
 
 /* Rule 5: true if the pod waits for TiKV. */

@@ -66,6 +66,11 @@ static bool is_still_beyond_limit(struct td_changefeed_facts facts)
 	return is_running(facts) && td_checkpoint_is_still_for(&facts.changefeed->listed, limit_ms);
 }
 
+static bool has_jumped(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->jump.true_tso;
+}
+
 /* True if the tables here have passed another capture's, which a sync point would forbid. That
  * capture cannot see this, and may wait for any pod that lags. So only a pod that has caught up
  * draws this conclusion, or the two could wait for each other. */
@@ -253,6 +258,12 @@ static bool is_just_emptied(const struct td_core *core)
 	       !td_elapsed(core, core->last.tables_changed_ms, YOUNG_HOLD_MS);
 }
 
+static bool always(const struct td_core *core)
+{
+	(void)core;
+	return true;
+}
+
 /* ---- the table ---- */
 
 struct need_rule {
@@ -274,6 +285,8 @@ static const struct need_rule rules[] = {
 	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. */
 	[TD_RULE_PAUSE_LAG]   = {lags_when_pod_terminates, may_pause, TD_NEEDS_PAUSE},
 	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, may_pause, TD_NEEDS_PAUSE},
+	/* But a pause would restart the table beyond its rows. */
+	[TD_RULE_JUMP]        = {has_jumped, always, TD_NEEDS_TO_KEEP_RUNNING},
 
 	/* A table that stands still may not close. Messages name the first of these four. */
 	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},

@@ -19,6 +19,8 @@ enum td_changefeed_need {
 	/* The pod takes a few seconds for further lists before it counts as drained. */
 	TD_NEEDS_LOOK_BEFORE_STOP,
 	TD_NEEDS_PAUSE,
+	/* No pause is sent, even if the changefeed needs one. The report says why. */
+	TD_NEEDS_TO_KEEP_RUNNING,
 };
 
 /* True if the changefeed has this need now. */

@@ -303,7 +303,7 @@ static void store_response(struct td_core *core, const struct td_response *respo
 			(void)td_strlcpy_utf8(core->unregistered_winner, TD_NAME_MAX,
 					      response->winner);
 		break;
-	case TD_REQUEST_HOLDS:
+	case TD_REQUEST_INVENTORY:
 		store_health(core, &response->health);
 		td_guard_observe_holds(core, response->shows_hold);
 		break;

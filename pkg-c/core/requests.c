@@ -12,7 +12,7 @@ static bool asks_kubernetes(enum td_request_kind kind)
 static bool is_probe(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_PEERS || kind == TD_REQUEST_SINKS || kind == TD_REQUEST_WINNER ||
-	       kind == TD_REQUEST_HOLDS;
+	       kind == TD_REQUEST_INVENTORY;
 }
 
 bool td_request_may_take_long(enum td_request_kind kind)

@@ -41,9 +41,9 @@ enum td_request_kind {
 	TD_REQUEST_CHECKPOINTS,
 	/* Looks for an election's winner that has not joined the cluster. It does not fail. */
 	TD_REQUEST_WINNER,
-	/* Reads the metrics of all captures, to see whether TiKV holds lagging changefeeds back. It
-	 * does not fail. */
-	TD_REQUEST_HOLDS,
+	/* Reads the metrics of all captures, to see whether TiKV holds lagging changefeeds back.
+	 * The automatic pause shares these reads. The request does not fail. */
+	TD_REQUEST_INVENTORY,
 	TD_REQUEST_COUNT
 };
 
@@ -188,10 +188,10 @@ struct td_response {
 	/* For TD_REQUEST_COUNTS: if only hopeless work is left (lag.h), a text
 	 * that names its changefeeds. Otherwise NULL. */
 	const char *hopeless_changefeeds;
-	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS and TD_REQUEST_HOLDS return it,
-	 * too. */
+	/* The result of TD_REQUEST_CHECKPOINTS. TD_REQUEST_COUNTS and TD_REQUEST_INVENTORY return
+	 * it, too. */
 	struct td_capture_health health;
-	/* For TD_REQUEST_HOLDS: the resolved times have shown a reason to wait. */
+	/* For TD_REQUEST_INVENTORY: the resolved times have shown a reason to wait. */
 	bool shows_hold;
 	/* For TD_REQUEST_CHECKPOINTS: the states of the listed changefeeds. */
 	struct td_changefeed_states states;

@@ -130,7 +130,12 @@ static bool shows_lag(struct risk_facts facts)
 
 static bool has_jumped(struct risk_facts facts)
 {
-	return facts.changefeed->jumped_tso;
+	return facts.changefeed->jump.seen_tso;
+}
+
+static bool was_paused_unchecked(struct risk_facts facts)
+{
+	return facts.changefeed->unchecked_pause_tso;
 }
 
 /* If all reads of the metrics have failed, any changefeed may have had work here. */
@@ -254,6 +259,8 @@ struct risk_rule {
 static const struct risk_rule rules[] = {
 	/* The next restart of that table discards its rows, in whichever pod it runs. */
 	{has_jumped,               REPORTED,   TD_RISK_JUMP,            never},
+	/* The pause has discarded rows if the unread metrics hid a jump. */
+	{was_paused_unchecked,     REPORTED,   TD_RISK_UNCHECKED_PAUSE, never},
 
 	{was_never_here,           UNREPORTED, TD_RISK_NONE,            never},
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */
@@ -274,10 +281,12 @@ static const struct risk_rule rules[] = {
 };
 /* clang-format on */
 
-/* Returns the earlier of two TSOs, of which 0 is none. */
-static uint64_t earlier(uint64_t a, uint64_t b)
+static uint64_t replay_tso(const struct td_known_changefeed *changefeed)
 {
-	return a && (a < b || !b) ? a : b;
+	uint64_t at_risk_tso =
+		td_tso_earlier(changefeed->jump.seen_tso, changefeed->unchecked_pause_tso);
+
+	return td_tso_earlier(oldest_tso(&changefeed->history), at_risk_tso);
 }
 
 struct td_risk_verdict td_changefeed_risk(struct td_changefeed_facts known,
@@ -293,9 +302,8 @@ struct td_risk_verdict td_changefeed_risk(struct td_changefeed_facts known,
 		row++;
 	if (row->entry == UNREPORTED)
 		return (struct td_risk_verdict){0};
-	return (struct td_risk_verdict){
-		.is_reported = true,
-		.risk = row->risk,
-		.is_undecided = row->is_undecided(facts),
-		.checkpoint_tso = earlier(oldest_tso(facts.history), facts.changefeed->jumped_tso)};
+	return (struct td_risk_verdict){.is_reported = true,
+					.risk = row->risk,
+					.is_undecided = row->is_undecided(facts),
+					.checkpoint_tso = replay_tso(facts.changefeed)};
 }

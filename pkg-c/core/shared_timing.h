@@ -10,9 +10,9 @@
 #define TD_ELECTION_MS 20000
 /* Any state of a drain: another capture is unresponsive if it does not respond within this time. */
 #define TD_PROBE_MS 1800
-/* Any state of a terminating pod: the captures get this long to show whether TiKV holds a
- * changefeed back. With many tables, the first byte of their metrics can take 11 s. */
-#define TD_HOLDS_READ_MS 12000
+/* Any state of a terminating pod: the captures get this long to respond to its inventory
+ * (health/inventory.h). With many tables, the first byte of their metrics can take 11 s. */
+#define TD_INVENTORY_MS 12000
 /* Moving, TimedOut: a drain makes no progress if no work has left for this long. */
 #define TD_NO_PROGRESS_MS 60000
 /* Moving: work of a stalled or paused changefeed gets this long to leave. */

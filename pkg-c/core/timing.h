@@ -195,7 +195,7 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 /* HandingOff: the longest time in this state. */
 #define HAND_OFF_MS (60 * SECOND)
 
-static_assert(TD_HOLDS_READ_MS + RETRY_MS < RESOLVED_TIMES_MS, "a slow read ends no wait");
+static_assert(TD_INVENTORY_MS + RETRY_MS < RESOLVED_TIMES_MS, "a slow read ends no wait");
 static_assert(TAKE_EFFECT_MS < OLDER_BUILD_MS, "a slow TiCDC is not taken for an older build");
 static_assert(OLDER_BUILD_MS <= LIST_DELAY_MS, "the wait is longer while a capture may exit");
 static_assert(BATCH_PAUSE_MS < SLOW_MS, "a pause between batches is no lack of progress");

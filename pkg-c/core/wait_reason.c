@@ -102,15 +102,15 @@ static bool waits_to_begin(const struct td_core *core)
 /* The wait for the first list is part of every drain's preparation, so it does not count. */
 static bool is_held_up_by_pause(const struct td_core *core)
 {
-	enum td_pause_hold hold = td_core_pause_hold(core);
+	enum td_pause_wait hold = td_core_pause_wait(core);
 
 	if (core->state == TD_STATE_MOVING_OWNERSHIP && td_core_is_resigning(core))
 		return false;
-	if (hold == TD_PAUSE_HOLD_ELECTION)
+	if (hold == TD_PAUSE_WAIT_BEFORE_ELECTION)
 		return core->state == TD_STATE_MOVING_OWNERSHIP;
-	if (hold == TD_PAUSE_HOLD_FOR_RESUMES)
+	if (hold == TD_PAUSE_WAIT_FOR_RESUMES)
 		return !td_core_awaited_pod(core);
-	return hold == TD_PAUSE_HOLD_FOR_PAUSES;
+	return hold == TD_PAUSE_WAIT_FOR_PAUSES;
 }
 
 /* A drain that TiCDC has begun goes on, so only its pod's stop waits. */

@@ -38,6 +38,6 @@ void td_driver_on_network_checked(json_t *object, const struct td_error *err, vo
 void td_driver_on_pods_listed(json_t *list, const struct td_error *err, void *userdata);
 
 /* Receives the end of driver->inventory. */
-void td_driver_on_holds_read(void *userdata);
+void td_driver_on_inventory(void *userdata);
 
 #endif

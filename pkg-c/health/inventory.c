@@ -9,8 +9,6 @@
 
 /* With many tables, the first byte of the metrics can take 11 s. */
 #define METRICS_MS 30000
-/* A checkpoint can jump at any moment, so an inventory is fresh only for this long. */
-#define FRESH_MS 2000
 
 void td_inventory_done(struct td_inventory *inventory)
 {
@@ -197,6 +195,7 @@ void td_inventory_start_within(struct td_inventory *inventory, int64_t timeout_m
 
 	td_inventory_done(inventory);
 	inventory->timeout_ms = timeout_ms;
+	inventory->began_ms = td_loop_now_ms(context->loop);
 	inventory->began_wall_ms = td_loop_wall_ms(context->loop);
 	inventory->list_call = td_ticdc_list_checkpoints(
 		context->ticdc, td_relay_pick(&inventory->relay, context), on_list, inventory);
@@ -224,7 +223,8 @@ bool td_inventory_is_fresh(const struct td_inventory *inventory)
 	if (td_inventory_is_under_way(inventory) || !inventory->has_list ||
 	    inventory->err.code != TD_OK)
 		return false;
-	return td_loop_now_ms(inventory->context->loop) - inventory->ended_ms < FRESH_MS;
+	return td_loop_now_ms(inventory->context->loop) - inventory->ended_ms <
+	       TD_INVENTORY_FRESH_MS;
 }
 
 static bool contains(const struct td_strv *names, const char *name)
@@ -272,23 +272,17 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 	return hazards;
 }
 
-void td_inventory_add_jumps(const struct td_inventory *inventory, struct td_lagging_list *risks)
-{
-	const char *changefeed;
-	const json_t *listed;
-
-	json_object_foreach (inventory->listed, changefeed, listed) {
-		const struct td_pause_hazards hazards =
-			td_inventory_find_hazards(inventory, changefeed);
-
-		if (hazards.jump_pod)
-			td_lagging_list_add_risk(risks, changefeed, hazards.true_tso);
-	}
-}
-
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed)
 {
 	return time_in(inventory->resolved, changefeed);
+}
+
+bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed)
+{
+	for (size_t i = 0; i < inventory->count; i++)
+		if (contains(&inventory->captures[i].maintainers, changefeed))
+			return true;
+	return false;
 }
 
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed)

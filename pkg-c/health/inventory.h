@@ -8,8 +8,10 @@
 #define TD_HEALTH_INVENTORY_H
 
 #include "health/relay.h"
-#include "messages/lagging.h"
 #include "pause/steps.h"
+
+/* A checkpoint can jump at any moment, so an inventory is fresh only for this long. */
+#define TD_INVENTORY_FRESH_MS 2000
 
 struct td_inventory_capture {
 	char id[TD_ID_MAX];
@@ -44,6 +46,7 @@ struct td_inventory {
 	int64_t timeout_ms;
 
 	/* When the last inventory began and ended. The members below are its result. */
+	int64_t began_ms;
 	int64_t began_wall_ms;
 	int64_t ended_ms;
 	/* The result of listing the captures. */
@@ -92,12 +95,11 @@ void td_inventory_done(struct td_inventory *inventory);
 struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
 						  const char *changefeed);
 
-/* Marks each changefeed whose checkpoint has jumped as at risk. It need not lag just after its
- * jump. */
-void td_inventory_add_jumps(const struct td_inventory *inventory, struct td_lagging_list *risks);
-
 /* Returns 0 if no capture has shown a resolved time of the changefeed. */
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed);
+
+/* True if any capture that has responded has the changefeed's maintainer. */
+bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed);
 
 /* True if any capture that has responded has tables of the changefeed. */
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed);

@@ -8,7 +8,6 @@
 #include "core/risks.h"
 #include "core/status.h"
 #include "health/history.h"
-#include "health/inventory.h"
 #include "health/tikv_holds.h"
 
 #include <stdlib.h>
@@ -64,8 +63,7 @@ bool td_known_is_stopped(const struct td_known_changefeeds *known, const char *n
 	return changefeed ? changefeed->is_stopped : is_stopped_if_unlisted(known, name);
 }
 
-/* Appends a record, unless the first sorted_count have the name. The caller then sorts them. */
-static void append_if_new(struct td_known_changefeeds *known, size_t sorted_count, const char *name)
+void td_known_append(struct td_known_changefeeds *known, size_t sorted_count, const char *name)
 {
 	if (find_among(known, sorted_count, name))
 		return;
@@ -74,7 +72,7 @@ static void append_if_new(struct td_known_changefeeds *known, size_t sorted_coun
 		.name = td_strdup(name), .is_stopped = is_stopped_if_unlisted(known, name)};
 }
 
-static void sort_if_grown(struct td_known_changefeeds *known, size_t sorted_count)
+void td_known_sort(struct td_known_changefeeds *known, size_t sorted_count)
 {
 	if (known->count > sorted_count)
 		qsort(known->at, known->count, sizeof(*known->at), compare_records);
@@ -128,8 +126,10 @@ static void drop_unused(struct td_known_changefeeds *known)
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 		bool is_here = changefeed->has_maintainer_here || changefeed->has_tables_here;
+		bool has_risk = changefeed->jump.seen_tso || changefeed->unchecked_pause_tso;
 
-		if (changefeed->was_listed || is_here || changefeed->jumped_tso)
+		if (changefeed->was_listed || is_here || has_risk ||
+		    changefeed->is_chosen_for_pause)
 			known->at[count++] = *changefeed;
 		else
 			free(changefeed->name);
@@ -178,8 +178,8 @@ static void add_names(struct td_known_changefeeds *known, const char *const *nam
 	size_t sorted_count = known->count;
 
 	for (size_t i = 0; i < count; i++)
-		append_if_new(known, sorted_count, names[i]);
-	sort_if_grown(known, sorted_count);
+		td_known_append(known, sorted_count, names[i]);
+	td_known_sort(known, sorted_count);
 }
 
 /* Fills *ret with the sorted names of the changefeeds with unfinished moves, without keyspaces. */
@@ -341,8 +341,8 @@ static void observe_list(struct td_known_changefeeds *known, const struct td_cha
 	known->empty_lists = count ? 0 : known->empty_lists + 1;
 	known->drain.history.has_early_list |= !known->drain.history.has_begun;
 	for (size_t i = 0; i < count; i++)
-		append_if_new(known, sorted_count, entries[i].name);
-	sort_if_grown(known, sorted_count);
+		td_known_append(known, sorted_count, entries[i].name);
+	td_known_sort(known, sorted_count);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 		const struct td_changefeed *entry =
@@ -390,41 +390,6 @@ void td_known_copy_list(const struct td_known_changefeeds *known, struct td_chec
 		ret->at[ret->count] = known->at[i].listed;
 		ret->at[ret->count++].name = td_strdup(known->at[i].name);
 	}
-}
-
-/* ---- the metrics of all captures ---- */
-
-static bool observe_hold(struct td_known_changefeed *changefeed,
-			 const struct td_inventory *inventory, bool has_jumped)
-{
-	const struct td_hold_reading reading = {
-		.checkpoint_wall_ms = changefeed->listed.value_wall_ms,
-		.resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed->name),
-		.has_jumped = has_jumped,
-		.lacks_capture = inventory->silent_pod[0] != '\0',
-		.now_ms = inventory->ended_ms,
-		.wall_ms = inventory->began_wall_ms};
-
-	return td_tikv_hold_observe(&changefeed->hold, &reading);
-}
-
-bool td_known_add_inventory(struct td_known_changefeeds *known,
-			    const struct td_inventory *inventory)
-{
-	bool shows_hold = false;
-
-	for (size_t i = 0; i < known->count; i++) {
-		struct td_known_changefeed *changefeed = &known->at[i];
-		const struct td_pause_hazards hazards =
-			td_inventory_find_hazards(inventory, changefeed->name);
-		bool is_older =
-			!changefeed->jumped_tso || hazards.true_tso < changefeed->jumped_tso;
-
-		if (hazards.jump_pod && is_older)
-			changefeed->jumped_tso = hazards.true_tso;
-		shows_hold |= observe_hold(changefeed, inventory, hazards.jump_pod != NULL);
-	}
-	return shows_hold;
 }
 
 /* ---- the drain ---- */

@@ -1,6 +1,6 @@
 /* Keeps one drain's record of each changefeed (core/changefeed.h) up to date. It combines TiCDC's
- * lists, the capture's metrics and the inventories, in whichever order they arrive. verdicts.h
- * asks the rules about the records. This module does no I/O. */
+ * lists and the capture's metrics, in whichever order they arrive. known_inventory.h adds the
+ * inventories, and verdicts.h asks the rules about the records. This module does no I/O. */
 #ifndef TD_HEALTH_KNOWN_CHANGEFEEDS_H
 #define TD_HEALTH_KNOWN_CHANGEFEEDS_H
 
@@ -8,7 +8,6 @@
 #include "health/checkpoints.h"
 
 struct td_core;
-struct td_inventory;
 
 /* To initialize the struct, set drain.lag_limit_ms and drain.is_remote, and zero the rest. */
 struct td_known_changefeeds {
@@ -28,6 +27,18 @@ struct td_known_changefeeds {
 	/* How many of the last lists were empty, and when the first of them arrived. */
 	unsigned empty_lists;
 	int64_t first_empty_ms;
+	/* The last inventory that has ended. The struct is zeroed before the first. */
+	struct td_last_inventory {
+		int64_t began_ms;
+		int64_t ended_ms;
+		/* True if it has had both of its lists, and has given each capture its full time.
+		 */
+		bool is_usable;
+		/* True if all captures have responded. */
+		bool has_all_captures;
+	} inventory;
+	/* When the last usable inventory ended, or 0. */
+	int64_t inventoried_ms;
 };
 
 void td_known_done(struct td_known_changefeeds *known);
@@ -50,9 +61,10 @@ bool td_known_add_list(struct td_known_changefeeds *known, const char *capture,
 		       const struct td_changefeed *changefeeds, size_t count,
 		       const struct td_error *err, int64_t now_ms, int64_t wall_ms);
 
-/* Records an inventory that has ended. Returns true if its resolved times show a reason to wait. */
-bool td_known_add_inventory(struct td_known_changefeeds *known,
-			    const struct td_inventory *inventory);
+/* Adds a record for the changefeed, unless it has one. Call td_known_sort() before any other
+ * function. sorted_count is the number of records before the first of these calls. */
+void td_known_append(struct td_known_changefeeds *known, size_t sorted_count, const char *name);
+void td_known_sort(struct td_known_changefeeds *known, size_t sorted_count);
 
 /* Records the holds for which the pod waits. Until the drain has begun, such a hold is no sign of a
  * hang. Call it between each observation and the questions about it. */

@@ -1,6 +1,10 @@
 /* Implements verdicts.h. */
 #include "health/verdicts.h"
 
+#include "core/facts.h"
+#include "core/stalls.h"
+#include "core/status.h"
+
 /* Adds a running changefeed's figures, by which core/stalls.h bounds every wait. */
 static void add_figures(struct td_changefeed_facts facts, int64_t since_wall_ms,
 			struct td_capture_health *health)
@@ -59,10 +63,21 @@ bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 	return false;
 }
 
-void td_verdicts_list_risks(const struct td_known_changefeeds *known, struct td_risk_stage stage,
+void td_verdicts_list_risks(const struct td_known_changefeeds *known, const struct td_core *core,
 			    struct td_lagging_list *ret)
 {
+	const struct td_core_status drain = td_core_status(core);
+	/* Without any metrics, only the family shows that the capture is of the new architecture.
+	 */
+	const struct td_risk_stage stage = {.metrics_fail = drain.family != TD_FAMILY_UNKNOWN &&
+							    td_core_lacks_metrics(core),
+					    .may_wait_for_tikv = td_core_may_wait_for_tikv(core)};
+	/* The core forgets the architecture for a moment when its drain begins again. */
+	bool can_lose_rows = td_core_can_lose_rows(core) && !known->is_classic;
+
 	td_lagging_list_done(ret);
+	if (!drain.desired->pod_terminating || !can_lose_rows)
+		return;
 	for (size_t i = 0; i < known->count; i++) {
 		const struct td_known_changefeed *changefeed = &known->at[i];
 		const struct td_risk_verdict verdict =
@@ -75,5 +90,5 @@ void td_verdicts_list_risks(const struct td_known_changefeeds *known, struct td_
 					    verdict.risk != TD_RISK_NONE);
 		entry->is_undecided = verdict.is_undecided;
 	}
-	td_lagging_list_sort(ret);
+	td_lagging_list_sort_and_cut(ret);
 }

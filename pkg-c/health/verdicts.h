@@ -20,8 +20,9 @@ bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struc
 bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 				   const struct td_checkpoints *tables);
 
-/* Replaces *ret with the sorted list of the changefeeds for a terminating pod's report. */
-void td_verdicts_list_risks(const struct td_known_changefeeds *known, struct td_risk_stage stage,
+/* Replaces *ret with the changefeeds for the report, sorted and cut. The list is empty unless the
+ * pod is terminating, and its TiCDC can lose rows. */
+void td_verdicts_list_risks(const struct td_known_changefeeds *known, const struct td_core *core,
 			    struct td_lagging_list *ret);
 
 #endif

@@ -57,12 +57,6 @@ static int compare_urgency(const void *left, const void *right)
 	return order ? order : compare_age(left, right);
 }
 
-void td_lagging_list_sort(struct td_lagging_list *list)
-{
-	if (list->count)
-		qsort(list->at, list->count, sizeof(*list->at), compare_urgency);
-}
-
 /* Appends a copy of the changefeed, unless it is among the list's first known_count entries. Such
  * an entry takes the changefeed's verdict, and the older of both checkpoints. */
 static void put(struct td_lagging_list *list, size_t known_count,
@@ -87,11 +81,12 @@ static size_t larger(size_t a, size_t b)
 	return a > b ? a : b;
 }
 
-static void sort_and_cut(struct td_lagging_list *list)
+void td_lagging_list_sort_and_cut(struct td_lagging_list *list)
 {
 	size_t count = list->count;
 
-	td_lagging_list_sort(list);
+	if (count)
+		qsort(list->at, count, sizeof(*list->at), compare_urgency);
 	while (list->count > TD_LAGGING_MAX)
 		free(list->at[--list->count].name);
 	/* The omitted changefeeds have no names, and may be the same, so they are not added up. */
@@ -104,7 +99,7 @@ void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
 	struct td_lagging_list risk = {0};
 
 	put(list, list->count, td_lagging_list_add(&risk, name, checkpoint_tso, true));
-	sort_and_cut(list);
+	td_lagging_list_sort_and_cut(list);
 	td_lagging_list_done(&risk);
 }
 
@@ -116,7 +111,7 @@ void td_lagging_list_merge(const struct td_lagging_list *a, const struct td_lagg
 	for (size_t i = 0; i < b->count; i++)
 		put(ret, a->count, &b->at[i]);
 	ret->omitted = larger(a->omitted, b->omitted);
-	sort_and_cut(ret);
+	td_lagging_list_sort_and_cut(ret);
 }
 
 uint64_t td_lagging_list_hash(const struct td_lagging_list *list)
@@ -158,7 +153,7 @@ void td_lagging_list_select_risks(const struct td_lagging_list *list,
 		risk.is_undecided = false;
 		put(ret, known_count, &risk);
 	}
-	sort_and_cut(ret);
+	td_lagging_list_sort_and_cut(ret);
 }
 
 /* Returns false if the checkpoint does not fit. */

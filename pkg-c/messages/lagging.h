@@ -47,8 +47,8 @@ void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
 			      uint64_t checkpoint_tso);
 
 /* Puts the changefeeds at risk first, and then the undecided. Each group begins with its oldest
- * checkpoint. */
-void td_lagging_list_sort(struct td_lagging_list *list);
+ * checkpoint. Only the first TD_LAGGING_MAX entries stay. */
+void td_lagging_list_sort_and_cut(struct td_lagging_list *list);
 
 /* Fills *ret, a zeroed list, with the first TD_LAGGING_MAX entries of both lists, sorted. A
  * changefeed that is in both keeps its older checkpoint, and gets the verdict of `b`. */

@@ -33,7 +33,7 @@ static void a_healthy_stop_reads_no_resolved_times(void **state)
 	script_drain(&s);
 	script_leave_nothing(&s);
 	script_until(&s, TD_STATE_EMPTY, 3000);
-	assert_int_equal(s.asked[TD_REQUEST_HOLDS], 0);
+	assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
 }
 
 static void no_drain_begins_beside_a_hold(void **state)
@@ -45,7 +45,7 @@ static void no_drain_begins_beside_a_hold(void **state)
 	script_delete(&s);
 	script_pass(&s, 100000);
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-	assert_in_range(s.asked[TD_REQUEST_HOLDS], 49, 51);
+	assert_in_range(s.asked[TD_REQUEST_INVENTORY], 49, 51);
 	assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_TIKV);
 	end_hold(&s);
 	script_until(&s, TD_STATE_MOVING, 2000);
@@ -199,14 +199,14 @@ static void a_request_and_a_classic_pod_do_not_wait_for_tikv(void **state)
 	s.goal.since_ms = s.now_ms;
 	script_want(&s);
 	script_until(&s, TD_STATE_MOVING, 1000);
-	assert_int_equal(s.asked[TD_REQUEST_HOLDS], 0);
+	assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
 
 	script_begin(&s, TD_FAMILY_CLASSIC);
 	show_hold(&s);
 	s.health.is_classic = true;
 	script_delete(&s);
 	script_until(&s, TD_STATE_MOVING, 1000);
-	assert_int_equal(s.asked[TD_REQUEST_HOLDS], 0);
+	assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
 }
 
 static void a_classic_pod_moves_its_tables_beside_a_still_checkpoint(void **state)

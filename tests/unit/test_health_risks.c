@@ -35,6 +35,7 @@ static void begin(int64_t lag_ms)
 	test.own_ms = test.listed_ms;
 	test.has_tables = true;
 	test.core.state = TD_STATE_ASKING;
+	test.core.family = TD_FAMILY_NATIVE;
 	test.core.desired.pod_terminating = true;
 	td_known_begin(&test.known, START_MS, false, START_MS, START_MS);
 	td_history_add_captures(&test.known.drain.history, 0, false);
@@ -70,7 +71,8 @@ static void judge(void)
 {
 	td_known_note_waits(&test.known, &test.core, test.now_ms);
 	td_known_note_progress(&test.known, &test.core, test.now_ms);
-	td_verdicts_list_risks(&test.known, (struct td_risk_stage){.metrics_fail = test.metrics_fail}, &test.lagging);
+	test.core.polls[TD_REQUEST_COUNTS].failing_ms = test.metrics_fail ? test.now_ms : 0;
+	td_verdicts_list_risks(&test.known, &test.core, &test.lagging);
 }
 
 /* Observes once, and then lets a second pass, in which both checkpoints advance by step_ms. */
@@ -311,6 +313,11 @@ static void a_young_hang_that_lags_while_the_pod_waits_outlasts_the_drain(void *
 	stand_still(10);
 	begin_drain();
 	finish_drain();
+	expect(TSO(START_MS - 2000) + LOGICAL, true);
+	/* A hold may still explain the lag, until the pod has no time left for TiKV. */
+	assert_true(test.lagging.at[0].is_undecided);
+	test.core.desired.deadline_ms = test.now_ms;
+	judge();
 	expect(TSO(START_MS - 2000) + LOGICAL, true);
 	assert_false(test.lagging.at[0].is_undecided);
 }

@@ -15,7 +15,7 @@ static void add_many(struct td_lagging_list *list, const char *prefix, size_t co
 		(void)snprintf(name, sizeof(name), "default/%s-%zu", prefix, i);
 		td_lagging_list_add(list, name, OLDEST_TSO + i, true);
 	}
-	td_lagging_list_sort(list);
+	td_lagging_list_sort_and_cut(list);
 }
 
 static void a_merge_keeps_the_older_checkpoint_of_each_changefeed(void **state)
@@ -102,9 +102,12 @@ static void a_cut_keeps_a_changefeed_at_risk_before_older_ones(void **state)
 	struct td_lagging_list merged = {0};
 
 	(void)state;
-	add_many(&read, "feed", 300);
-	for (size_t i = 0; i < read.count; i++)
-		read.at[i].is_at_risk = i == 299;
+	for (size_t i = 0; i < 300; i++) {
+		char name[32];
+
+		(void)snprintf(name, sizeof(name), "default/feed-%zu", i);
+		td_lagging_list_add(&read, name, OLDEST_TSO + i, i == 299);
+	}
 	read.at[200].is_undecided = true;
 	td_lagging_list_merge(&stored, &read, &merged);
 	assert_string_equal(merged.at[0].name, "default/feed-299");

@@ -2,15 +2,15 @@
 #include "core/wait_reason.h"
 #include "core_script.h"
 
-static void begin(struct script *s, enum td_family family, enum td_pause_hold hold)
+static void begin(struct script *s, enum td_family family, enum td_pause_wait hold)
 {
 	script_begin(s, family);
-	s->goal.pause_hold = hold;
+	s->goal.pause_wait = hold;
 }
 
 static void lift_hold(struct script *s)
 {
-	s->goal.pause_hold = TD_PAUSE_HOLD_NONE;
+	s->goal.pause_wait = TD_PAUSE_WAIT_NONE;
 	script_want(s);
 }
 
@@ -19,7 +19,7 @@ static void no_drain_begins_before_the_pauses(void **state)
 	struct script s;
 
 	(void)state;
-	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_HOLD_FOR_PAUSES);
+	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_WAIT_FOR_PAUSES);
 	script_delete(&s);
 	script_pass(&s, 29000);
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
@@ -33,7 +33,7 @@ static void a_classic_drain_ignores_the_hold(void **state)
 	struct script s;
 
 	(void)state;
-	begin(&s, TD_FAMILY_CLASSIC, TD_PAUSE_HOLD_FOR_LIST);
+	begin(&s, TD_FAMILY_CLASSIC, TD_PAUSE_WAIT_FOR_LIST);
 	script_delete(&s);
 	script_until(&s, TD_STATE_MOVING, 1000);
 }
@@ -43,11 +43,11 @@ static void unfinished_pauses_hold_only_the_coordinator(void **state)
 	struct script s;
 
 	(void)state;
-	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_HOLD_ELECTION);
+	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_WAIT_BEFORE_ELECTION);
 	script_delete(&s);
 	script_until(&s, TD_STATE_MOVING, 1000);
 
-	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_HOLD_ELECTION);
+	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_WAIT_BEFORE_ELECTION);
 	s.status.is_coordinator = true;
 	script_delete(&s);
 	script_pass(&s, 29000);
@@ -62,7 +62,7 @@ static void an_empty_pod_waits_for_its_pauses(void **state)
 	struct script s;
 
 	(void)state;
-	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_HOLD_FOR_PAUSES);
+	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_WAIT_FOR_PAUSES);
 	script_leave_nothing(&s);
 	s.status.liveness = TD_DRAINING;
 	script_delete(&s);
@@ -77,7 +77,7 @@ static void an_ending_waits_for_the_pauses(void **state)
 	struct script s;
 
 	(void)state;
-	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_HOLD_FOR_PAUSES);
+	begin(&s, TD_FAMILY_NATIVE, TD_PAUSE_WAIT_FOR_PAUSES);
 	s.others.available = 0;
 	script_delete(&s);
 	script_pass(&s, 29000);

@@ -1,0 +1,85 @@
+/* Implements known_inventory.h. */
+#include "health/known_inventory.h"
+
+#include "core/shared_timing.h"
+#include "health/tikv_holds.h"
+
+/* Adds the changefeeds that only the inventory has shown, such as a paused one that is closing. */
+static void add_records(struct td_known_changefeeds *known, const struct td_inventory *inventory)
+{
+	size_t sorted_count = known->count;
+	const char *name;
+	const json_t *checkpoint;
+
+	json_object_foreach (inventory->listed, name, checkpoint)
+		td_known_append(known, sorted_count, name);
+	td_known_sort(known, sorted_count);
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_strv *names = &inventory->captures[i].maintainers;
+
+		sorted_count = known->count;
+		for (size_t j = 0; j < names->count; j++)
+			td_known_append(known, sorted_count, names->at[j]);
+		td_known_sort(known, sorted_count);
+	}
+}
+
+void td_known_add_hazards(struct td_known_changefeed *changefeed,
+			  const struct td_inventory *inventory)
+{
+	const struct td_pause_hazards hazards =
+		td_inventory_find_hazards(inventory, changefeed->name);
+	struct td_jump *jump = &changefeed->jump;
+
+	changefeed->is_compared = !hazards.may_hide_jump;
+	changefeed->runs_any_ddl = hazards.has_ddl;
+	(void)td_strlcpy_utf8(jump->pod, sizeof(jump->pod), hazards.jump_pod);
+	jump->true_tso = hazards.true_tso;
+	jump->seen_tso = td_tso_earlier(jump->seen_tso, hazards.true_tso);
+}
+
+static bool observe_hold(struct td_known_changefeed *changefeed,
+			 const struct td_inventory *inventory)
+{
+	const struct td_hold_reading reading = {
+		.checkpoint_wall_ms = changefeed->listed.value_wall_ms,
+		.resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed->name),
+		.has_jumped = changefeed->jump.true_tso != 0,
+		.lacks_capture = inventory->silent_pod[0] != '\0',
+		.now_ms = inventory->ended_ms,
+		.wall_ms = inventory->began_wall_ms};
+
+	return td_tikv_hold_observe(&changefeed->hold, &reading);
+}
+
+static void note_end(struct td_known_changefeeds *known, const struct td_inventory *inventory)
+{
+	bool has_captures = inventory->err.code == TD_OK;
+	bool was_cut_short = inventory->silent_pod[0] && inventory->timeout_ms < TD_INVENTORY_MS;
+
+	known->inventory = (struct td_last_inventory){
+		.began_ms = inventory->began_ms,
+		.ended_ms = inventory->ended_ms,
+		.is_usable = inventory->has_list && has_captures && !was_cut_short,
+		.has_all_captures = has_captures && !inventory->silent_pod[0]};
+	if (known->inventory.is_usable)
+		known->inventoried_ms = inventory->ended_ms;
+}
+
+bool td_known_add_inventory(struct td_known_changefeeds *known,
+			    const struct td_inventory *inventory)
+{
+	bool shows_hold = false;
+
+	note_end(known, inventory);
+	add_records(known, inventory);
+	for (size_t i = 0; i < known->count; i++) {
+		struct td_known_changefeed *changefeed = &known->at[i];
+
+		td_known_add_hazards(changefeed, inventory);
+		changefeed->has_any_maintainer =
+			td_inventory_has_maintainer(inventory, changefeed->name);
+		shows_hold |= observe_hold(changefeed, inventory);
+	}
+	return shows_hold;
+}
