@@ -17,6 +17,22 @@ struct td_lagging_summary {
 
 struct td_lagging_summary td_lagging_field_summarize(const json_t *object);
 
+#define TD_REPORTED_JUMPS_MAX 45
+
+/* What the cache keeps of the changefeeds that the list marks for an open jump. */
+struct td_reported_jumps {
+	/* The oldest of their checkpoints. */
+	uint64_t oldest_tso;
+	/* Their number, which can exceed that of the hashes of their names. */
+	uint32_t count;
+	uint32_t hashes[TD_REPORTED_JUMPS_MAX];
+};
+
+struct td_reported_jumps td_lagging_field_read_jumps(const json_t *object);
+
+/* True if the changefeed is among them, or may be because they are too many. */
+bool td_reported_jumps_contain(const struct td_reported_jumps *jumps, const char *changefeed);
+
 /* True if a finished report with this list calls for a person. An entry without a verdict counts if
  * the pod has stopped undrained. */
 bool td_lagging_summary_warns(const struct td_lagging_summary *summary, bool is_drained);

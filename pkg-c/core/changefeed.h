@@ -39,13 +39,18 @@ struct td_tikv_hold {
 	bool has_jumped;
 };
 
-/* Whether the listed checkpoint has jumped past a table, which still has the rows between. */
+/* Whether the listed checkpoint has jumped past a table, which still has the rows between. A jump
+ * stays open until a read of all the changefeed's tables shows none. */
 struct td_jump {
-	/* That table's pod and checkpoint. The latter is 0 if there is no jump now. */
+	/* That table's pod and checkpoint. The latter is 0 if no jump is open. */
 	char pod[TD_NAME_MAX];
 	uint64_t true_tso;
-	/* The oldest such checkpoint that this drain has seen, or 0. */
+	/* True if the open jump is known only from a report. */
+	bool is_reported;
+	/* The oldest such checkpoint that this drain has seen itself, or 0. */
 	uint64_t seen_tso;
+	/* The checkpoint of a reported jump that a read has since shown to be over, or 0. */
+	uint64_t ended_report_tso;
 };
 
 /* A lag that the pod's own drain cannot have caused. */

@@ -285,7 +285,8 @@ static const struct need_rule rules[] = {
 	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. */
 	[TD_RULE_PAUSE_LAG]   = {lags_when_pod_terminates, may_pause, TD_NEEDS_PAUSE},
 	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, may_pause, TD_NEEDS_PAUSE},
-	/* But a pause would restart the table beyond its rows. */
+	/* But after a jump, a pause would restart the table beyond its rows. That also goes for a
+	 * jump from an earlier read or from a report, until a read of all tables shows none. */
 	[TD_RULE_JUMP]        = {has_jumped, always, TD_NEEDS_TO_KEEP_RUNNING},
 
 	/* A table that stands still may not close. Messages name the first of these four. */

@@ -128,9 +128,20 @@ static bool shows_lag(struct risk_facts facts)
 
 /* ---- the tests of the rows ---- */
 
-static bool has_jumped(struct risk_facts facts)
+static bool has_open_jump(struct risk_facts facts)
+{
+	return facts.changefeed->jump.true_tso && !facts.changefeed->jump.is_reported;
+}
+
+static bool had_jump(struct risk_facts facts)
 {
 	return facts.changefeed->jump.seen_tso;
+}
+
+/* True if only another report's jump has prevented the changefeed's pause. */
+static bool was_spared_by_report(struct risk_facts facts)
+{
+	return facts.changefeed->jump.true_tso && facts.changefeed->is_chosen_for_pause;
 }
 
 static bool was_paused_unchecked(struct risk_facts facts)
@@ -258,7 +269,11 @@ struct risk_rule {
 /* clang-format off */
 static const struct risk_rule rules[] = {
 	/* The next restart of that table discards its rows, in whichever pod it runs. */
-	{has_jumped,               REPORTED,   TD_RISK_JUMP,            never},
+	{has_open_jump,            REPORTED,   TD_RISK_JUMP,            never},
+	/* The jump has ended, either because the table has caught up or because it has restarted. */
+	{had_jump,                 REPORTED,   TD_RISK_EARLIER_JUMP,    never},
+	/* The pod stops beside a lag that it could not pause. */
+	{was_spared_by_report,     REPORTED,   TD_RISK_REPORTED_JUMP,   never},
 	/* The pause has discarded rows if the unread metrics hid a jump. */
 	{was_paused_unchecked,     REPORTED,   TD_RISK_UNCHECKED_PAUSE, never},
 
@@ -283,8 +298,8 @@ static const struct risk_rule rules[] = {
 
 static uint64_t replay_tso(const struct td_known_changefeed *changefeed)
 {
-	uint64_t at_risk_tso =
-		td_tso_earlier(changefeed->jump.seen_tso, changefeed->unchecked_pause_tso);
+	uint64_t jump_tso = td_tso_earlier(changefeed->jump.seen_tso, changefeed->jump.true_tso);
+	uint64_t at_risk_tso = td_tso_earlier(jump_tso, changefeed->unchecked_pause_tso);
 
 	return td_tso_earlier(oldest_tso(&changefeed->history), at_risk_tso);
 }

@@ -20,6 +20,7 @@ void td_inventory_done(struct td_inventory *inventory)
 	inventory->resolved = NULL;
 	inventory->has_list = false;
 	inventory->has_all_checkpoints = false;
+	td_jump_reports_done(&inventory->reports);
 	for (size_t i = 0; i < inventory->count; i++) {
 		td_strv_done(&inventory->captures[i].maintainers);
 		td_strv_done(&inventory->captures[i].managers);
@@ -151,6 +152,9 @@ static void on_probed(struct td_probed_capture *probed, size_t count,
 		add_pod(inventory, &probed[i]);
 	for (size_t i = 0; i < inventory->count; i++)
 		inventory->has_all_checkpoints &= !inventory->captures[i].lacks_checkpoints;
+	/* Another sidecar may have reported a jump while this read has waited for a capture. */
+	if (!inventory->has_list || !inventory->has_all_checkpoints)
+		td_jump_reports_collect(&inventory->reports, inventory->context);
 	/* The captures respond in any order, and each change of a message costs a write. */
 	if (inventory->count)
 		qsort(inventory->captures, inventory->count, sizeof(*inventory->captures),
@@ -197,6 +201,7 @@ void td_inventory_start_within(struct td_inventory *inventory, int64_t timeout_m
 	inventory->timeout_ms = timeout_ms;
 	inventory->began_ms = td_loop_now_ms(context->loop);
 	inventory->began_wall_ms = td_loop_wall_ms(context->loop);
+	td_jump_reports_collect(&inventory->reports, context);
 	inventory->list_call = td_ticdc_list_checkpoints(
 		context->ticdc, td_relay_pick(&inventory->relay, context), on_list, inventory);
 }
@@ -244,6 +249,22 @@ static bool is_leftover(const struct td_inventory_capture *capture, const char *
 	return lag_ms && listed_wall_ms - updated_wall_ms > TD_LAG_MS;
 }
 
+uint64_t td_inventory_reported_jump_tso(const struct td_inventory *inventory,
+					const char *changefeed)
+{
+	return td_jump_reports_find(&inventory->reports, changefeed,
+				    time_in(inventory->listed, changefeed));
+}
+
+static void add_reported_jump(const struct td_inventory *inventory, const char *changefeed,
+			      struct td_pause_hazards *hazards)
+{
+	hazards->true_tso = td_inventory_reported_jump_tso(inventory, changefeed);
+	hazards->is_jump_reported = hazards->true_tso != 0;
+	if (hazards->is_jump_reported)
+		hazards->jump_pod = "a pod that cannot be read now";
+}
+
 struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
 						  const char *changefeed)
 {
@@ -269,6 +290,8 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 		hazards.jump_pod = capture->pod;
 		hazards.true_tso = td_tso_before(own_wall_ms);
 	}
+	if (hazards.may_hide_jump && !hazards.jump_pod)
+		add_reported_jump(inventory, changefeed, &hazards);
 	return hazards;
 }
 

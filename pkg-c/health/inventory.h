@@ -7,6 +7,7 @@
 #ifndef TD_HEALTH_INVENTORY_H
 #define TD_HEALTH_INVENTORY_H
 
+#include "health/jump_reports.h"
 #include "health/relay.h"
 #include "pause/steps.h"
 
@@ -59,6 +60,8 @@ struct td_inventory {
 	json_t *resolved;
 	/* True if the checkpoints of all captures that may run have been read. */
 	bool has_all_checkpoints;
+	/* The reports whose jumps count otherwise. */
+	struct td_jump_reports reports;
 	/* The captures that have responded. */
 	struct td_inventory_capture *captures;
 	size_t count;
@@ -90,10 +93,14 @@ bool td_inventory_is_fresh(const struct td_inventory *inventory);
 /* Cancels the inventory, and frees its result. It can be started again. */
 void td_inventory_done(struct td_inventory *inventory);
 
-/* Returns the hazards of a changefeed's pause, from the captures that have responded so far. The
- * string is borrowed. */
+/* Returns the hazards of a changefeed's pause, from the captures that have responded so far. If
+ * they may hide a jump, a reported jump counts, too. The string is borrowed. */
 struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
 						  const char *changefeed);
+
+/* Returns a checkpoint from before the changefeed's reported jump, or 0 if it has none. */
+uint64_t td_inventory_reported_jump_tso(const struct td_inventory *inventory,
+					const char *changefeed);
 
 /* Returns 0 if no capture has shown a resolved time of the changefeed. */
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed);

@@ -88,6 +88,7 @@ void td_verdicts_list_risks(const struct td_known_changefeeds *known, const stru
 			continue;
 		entry = td_lagging_list_add(ret, changefeed->name, verdict.checkpoint_tso,
 					    verdict.risk != TD_RISK_NONE);
+		entry->risk = verdict.risk;
 		entry->is_undecided = verdict.is_undecided;
 	}
 	td_lagging_list_sort_and_cut(ret);

@@ -72,6 +72,10 @@ static void put(struct td_lagging_list *list, size_t known_count,
 					    false);
 	if (changefeed->checkpoint_tso < entry->checkpoint_tso)
 		entry->checkpoint_tso = changefeed->checkpoint_tso;
+	/* Later sidecars rely on an open jump, so only a writer that has seen its end replaces it.
+	 */
+	if (entry->risk != TD_RISK_JUMP || changefeed->risk == TD_RISK_EARLIER_JUMP)
+		entry->risk = changefeed->risk;
 	entry->is_at_risk = changefeed->is_at_risk;
 	entry->is_undecided = changefeed->is_undecided;
 }
@@ -94,13 +98,14 @@ void td_lagging_list_sort_and_cut(struct td_lagging_list *list)
 }
 
 void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
-			      uint64_t checkpoint_tso)
+			      uint64_t checkpoint_tso, enum td_risk risk)
 {
-	struct td_lagging_list risk = {0};
+	struct td_lagging_list single = {0};
 
-	put(list, list->count, td_lagging_list_add(&risk, name, checkpoint_tso, true));
+	td_lagging_list_add(&single, name, checkpoint_tso, true)->risk = risk;
+	put(list, list->count, single.at);
 	td_lagging_list_sort_and_cut(list);
-	td_lagging_list_done(&risk);
+	td_lagging_list_done(&single);
 }
 
 void td_lagging_list_merge(const struct td_lagging_list *a, const struct td_lagging_list *b,
@@ -122,6 +127,8 @@ uint64_t td_lagging_list_hash(const struct td_lagging_list *list)
 		hash = td_hash_add_text(hash, list->at[i].name);
 		hash = td_hash_add(hash, list->at[i].checkpoint_tso);
 		hash = td_hash_add(hash, rank_of(&list->at[i]));
+		if (!list->at[i].is_undecided)
+			hash = td_hash_add(hash, list->at[i].risk);
 	}
 	return hash;
 }

@@ -3,6 +3,7 @@
 #ifndef TD_MESSAGES_LAGGING_H
 #define TD_MESSAGES_LAGGING_H
 
+#include "core/risks.h"
 #include "messages/drain_types.h"
 
 #include <stddef.h>
@@ -19,9 +20,10 @@ struct td_lagging_changefeed {
 	/* The changefeed, as "keyspace/name". */
 	char *name;
 	uint64_t checkpoint_tso;
-	/* True if TiCDC may lose rows of the changefeed, by the rule of core/risks.c, or
-	 * because its checkpoint has jumped (pause/steps.h). */
+	/* True if TiCDC may lose rows of the changefeed. */
 	bool is_at_risk;
+	/* Why it may. That is TD_RISK_NONE if the report was stored without a reason. */
+	enum td_risk risk;
 	/* True if the report has no verdict. A drain's own list sets it for a risk that counts only
 	 * if it lasts until the pod stops. */
 	bool is_undecided;
@@ -44,7 +46,7 @@ struct td_lagging_changefeed *td_lagging_list_add(struct td_lagging_list *list, 
 /* Marks a changefeed as at risk, and keeps the list sorted and cut. An entry that exists keeps the
  * older checkpoint. */
 void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
-			      uint64_t checkpoint_tso);
+			      uint64_t checkpoint_tso, enum td_risk risk);
 
 /* Puts the changefeeds at risk first, and then the undecided. Each group begins with its oldest
  * checkpoint. Only the first TD_LAGGING_MAX entries stay. */

@@ -42,6 +42,8 @@ struct td_pause_hazards {
 	 * still holds its rows after true_tso, but a pause would restart it beyond them. */
 	const char *jump_pod;
 	uint64_t true_tso;
+	/* True if that jump is hidden now, and known only from a report. */
+	bool is_jump_reported;
 	/* True if a jump may be hidden, as by a capture whose metrics could not be read. */
 	bool may_hide_jump;
 	/* True if the sink is executing a DDL, which the resume would send again. */

@@ -117,6 +117,20 @@ static void a_cut_keeps_a_changefeed_at_risk_before_older_ones(void **state)
 	td_lagging_list_done(&merged);
 }
 
+static void only_its_end_replaces_an_open_jump_as_the_reason(void **state)
+{
+	struct td_lagging_list list = {0};
+
+	(void)state;
+	td_lagging_list_add_risk(&list, "default/orders", OLDEST_TSO, TD_RISK_HANG);
+	td_lagging_list_add_risk(&list, "default/orders", OLDEST_TSO, TD_RISK_JUMP);
+	td_lagging_list_add_risk(&list, "default/orders", OLDEST_TSO, TD_RISK_UNCHECKED_PAUSE);
+	assert_int_equal(list.at[0].risk, TD_RISK_JUMP);
+	td_lagging_list_add_risk(&list, "default/orders", OLDEST_TSO, TD_RISK_EARLIER_JUMP);
+	assert_int_equal(list.at[0].risk, TD_RISK_EARLIER_JUMP);
+	td_lagging_list_done(&list);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -125,6 +139,7 @@ int main(void)
 		cmocka_unit_test(the_warning_names_only_changefeeds_at_risk_with_their_oldest_checkpoints),
 		cmocka_unit_test(a_long_warning_keeps_the_oldest_checkpoint_and_its_advice),
 		cmocka_unit_test(a_cut_keeps_a_changefeed_at_risk_before_older_ones),
+		cmocka_unit_test(only_its_end_replaces_an_open_jump_as_the_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

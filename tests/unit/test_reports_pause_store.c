@@ -107,11 +107,12 @@ static void a_save_names_its_version_and_adds_to_the_stored_risks(void **state)
 
 	(void)state;
 	test.report = parse("{'metadata': {'resourceVersion': '7'}, 'status': {'laggingChangefeeds': "
-			    "[{'changefeed': 'default/stored', 'checkpointTs': '5', 'atRisk': true}]}}");
+			    "[{'changefeed': 'default/stored', 'checkpointTs': '5', 'atRisk': true, "
+			    "'reason': 'CheckpointJumped'}]}}");
 	peer_start(&test.peer, on_request, &test);
 	context.kube = test.peer.client;
 	test.store = (struct td_pause_store){.context = &context, .userdata = &test};
-	td_lagging_list_add_risk(&test.store.risks, "default/found", 6);
+	td_lagging_list_add_risk(&test.store.risks, "default/found", 6, TD_RISK_UNCHECKED_PAUSE);
 	td_pause_store_load(&test.store, "report", on_loaded);
 	peer_run_for(&test.peer, 1000);
 	assert_true(test.is_saved);
@@ -119,6 +120,8 @@ static void a_save_names_its_version_and_adds_to_the_stored_risks(void **state)
 	assert_non_null(strstr(requests, "\"resourceVersion\":\"7\""));
 	assert_non_null(strstr(requests, "default/found"));
 	assert_non_null(strstr(requests, "default/stored"));
+	assert_non_null(strstr(requests, "\"reason\":\"UncheckedPause\""));
+	assert_non_null(strstr(requests, "\"reason\":\"CheckpointJumped\""));
 	td_pause_store_done(&test.store);
 	json_decref(test.report);
 	peer_stop(&test.peer);

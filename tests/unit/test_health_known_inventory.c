@@ -1,0 +1,201 @@
+/* For how long a drain remembers a jump, and when it believes a report of one. */
+#include "health/known_inventory.h"
+
+#include "base_test.h"
+#include "health/verdicts.h"
+
+#define ORDERS "default/orders"
+#define NOW_MS INT64_C(1800000000000)
+#define LISTED_MS (NOW_MS - 40000)
+#define BEHIND_MS (NOW_MS - 60000)
+#define REPORTED_TSO 77
+
+enum read { SHOWS_JUMP, SHOWS_NONE, LACKS_CAPTURE, LACKS_LIST };
+
+static struct {
+	struct td_known_changefeeds known;
+	struct td_core core;
+	struct td_jump_report report;
+} test;
+
+static int set_up(void **state)
+{
+	const struct td_changefeed listed = {
+		.name = ORDERS, .checkpoint_wall_ms = LISTED_MS, .checkpoint_tso = td_tso_before(LISTED_MS) + 1};
+
+	(void)state;
+	memset(&test, 0, sizeof(test));
+	test.core.family = TD_FAMILY_NATIVE;
+	test.core.desired.pod_terminating = true;
+	assert_true(td_known_add_list(&test.known, "", &listed, 1, &(struct td_error){0}, NOW_MS, NOW_MS));
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	td_known_done(&test.known);
+	return 0;
+}
+
+static struct td_known_changefeed *orders(void)
+{
+	return td_known_find(&test.known, ORDERS);
+}
+
+static void report(const char *changefeed, const char *reason, int tso)
+{
+	json_t *object = json_pack("{s:{s:[{s:s, s:o, s:b, s:s*}]}}", "status", "laggingChangefeeds", "changefeed",
+				   changefeed, "checkpointTs", json_sprintf("%d", tso), "atRisk", 1, "reason", reason);
+
+	test.report.jumps = td_lagging_field_read_jumps(object);
+	json_decref(object);
+}
+
+static void take(enum read read)
+{
+	json_int_t own_ms = read == SHOWS_JUMP ? BEHIND_MS : LISTED_MS;
+	struct td_inventory_capture capture = {.pod = "ticdc-1", .checkpoints = json_pack("{s:I}", ORDERS, own_ms)};
+	const struct td_inventory inventory = {
+		.began_wall_ms = NOW_MS,
+		.listed = read == LACKS_LIST ? json_object() : json_pack("{s:I}", ORDERS, (json_int_t)LISTED_MS),
+		.has_all_checkpoints = read != LACKS_CAPTURE,
+		.reports = {.at = &test.report, .count = 1},
+		.captures = &capture,
+		.count = 1};
+
+	td_known_add_hazards(orders(), &inventory);
+	json_decref(inventory.listed);
+	json_decref(capture.checkpoints);
+}
+
+static bool must_keep_running(void)
+{
+	return td_verdicts_any_needs(&test.known, &test.core, TD_NEEDS_TO_KEEP_RUNNING);
+}
+
+static struct td_risk_verdict verdict(void)
+{
+	return td_changefeed_risk(td_known_facts(&test.known, orders()), (struct td_risk_stage){0});
+}
+
+static void a_jump_is_remembered_until_a_complete_read_shows_none(void **state)
+{
+	(void)state;
+	take(SHOWS_JUMP);
+	take(LACKS_CAPTURE);
+	take(LACKS_LIST);
+	assert_true(must_keep_running());
+	assert_string_equal(orders()->jump.pod, "ticdc-1");
+	assert_int_equal(verdict().risk, TD_RISK_JUMP);
+
+	take(SHOWS_NONE);
+	take(LACKS_CAPTURE);
+	assert_false(must_keep_running());
+	assert_int_equal(verdict().risk, TD_RISK_EARLIER_JUMP);
+	assert_int_equal(verdict().checkpoint_tso, td_tso_before(BEHIND_MS));
+}
+
+static void the_end_of_a_jump_gives_the_pause_another_turn(void **state)
+{
+	(void)state;
+	orders()->is_chosen_for_pause = true;
+	take(SHOWS_NONE);
+	take(SHOWS_JUMP);
+	assert_true(orders()->is_chosen_for_pause);
+	take(SHOWS_NONE);
+	assert_false(orders()->is_chosen_for_pause);
+}
+
+static void a_reported_jump_counts_until_a_complete_read_shows_none(void **state)
+{
+	(void)state;
+	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
+	take(LACKS_CAPTURE);
+	assert_true(must_keep_running());
+	take(SHOWS_NONE);
+	take(LACKS_CAPTURE);
+	assert_false(must_keep_running());
+
+	/* That read says nothing of a later jump. */
+	report(ORDERS, "CheckpointJumped", REPORTED_TSO + 1);
+	take(LACKS_LIST);
+	assert_true(must_keep_running());
+}
+
+static void a_reported_jump_is_a_risk_of_this_stop_only_if_it_prevents_a_pause(void **state)
+{
+	(void)state;
+	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
+	take(LACKS_CAPTURE);
+	assert_int_equal(verdict().risk, TD_RISK_NONE);
+	orders()->is_chosen_for_pause = true;
+	assert_int_equal(verdict().risk, TD_RISK_REPORTED_JUMP);
+	assert_int_equal(verdict().checkpoint_tso, REPORTED_TSO);
+}
+
+static void a_jump_that_was_seen_outranks_its_report(void **state)
+{
+	(void)state;
+	take(SHOWS_JUMP);
+	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
+	take(LACKS_CAPTURE);
+	assert_int_equal(verdict().risk, TD_RISK_JUMP);
+}
+
+static void no_other_entry_of_a_report_prevents_a_pause(void **state)
+{
+	static const char *const reasons[] = {NULL, "EarlierJump", "ReportedJump", "SeemedHung", "OfALaterRelease"};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(reasons); i++) {
+		report(ORDERS, reasons[i], REPORTED_TSO);
+		take(LACKS_CAPTURE);
+		assert_false(must_keep_running());
+	}
+	report("default/other", "CheckpointJumped", REPORTED_TSO);
+	take(LACKS_CAPTURE);
+	assert_false(must_keep_running());
+}
+
+static void a_reported_jump_has_healed_when_the_checkpoint_is_far_past_the_report(void **state)
+{
+	(void)state;
+	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
+	test.report.finished_wall_ms = LISTED_MS - 300000;
+	take(LACKS_CAPTURE);
+	assert_false(must_keep_running());
+	test.report.finished_wall_ms++;
+	take(LACKS_CAPTURE);
+	assert_true(must_keep_running());
+}
+
+static void more_jumps_than_the_cache_can_name_count_for_all_changefeeds(void **state)
+{
+	(void)state;
+	report("default/other", "CheckpointJumped", REPORTED_TSO);
+	test.report.jumps.count = TD_REPORTED_JUMPS_MAX;
+	take(LACKS_CAPTURE);
+	assert_false(must_keep_running());
+	test.report.jumps.count++;
+	take(LACKS_CAPTURE);
+	assert_true(must_keep_running());
+}
+
+#define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_jump_is_remembered_until_a_complete_read_shows_none),
+		TEST(the_end_of_a_jump_gives_the_pause_another_turn),
+		TEST(a_reported_jump_counts_until_a_complete_read_shows_none),
+		TEST(a_reported_jump_is_a_risk_of_this_stop_only_if_it_prevents_a_pause),
+		TEST(a_jump_that_was_seen_outranks_its_report),
+		TEST(no_other_entry_of_a_report_prevents_a_pause),
+		TEST(a_reported_jump_has_healed_when_the_checkpoint_is_far_past_the_report),
+		TEST(more_jumps_than_the_cache_can_name_count_for_all_changefeeds),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
