@@ -168,8 +168,9 @@ struct td_known_drain {
 	bool is_draining;
 	/* True if all tables here lagged by less than TD_LAG_MS. */
 	bool is_caught_up;
-	/* When the last tables were seen to leave in this drain, or 0. */
+	/* When the last tables were seen to leave the capture, or 0. */
 	int64_t emptied_ms;
+	int64_t emptied_wall_ms;
 
 	/* True once a list has decided which changefeeds are paused for their lag. A later lag may
 	 * be the drain's own. */

@@ -147,16 +147,20 @@ static bool runs_ddl(struct td_changefeed_facts facts)
 	return facts.changefeed->ddl_ms && !facts.changefeed->is_stopped;
 }
 
-/* True if a hold that is too young to lag may have met the drain. An advance from before the last
- * tables left does not count, because their moves can make the checkpoint jump. */
+/* True if a hold that is too young to lag may have met the drain. A moved table's start can make
+ * the checkpoint jump, but only to the time at which that table has left. */
 static bool may_hide_hold(struct td_changefeed_facts facts)
 {
 	const struct td_checkpoint *listed = &facts.changefeed->listed;
-	int64_t emptied_ms = facts.drain->emptied_ms;
+	const struct td_known_drain *drain = facts.drain;
+	int64_t lag_ms = td_checkpoint_lag_ms(listed);
 
-	if (!emptied_ms || !is_running(facts) || td_checkpoint_lag_ms(listed) > TD_LAG_MS)
+	if (!drain->emptied_ms || !is_running(facts) || lag_ms > TD_LAG_MS)
 		return false;
-	return listed->advanced_after_ms < emptied_ms;
+	/* If this node's clock is behind PD's, an advance is the only evidence. */
+	if (lag_ms < 0)
+		return listed->advanced_after_ms < drain->emptied_ms;
+	return listed->value_wall_ms <= drain->emptied_wall_ms;
 }
 
 /* ---- tests of the drain ---- */
@@ -255,7 +259,7 @@ static bool may_await_advance(const struct td_core *core)
 static bool is_just_emptied(const struct td_core *core)
 {
 	return td_core_has_time_for_tikv(core) &&
-	       !td_elapsed(core, core->last.tables_changed_ms, YOUNG_HOLD_MS);
+	       !td_elapsed(core, core->health.emptied_ms, YOUNG_HOLD_MS);
 }
 
 static bool always(const struct td_core *core)

@@ -154,6 +154,21 @@ static bool has_confirming_zero(const struct td_core *core)
 	       core->polls[TD_REQUEST_DRAIN].fresh_event >= core->proof.settled_event;
 }
 
+static int64_t confirmation_poll_ms(const struct td_core *core)
+{
+	if (td_core_waits_for_tikv(core))
+		return RETRY_MS;
+	return td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP) ? POLL_MEDIUM_MS : POLL_FAST_MS;
+}
+
+/* True if only the checkpoints are awaited. The evidence is renewed afterwards, if it is too old.
+ */
+static bool lacks_only_checkpoints(const struct td_core *core)
+{
+	return core->proof.settled_event && has_confirming_zero(core) &&
+	       is_reported_drained(core) && td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP);
+}
+
 void td_proof_pursue(struct td_core *core)
 {
 	int64_t read_ms = core->polls[TD_REQUEST_COUNTS].received_ms;
@@ -161,13 +176,14 @@ void td_proof_pursue(struct td_core *core)
 
 	if (may_be_getting_work(core))
 		core->proof.settled_event = 0;
+	if (lacks_only_checkpoints(core))
+		return;
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->proof.settled_event ? POLL_SLOW_MS : POLL_MEDIUM_MS);
 	if (!core->proof.settled_event)
 		return;
 	td_poll_once_after(core, TD_REQUEST_DRAIN, core->proof.settled_event);
-	td_poll_every(core, TD_REQUEST_DRAIN,
-		      td_core_waits_for_tikv(core) ? RETRY_MS : POLL_FAST_MS);
+	td_poll_every(core, TD_REQUEST_DRAIN, confirmation_poll_ms(core));
 	if (td_proof_by_duration(core) || is_empty_owner(core))
 		accept_if_recent(core, read_ms);
 	else if (has_confirming_zero(core) && is_reported_drained(core))

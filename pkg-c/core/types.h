@@ -243,6 +243,8 @@ struct td_capture_health {
 	bool is_classic;
 	/* For each rule, the first changefeed that passes its test of a changefeed, or "". */
 	char subjects[TD_RULE_COUNT][TD_NAME_MAX];
+	/* When the last tables were seen to leave the capture, or 0. */
+	int64_t emptied_ms;
 	/* True if the lag of a changefeed with tables on the capture has grown by TD_STALL_MS. */
 	bool has_added_lag_here;
 	/* True if such a changefeed has not advanced since the drain was requested. */

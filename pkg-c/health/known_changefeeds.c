@@ -153,8 +153,8 @@ void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool i
 	if (known->since_ms == since_ms)
 		return;
 	known->since_ms = since_ms;
-	known->drain.emptied_ms = 0;
 	if (!is_draining) {
+		known->drain.emptied_ms = 0;
 		known->drain.history = (struct td_drain_history){0};
 		drop_unused(known);
 	}
@@ -261,11 +261,16 @@ static void observe_capture(struct td_known_changefeeds *known, const struct td_
 			    int64_t now_ms, int64_t wall_ms)
 {
 	struct td_known_drain *drain = &known->drain;
+	/* A sidecar that has restarted, or a helper, may have missed the end of the drain. */
+	bool may_have_had_tables =
+		drain->has_load ? has_any_tables(known) : load->status.liveness > TD_ALIVE;
 
-	if (load->changefeed_counts[TD_WORK_DISPATCHERS])
+	if (load->changefeed_counts[TD_WORK_DISPATCHERS]) {
 		drain->emptied_ms = 0;
-	else if (drain->has_load && has_any_tables(known))
+	} else if (may_have_had_tables) {
 		drain->emptied_ms = now_ms;
+		drain->emptied_wall_ms = wall_ms;
+	}
 	known->is_classic = load->is_classic;
 	drain->has_load = true;
 	drain->history.has_load = true;

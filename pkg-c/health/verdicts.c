@@ -28,7 +28,8 @@ void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_c
 {
 	int64_t since_wall_ms = known->since_ms + known->listed_wall_ms - known->listed_ms;
 
-	*ret = (struct td_capture_health){.is_classic = known->is_classic};
+	*ret = (struct td_capture_health){.is_classic = known->is_classic,
+					  .emptied_ms = known->drain.emptied_ms};
 	for (size_t i = 0; i < known->count; i++) {
 		const struct td_known_changefeed *changefeed = &known->at[i];
 

@@ -95,11 +95,14 @@ static void an_emptied_pod_sees_the_checkpoints_advance(void **state)
 		script_drain(&s);
 		script_leave_nothing(&s);
 		set_subject(&s.health, TD_RULE_YOUNG_HOLD, "default/orders");
+		s.health.emptied_ms = s.now_ms;
 		script_until(&s, TD_STATE_PROVING, 1000);
 		script_pass(&s, 5000);
 		assert_int_equal(s.core.proof.proven_ms, 0);
+		/* Only the lists are polled meanwhile. */
+		assert_true(s.now_ms - s.asked_ms[TD_REQUEST_DRAIN] > 3000);
 		set_subject(&s.health, TD_RULE_YOUNG_HOLD, advances ? "" : "default/orders");
-		assert_in_range(script_until(&s, TD_STATE_EMPTY, 7000), advances ? 0 : 5900, advances ? 300 : 6200);
+		assert_in_range(script_until(&s, TD_STATE_EMPTY, 7000), advances ? 0 : 5000, advances ? 700 : 6200);
 	}
 }
 

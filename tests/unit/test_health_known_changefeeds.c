@@ -438,20 +438,24 @@ static void list_after(int64_t span_ms, int64_t step_ms)
 	assert_true(list(1, &no_error));
 }
 
-static void a_hold_may_hide_until_the_checkpoint_advances_after_the_last_move_or_lags(void **state)
+static void a_hold_may_hide_until_the_checkpoint_passes_the_last_move_or_lags(void **state)
 {
+	int64_t emptied_wall_ms;
+
 	(void)state;
 	for (int64_t step_ms = 0; step_ms <= 1000; step_ms += 1000) {
 		begin(2000);
 		observe(2, 1000);
 		assert_false(shows(TD_RULE_YOUNG_HOLD));
 		read_no_tables();
-		/* This advance may have come with the last move. */
-		list_after(100, 1000);
+		emptied_wall_ms = test.now_ms;
+		list_after(100, 0);
+		/* The start of the last table can make the checkpoint jump this far. */
+		list_after(1400, emptied_wall_ms - test.orders.checkpoint_wall_ms);
 		assert_true(shows(TD_RULE_YOUNG_HOLD));
-		list_after(900, step_ms);
+		list_after(1000, step_ms);
 		assert_int_equal(shows(TD_RULE_YOUNG_HOLD), step_ms == 0);
-		list_after(9000, 0);
+		list_after(7600, 0);
 		assert_false(shows(TD_RULE_YOUNG_HOLD));
 	}
 
@@ -461,10 +465,50 @@ static void a_hold_may_hide_until_the_checkpoint_advances_after_the_last_move_or
 	assert_false(shows(TD_RULE_YOUNG_HOLD));
 }
 
+static void a_checkpoint_in_the_future_must_still_advance_after_the_last_move(void **state)
+{
+	(void)state;
+	begin(-5000);
+	observe(2, 1000);
+	read_no_tables();
+	list_after(100, 1000);
+	assert_true(shows(TD_RULE_YOUNG_HOLD));
+	list_after(900, 1000);
+	assert_false(shows(TD_RULE_YOUNG_HOLD));
+}
+
+/* The deletion of a rollout follows its request's drain at once. */
+static void the_last_move_of_a_request_counts_for_the_deletion(void **state)
+{
+	(void)state;
+	begin(2000);
+	observe(2, 1000);
+	read_no_tables();
+	test.since_ms = test.now_ms;
+	td_known_begin(&test.known, test.since_ms, true, test.now_ms, test.now_ms);
+	list_after(100, 0);
+	assert_true(shows(TD_RULE_YOUNG_HOLD));
+}
+
+static void a_sidecar_that_finds_its_capture_drained_has_just_missed_the_last_move(void **state)
+{
+	const struct td_capture_load drained = {.status.liveness = TD_STOPPING};
+
+	(void)state;
+	begin(2000);
+	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
+	td_known_add_load(&test.known, &drained, test.now_ms, test.now_ms);
+	list_after(100, 0);
+	assert_true(shows(TD_RULE_YOUNG_HOLD));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_hold_may_hide_until_the_checkpoint_advances_after_the_last_move_or_lags),
+		cmocka_unit_test(a_hold_may_hide_until_the_checkpoint_passes_the_last_move_or_lags),
+		cmocka_unit_test(a_checkpoint_in_the_future_must_still_advance_after_the_last_move),
+		cmocka_unit_test(the_last_move_of_a_request_counts_for_the_deletion),
+		cmocka_unit_test(a_sidecar_that_finds_its_capture_drained_has_just_missed_the_last_move),
 		cmocka_unit_test(a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahead),
 		cmocka_unit_test(a_checkpoint_in_the_future_is_still_until_it_advances),
 		cmocka_unit_test(an_old_checkpoint_is_watched_for_10_s_and_a_long_step_counts_for_70_s),
