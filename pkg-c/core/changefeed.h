@@ -37,6 +37,10 @@ struct td_tikv_hold {
 	int64_t age_ms;
 	/* True if the checkpoint has jumped since the changefeed began to lag. */
 	bool has_jumped;
+	/* Since when the reads have had no usable resolved time, or 0. */
+	int64_t unusable_ms;
+	/* True if the checkpoint stands in for that time, so that a hung sink looks held, too. */
+	bool is_presumed;
 };
 
 /* Whether the listed checkpoint has jumped past a table, which still has the rows between. A jump

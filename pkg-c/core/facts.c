@@ -80,6 +80,15 @@ bool td_core_has_looked_at_peers(const struct td_core *core)
 	return td_max_ms(captures->received_ms, captures->failed_ms) > deleted_ms;
 }
 
+bool td_core_are_captures_alive(const struct td_core *core)
+{
+	bool has_list = td_core_has_succeeded(core, TD_REQUEST_CAPTURES) &&
+			!td_core_is_failing(core, TD_REQUEST_CAPTURES);
+
+	return has_list && !core->peers.has_unresponsive &&
+	       !td_core_is_failing(core, TD_REQUEST_STATUS);
+}
+
 bool td_core_has_destination(const struct td_core *core)
 {
 	return core->peers.available && !core->desired.namespace_terminating;

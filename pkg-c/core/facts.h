@@ -39,6 +39,9 @@ bool td_core_is_identified(const struct td_core *core);
 /* True if a request for the captures has succeeded or failed since the last deletion of a pod. */
 bool td_core_has_looked_at_peers(const struct td_core *core);
 
+/* True if all captures, the local one too, have responded to the last request for their status. */
+bool td_core_are_captures_alive(const struct td_core *core);
+
 /* True if another capture can take the work, and keep it. */
 bool td_core_has_destination(const struct td_core *core);
 

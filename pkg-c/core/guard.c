@@ -266,7 +266,7 @@ void td_guard_observe_holds(struct td_core *core, bool shows_hold)
 static void watch_holds(struct td_core *core)
 {
 	bool has_time = td_core_has_time_for_tikv(core);
-	bool needs_signal = td_health_shows(&core->health, TD_RULE_HOLD) ||
+	bool needs_signal = td_health_shows_hold(&core->health) ||
 			    td_health_shows(&core->health, TD_RULE_UNKNOWN_LAG);
 	bool may_have_passed_last_move = td_elapsed(core, core->health.emptied_ms, POLL_MEDIUM_MS);
 

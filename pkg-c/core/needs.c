@@ -35,12 +35,21 @@ bool td_hold_is_awaited(const struct td_tikv_hold *hold)
 	return hold->age_ms < HOLD_AGE_MAX_MS || hold->has_jumped;
 }
 
+static bool seems_held(const struct td_tikv_hold *hold)
+{
+	return td_hold_is_awaited(hold) && hold->stage != TD_HOLD_UNKNOWN;
+}
+
 /* True if TiKV holds the changefeed back, or has done so until a moment ago. */
 static bool is_held(struct td_changefeed_facts facts)
 {
-	const struct td_tikv_hold *hold = &facts.changefeed->hold;
+	return seems_held(&facts.changefeed->hold) && !facts.changefeed->hold.is_presumed;
+}
 
-	return td_hold_is_awaited(hold) && hold->stage != TD_HOLD_UNKNOWN;
+/* True if the checkpoint stands still, and TiCDC has no usable resolved time to tell why. */
+static bool is_presumed_held(struct td_changefeed_facts facts)
+{
+	return seems_held(&facts.changefeed->hold) && facts.changefeed->hold.is_presumed;
 }
 
 static bool lags_for_unknown_cause(struct td_changefeed_facts facts)
@@ -180,7 +189,8 @@ bool td_core_has_time_for_tikv(const struct td_core *core)
 	return !desired->deadline_ms || !td_elapsed(core, desired->since_ms, half_ms);
 }
 
-/* A wait for TiKV also ends when the resolved times have shown no hold for RESOLVED_TIMES_MS. */
+/* A wait for TiKV also ends when the reads have shown no reason for it for RESOLVED_TIMES_MS, as
+ * beside a capture that has hung since before the hold was seen. */
 bool td_core_may_wait_for_tikv(const struct td_core *core)
 {
 	bool lacks_signal =
@@ -292,6 +302,9 @@ static const struct need_rule rules[] = {
 	/* But after a jump, a pause would restart the table beyond its rows. That also goes for a
 	 * jump from an earlier read or from a report, until a read of all tables shows none. */
 	[TD_RULE_JUMP]        = {has_jumped, always, TD_NEEDS_TO_KEEP_RUNNING},
+	/* A hold that is only presumed may be a hung sink, so it does not put off the pause. */
+	[TD_RULE_PRESUMED_HOLD] = {is_presumed_held, td_core_may_wait_for_tikv,
+				   TD_NEEDS_WAIT_FOR_TIKV},
 
 	/* A table that stands still may not close. Messages name the first of these four. */
 	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
@@ -339,6 +352,12 @@ void td_changefeed_add_to_subjects(struct td_changefeed_facts facts,
 		if (!subject[0] && rules[rule].changefeed_test(facts))
 			(void)td_strlcpy_utf8(subject, TD_NAME_MAX, facts.changefeed->name);
 	}
+}
+
+bool td_health_shows_hold(const struct td_capture_health *health)
+{
+	return td_health_shows(health, TD_RULE_HOLD) ||
+	       td_health_shows(health, TD_RULE_PRESUMED_HOLD);
 }
 
 const char *td_core_subject(const struct td_core *core, enum td_rule rule)

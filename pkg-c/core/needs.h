@@ -31,6 +31,9 @@ bool td_changefeed_needs(struct td_changefeed_facts facts, const struct td_core 
 void td_changefeed_add_to_subjects(struct td_changefeed_facts facts,
 				   struct td_capture_health *health);
 
+/* True if any changefeed is held, or is presumed to be. */
+bool td_health_shows_hold(const struct td_capture_health *health);
+
 /* Returns the changefeed to which the rule applies now, or NULL. */
 const char *td_core_subject(const struct td_core *core, enum td_rule rule);
 

@@ -151,8 +151,7 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 
 /* ---- the steps of a drain ---- */
 
-/* Any state of a terminating pod: how long it waits for TiKV unless the resolved times show a hold.
- * They are absent for about 10 s after the log coordinator's pod has stopped. */
+/* Any state of a terminating pod: how long it waits for TiKV while no read shows a reason. */
 #define RESOLVED_TIMES_MS (15 * SECOND)
 /* Any state of a terminating pod: it waits for a hold, or a series of holds, up to this age. */
 #define HOLD_AGE_MAX_MS (120 * SECOND)

@@ -65,13 +65,15 @@ void td_known_add_hazards(struct td_known_changefeed *changefeed,
 }
 
 static bool observe_hold(struct td_known_changefeed *changefeed,
-			 const struct td_inventory *inventory)
+			 const struct td_inventory *inventory, bool are_captures_alive)
 {
 	const struct td_hold_reading reading = {
 		.checkpoint_wall_ms = changefeed->listed.value_wall_ms,
 		.resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed->name),
 		.has_jumped = changefeed->jump.true_tso != 0,
-		.lacks_capture = inventory->silent_pod[0] != '\0',
+		.lacks_capture = inventory->silent_pod[0] && !are_captures_alive,
+		.has_list = inventory->has_list,
+		.began_ms = inventory->began_ms,
 		.now_ms = inventory->ended_ms,
 		.wall_ms = inventory->began_wall_ms};
 
@@ -93,7 +95,7 @@ static void note_end(struct td_known_changefeeds *known, const struct td_invento
 }
 
 bool td_known_add_inventory(struct td_known_changefeeds *known,
-			    const struct td_inventory *inventory)
+			    const struct td_inventory *inventory, bool are_captures_alive)
 {
 	bool shows_hold = false;
 
@@ -105,7 +107,7 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 		td_known_add_hazards(changefeed, inventory);
 		changefeed->has_any_maintainer =
 			td_inventory_has_maintainer(inventory, changefeed->name);
-		shows_hold |= observe_hold(changefeed, inventory);
+		shows_hold |= observe_hold(changefeed, inventory, are_captures_alive);
 	}
 	return shows_hold;
 }
