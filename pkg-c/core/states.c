@@ -9,6 +9,7 @@
 #include "core/hand_off.h"
 #include "core/marks.h"
 #include "core/missing_metrics.h"
+#include "core/needs.h"
 #include "core/polling.h"
 #include "core/proof.h"
 #include "core/resignation.h"
@@ -359,7 +360,10 @@ static void poll_progress(struct td_core *core)
 			     !td_elapsed(core, core->last.progress_ms, BATCH_PAUSE_MS);
 	bool may_finish =
 		is_last_batch || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
-	bool is_urgent = may_finish && !td_core_is_failing(core, TD_REQUEST_DRAIN);
+	/* Such a pod does not stop at once, and spends its requests on the checkpoints instead. */
+	bool will_await_checkpoints = td_core_has_time_for_tikv(core);
+	bool is_urgent = may_finish && !will_await_checkpoints &&
+			 !td_core_is_failing(core, TD_REQUEST_DRAIN);
 
 	/* TiCDC moves work in batches, each of which takes about BATCH_MS. If several batches
 	 * remain, there is no point in polling before the first is done. */
