@@ -9,7 +9,7 @@
 /* The port that TiCDC uses by default. */
 #define TD_TICDC_DEFAULT_PORT 8300
 
-/* Backing storage for a td_ticdc_endpoint, which holds only pointers. */
+/* Backing storage for a td_ticdc_endpoint, which contains only pointers. */
 struct td_pod_endpoint {
 	char name[TD_ADDRESS_MAX];
 	char address[TD_ADDRESS_MAX];

@@ -184,13 +184,13 @@ static void apply_timeout_policy(struct td_termination *termination, const struc
 	bool wants_hold = td_config_holds_on_timeout(config);
 	int64_t last_report_ms = termination->since_ms + termination->grace_ms - TD_LAST_REPORT_MS;
 
-	termination->holds_gate = wants_hold && !termination->is_grace_shortened;
+	termination->blocks_after_deadline = wants_hold && !termination->is_grace_shortened;
 	termination->until_ms = termination->deadline_ms;
-	if (termination->holds_gate && last_report_ms > termination->deadline_ms)
+	if (termination->blocks_after_deadline && last_report_ms > termination->deadline_ms)
 		termination->until_ms = last_report_ms;
 }
 
-/* Lets the pod go when --max-drain-seconds have passed, whatever else would hold it. */
+/* Lets the pod go when --max-drain-seconds have passed, whatever else would keep it. */
 static void apply_limit(struct td_termination *termination)
 {
 	const struct td_drain_limit *limit = &termination->limit;
@@ -199,7 +199,7 @@ static void apply_limit(struct td_termination *termination)
 	termination->is_limited = limit->seconds.is_set && limit_ms <= termination->until_ms;
 	if (!termination->is_limited)
 		return;
-	termination->holds_gate = false;
+	termination->blocks_after_deadline = false;
 	termination->until_ms = limit_ms;
 	termination->deadline_ms = td_min_ms(termination->deadline_ms, limit_ms);
 }

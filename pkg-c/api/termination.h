@@ -53,7 +53,7 @@ struct td_termination {
 	bool is_grace_shortened;
 	/* True if the sidecar keeps blocking TiCDC's preStop hook after the drain's deadline
 	 * (--on-timeout=Hold). Shortening the pod's grace period cancels this. */
-	bool holds_gate;
+	bool blocks_after_deadline;
 	/* True if the termination is a guess: TiCDC's preStop hook is waiting, but the pod could
 	 * not be read from the API server. */
 	bool is_assumed;

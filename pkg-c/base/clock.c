@@ -17,11 +17,11 @@ int64_t td_backoff_ms(unsigned failures, int64_t first_ms, int64_t max_ms)
 	return td_min_ms(wait_ms, max_ms);
 }
 
-void td_streak_update(struct td_streak *streak, bool holds, int64_t now_ms)
+void td_streak_update(struct td_streak *streak, bool is_true, int64_t now_ms)
 {
-	if (holds && !streak->is_running)
+	if (is_true && !streak->is_running)
 		streak->since_ms = now_ms;
-	streak->is_running = holds;
+	streak->is_running = is_true;
 }
 
 bool td_streak_lasts_or_wake(const struct td_streak *streak, int64_t span_ms,

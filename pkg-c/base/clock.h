@@ -43,7 +43,7 @@ struct td_streak {
 	int64_t since_ms;
 };
 
-void td_streak_update(struct td_streak *streak, bool holds, int64_t now_ms);
+void td_streak_update(struct td_streak *streak, bool is_true, int64_t now_ms);
 
 /* True if the streak's condition has been true for span_ms without interruption. If it has been
  * true for less time, lowers clock->wake_ms to the end of span_ms. */

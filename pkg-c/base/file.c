@@ -1,5 +1,5 @@
-/* Reads a file and converts it to UTF-8. A file may hold a secret, so the buffers that are used on
- * the way are zeroed. */
+/* Reads a file and converts it to UTF-8. A file may contain a secret, so the buffers that are used
+ * on the way are zeroed. */
 #include "base/file.h"
 
 #include "base/buf.h"

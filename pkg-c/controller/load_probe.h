@@ -1,4 +1,4 @@
-/* Finds out what work a TiCDC process holds, without relying on its sidecar: to verify that a
+/* Finds out what work a TiCDC process has, without relying on its sidecar: to verify that a
  * drained process is empty, or to name what remains in a drain without progress.
  *
  * It reads the process's metrics. If a classic process lacks its metric of tables, the probe also
@@ -33,7 +33,7 @@ struct td_load_probe {
 void td_load_probe_run(struct td_load_probe *probe, const struct td_probe_scope *scope,
 		       enum td_pace pace, struct td_clock *clock);
 
-/* Reports whether a drained TiCDC process still held work when its metrics were last read. Sets
+/* Reports whether a drained TiCDC process still had work when its metrics were last read. Sets
  * ret->load and ret->load_age_ms, but only if that read was for the drain that proof_key
  * identifies. Returns false if the probe does not read the metrics for that drain. */
 bool td_load_probe_check_proof(const struct td_load_probe *probe, uint64_t proof_key,

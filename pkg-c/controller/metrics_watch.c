@@ -110,7 +110,7 @@ void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_snapsh
 			  struct td_clock *clock)
 {
 	follow_captures(watch, snapshot);
-	/* A read of a process that hangs must not hold up the others once its pod has gone. */
+	/* A read of a process that hangs must not delay the others once its pod has gone. */
 	if (!find(watch, watch->capture))
 		watch->call = td_ticdc_cancel(watch->call);
 	for (size_t i = 0; i < snapshot->count && !watch->call; i++) {

@@ -62,8 +62,9 @@ struct td_observer {
 void td_observe(struct td_observer *observer, const struct td_kube_object *template,
 		const struct td_stored_status *stored, struct td_clock *clock);
 
-/* Returns the pod that holds TiCDC's drain slot for a DrainRequest of the controller, or NULL. In
- * TiCDC's new architecture a capture holds it from the start of its drain until it has stopped. */
+/* Returns the pod that occupies TiCDC's drain slot for a DrainRequest of the controller, or NULL.
+ * In TiCDC's new architecture a capture occupies it from the start of its drain until it has
+ * stopped. */
 const struct td_kube_object *td_find_drained_pod(const struct td_context *context);
 
 #endif

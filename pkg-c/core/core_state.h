@@ -2,7 +2,7 @@
  * through status.h and the header of each topic, such as guard.h or turn.h.
  *
  * Times are milliseconds on the caller's monotonic clock, which must be past 0. A time of 0 means
- * "never": the event has not happened, or the condition does not hold. So a zeroed struct has no
+ * "never": the event has not happened, or the condition is false. So a zeroed struct has no
  * history. td_elapsed() and td_has_lasted() in polling.h do the arithmetic on such times. */
 #ifndef TD_CORE_CORE_STATE_H
 #define TD_CORE_CORE_STATE_H
@@ -35,7 +35,7 @@ enum td_core_state {
 	TD_STATE_HANDING_OFF,
 
 	/* The states below end the drain. The preStop hook then lets the pod stop, although its
-	 * capture may still hold work. There are two exceptions: DryRun, and TimedOut with
+	 * capture may still have work. There are two exceptions: DryRun, and TimedOut with
 	 * --on-timeout=Hold. */
 
 	/* The dry run has its result. */
@@ -56,7 +56,7 @@ enum td_core_state {
 };
 
 /* Why a drain has ended without a proof that its capture is empty. The table in endings.c has the
- * test and the resulting state of each cause. If several causes hold, the first counts. */
+ * test and the resulting state of each cause. If several causes apply, the first counts. */
 enum td_ending {
 	TD_ENDING_NONE,
 	TD_ENDING_PROCESS_EXITED,

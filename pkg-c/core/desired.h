@@ -14,7 +14,7 @@ struct td_restart_turn {
 	char pod_ahead[TD_NAME_MAX];
 };
 
-/* What a drain holds back for the automatic pause of lagging changefeeds (autopause/). */
+/* What a drain puts off for the automatic pause of lagging changefeeds (autopause/). */
 enum td_pause_wait {
 	TD_PAUSE_WAIT_NONE,
 	/* A terminating pod neither resigns, drains nor stops until it has listed the changefeeds.
@@ -67,7 +67,7 @@ struct td_desired {
 	int64_t lag_limit_ms;
 	/* True with --on-timeout=Hold: a terminating pod also waits for hopeless work (lag.h). */
 	bool waits_for_hopeless;
-	/* True if no hook will hold the pod once it is deleted, so that it may stop at any moment.
+	/* True if no hook will keep the pod once it is deleted, so that it may stop at any moment.
 	 */
 	bool stops_at_once;
 	/* True if the sidecar may move tables in batches to meet the deadline. */

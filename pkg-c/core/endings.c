@@ -1,7 +1,7 @@
 /* The table of endings, after the tests of its rows. No other code lets a pod stop with its work.
  *
  * A test only reads the core. If it needs a request that no state sends, its row has a function
- * that schedules it. The first row that holds decides, unless the guard puts it off.
+ * that schedules it. The first row that applies decides, unless the guard puts it off.
  *
  * To add an ending:
  *  1. Add its name to enum td_ending in core_state.h, whose order is that of the rows.
@@ -42,7 +42,7 @@ static bool has_nothing_left_to_move(const struct td_core *core)
 }
 
 /* True if TiCDC has never responded, and the sidecar only guesses its port or TLS name. TiCDC may
- * be running and holding work, so failed requests must not end the drain. */
+ * be running with work, so failed requests must not end the drain. */
 static bool may_be_misaddressed(const struct td_core *core)
 {
 	return core->desired.endpoint_is_guess && !core->status.id[0];
@@ -75,7 +75,7 @@ static bool is_unresponsive(const struct td_core *core)
 }
 
 /* True if the capture coordinates TiCDC and serves its status, but the coordinator's loop hangs.
- * Nothing replicates then until the process ends, so holding its pod prolongs the outage. */
+ * Nothing replicates then until the process ends, so keeping its pod prolongs the outage. */
 static bool is_stuck_coordinator(const struct td_core *core)
 {
 	int64_t failed_ms = core->polls[TD_REQUEST_CAPTURES].failed_ms;
@@ -207,7 +207,7 @@ static bool is_namespace_deleted(const struct td_core *core)
 }
 
 /* True if TiCDC has no coordinator, and may be changing its architecture. A capture of the new
- * architecture that holds work is in no such cluster. */
+ * architecture that has work is in no such cluster. */
 static bool may_be_upgrading(const struct td_core *core)
 {
 	if (!core->desired.pod_terminating || !core->since.no_coordinator_ms)
@@ -464,7 +464,7 @@ static const struct ending {
 		{"no_destination", UNTIL_MOVED, lacks_destination,
 		 TD_STATE_NOWHERE_TO_GO, watch_other_pods},
 	[TD_ENDING_WORK_STALLED] =
-		{"work_stalled", IN(MOVING), td_stalls_hold_all_work, TD_STATE_UNDRAINABLE, NULL},
+		{"work_stalled", IN(MOVING), td_stalls_block_all_work, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_TWO_DRAINING] =
 		{"two_draining", IN(MOVING), is_deadlocked, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_NO_MAINTAINER] =
@@ -477,7 +477,7 @@ static const struct ending {
 	[TD_ENDING_HAND_OFF_OVER] =
 		{"hand_off_over", IN(HANDING_OFF), is_handed_off, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_TABLES_STALLED] =
-		{"tables_stalled", UNTIL_EMPTY, td_stalls_hold_tables, TD_STATE_UNDRAINABLE, NULL},
+		{"tables_stalled", UNTIL_EMPTY, td_stalls_block_tables, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_LAG_GROWS] =
 		{"lag_grows", UNTIL_PROVEN, td_stalls_cost_too_much, TD_STATE_UNDRAINABLE, NULL},
 };
@@ -512,7 +512,7 @@ static bool applies(const struct ending *row, const struct td_core *core)
 	return row->states & (1U << core->state);
 }
 
-/* Returns the first cause that holds, or TD_ENDING_NONE. */
+/* Returns the first cause that applies, or TD_ENDING_NONE. */
 static enum td_ending find_ending(const struct td_core *core)
 {
 	for (enum td_ending ending = 0; ending < TD_ENDING_COUNT; ending++) {
@@ -541,7 +541,7 @@ void td_endings_run(struct td_core *core)
 /* ---- after the end ---- */
 
 /* True if the drain has given up, and its terminating pod may run on, as without a sidecar or a
- * kubelet. The report must then follow what the pod holds. */
+ * kubelet. The report must then follow the work that the pod has. */
 static bool outlives_drain(const struct td_core *core)
 {
 	bool has_given_up = core->state == TD_STATE_UNDRAINABLE ||

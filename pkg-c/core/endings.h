@@ -4,8 +4,8 @@
 
 #include "core/core_state.h"
 
-/* Ends the drain if a cause holds, and stores that cause. Otherwise schedules the requests that the
- * tests of the causes need. */
+/* Ends the drain if a cause applies, and stores that cause. Otherwise schedules the requests that
+ * the tests of the causes need. */
 void td_endings_run(struct td_core *core);
 
 /* Returns the name that the log uses, such as "no_destination". */

@@ -91,9 +91,9 @@ static bool awaits_reads(const struct td_core *core)
 /* True if rule 4 keeps the drain from beginning. */
 static bool awaits_pauses(const struct td_core *core)
 {
-	enum td_pause_wait hold = td_core_pause_wait(core);
+	enum td_pause_wait wait = td_core_pause_wait(core);
 
-	return hold != TD_PAUSE_WAIT_NONE && hold != TD_PAUSE_WAIT_BEFORE_ELECTION;
+	return wait != TD_PAUSE_WAIT_NONE && wait != TD_PAUSE_WAIT_BEFORE_ELECTION;
 }
 
 static void wake_when_hanging(struct td_core *core, enum td_request_kind kind)
@@ -203,7 +203,7 @@ bool td_guard_forbids_stop(const struct td_core *core)
 	return stop_risks_rows(core) && !is_first_to_stop(core);
 }
 
-bool td_guard_may_hold_peer(const struct td_core *core)
+bool td_guard_may_block_peer(const struct td_core *core)
 {
 	return core->peers.has_terminating && is_first_to_stop(core);
 }
@@ -237,7 +237,7 @@ enum td_pause_wait td_core_pause_wait(const struct td_core *core)
 	return is_concerned ? core->desired.pause_wait : TD_PAUSE_WAIT_NONE;
 }
 
-static bool holds_pod_for_pauses(const struct td_core *core)
+static bool keeps_pod_for_pauses(const struct td_core *core)
 {
 	if (td_core_pause_wait(core) == TD_PAUSE_WAIT_BEFORE_ELECTION)
 		return td_core_is_coordinator(core) && !core->since.no_coordinator_ms;
@@ -253,7 +253,7 @@ bool td_core_waits_for_tikv(const struct td_core *core)
 
 bool td_guard_keeps_pod(const struct td_core *core)
 {
-	return holds_pod_for_pauses(core) || td_core_waits_for_tikv(core);
+	return keeps_pod_for_pauses(core) || td_core_waits_for_tikv(core);
 }
 
 void td_guard_observe_holds(struct td_core *core, bool shows_hold)

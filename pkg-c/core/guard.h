@@ -38,7 +38,7 @@ void td_guard_observe_peers(struct td_core *core);
 bool td_guard_forbids_stop(const struct td_core *core);
 
 /* True if another pod is terminating, and rule 2 may make it wait for the local pod. */
-bool td_guard_may_hold_peer(const struct td_core *core);
+bool td_guard_may_block_peer(const struct td_core *core);
 
 /* Rules 3 to 5. */
 bool td_guard_forbids_resignation(const struct td_core *core);

@@ -1,7 +1,7 @@
 /* Decides when the sidecar requests another round of table moves for a capture that TiCDC cannot
  * drain, and when it stops.
  *
- * TiCDC's balancer refills an emptied capture within 5 s. So the capture holds the fewest tables
+ * TiCDC's balancer refills an emptied capture within 5 s. So the capture has the fewest tables
  * when the moves of a round have just taken effect, and the pod should stop then. */
 #include "core/hand_off.h"
 

@@ -7,9 +7,9 @@
 
 #define REQUIRE(relation) require(broken, relation, #relation)
 
-static void require(const char **broken, bool holds, const char *relation)
+static void require(const char **broken, bool is_true, const char *relation)
 {
-	if (!holds && !*broken)
+	if (!is_true && !*broken)
 		*broken = relation;
 }
 
@@ -42,7 +42,7 @@ static void check_poll(const struct td_core *core, const struct td_poll *poll, c
 	REQUIRE(implies(poll->failing_ms, poll->failed_ms));
 }
 
-/* A clock that says since when a condition holds agrees with the last response. */
+/* A clock that says since when a condition is true agrees with the last response. */
 static void check_conditions(const struct td_core *core, const char **broken)
 {
 	bool has_drain_response = core->polls[TD_REQUEST_DRAIN].fresh_ms;

@@ -5,7 +5,7 @@
 
 #include "core/core_state.h"
 
-/* Returns the first relation that does not hold, as its source text, or NULL. */
+/* Returns the first relation that is violated, as its source text, or NULL. */
 const char *td_core_broken_invariant(const struct td_core *core);
 
 #endif

@@ -62,12 +62,12 @@ void td_observe_desired(struct td_core *core, const struct td_desired *desired)
 
 /* ---- responses ---- */
 
-/* Keeps *since_ms at the time when `holds` became true, or at 0 while it is false. A long
- * gap between responses resets *since_ms to now, because `holds` may have been false in the gap. */
+/* Keeps *since_ms at the time when a condition became true, or at 0 while it is false. A long gap
+ * between responses resets *since_ms to now, because it may have been false in the gap. */
 static void track_since(const struct td_core *core, enum td_request_kind kind, int64_t *since_ms,
-			bool holds)
+			bool is_true)
 {
-	if (!holds)
+	if (!is_true)
 		*since_ms = 0;
 	else if (!*since_ms || core->clock.now_ms - core->polls[kind].received_ms >= TD_STALE_MS)
 		*since_ms = core->clock.now_ms;
@@ -146,7 +146,7 @@ static bool may_be_call_counter(const struct td_core *core, int64_t remaining)
 }
 
 /* True if TiCDC seems to be busy with another capture's drain. TiCDC then responds "1 remaining" to
- * the drain request, however much work the local capture holds. */
+ * the drain request, however much work the local capture has. */
 static bool is_slot_taken(const struct td_core *core)
 {
 	if (core->remaining != 1)
@@ -406,8 +406,8 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 		core->since.no_coordinator_ms = core->clock.now_ms;
 }
 
-/* Records that TiCDC has refused the drain request, if that holds back work. Other errors in
- * between, as from a retry through another capture, restart the count only if they last. */
+/* Records that TiCDC has refused the drain request, if that keeps work from leaving. Other errors
+ * in between, as from a retry through another capture, restart the count only if they last. */
 static void record_refusal(struct td_core *core, enum td_error_cause cause)
 {
 	int64_t now_ms = core->clock.now_ms;

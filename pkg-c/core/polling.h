@@ -28,8 +28,8 @@ void td_poll_now_and_every(struct td_core *core, enum td_request_kind kind, int6
  * Use td_observed_for() instead to test how long a condition in TiCDC has lasted. */
 bool td_elapsed(const struct td_core *core, int64_t from_ms, int64_t span_ms);
 
-/* True if a condition that has held since since_ms had lasted span_ms at until_ms. False if
- * since_ms is 0, so that the condition does not hold. */
+/* True if a condition that has been true since since_ms had lasted span_ms at until_ms. False if
+ * since_ms is 0, so that the condition is false. */
 bool td_has_lasted(int64_t since_ms, int64_t until_ms, int64_t span_ms);
 
 /* True if a request of this kind was sent in the current state and has recently succeeded. */

@@ -169,7 +169,7 @@ static bool is_current(const struct td_core *core, enum td_request_kind kind)
 	       core->clock.now_ms - core->polls[kind].received_ms < TD_STALE_MS;
 }
 
-/* True if no work has left for long enough. A single table can hold a checkpoint back while the
+/* True if no work has left for long enough. A single table can stop a checkpoint while the
  * others move, so a classic pod waits for TiCDC's next batch. But after another capture has failed
  * or gone ahead, it waits like any pod: that may have stopped the checkpoint, or cured it. */
 static bool has_had_time_to_leave(const struct td_core *core)
@@ -181,7 +181,7 @@ static bool has_had_time_to_leave(const struct td_core *core)
 			       awaits_only_next_batch ? NEXT_BATCH_MS : TD_LEAVE_MS);
 }
 
-bool td_stalls_hold_all_work(const struct td_core *core)
+bool td_stalls_block_all_work(const struct td_core *core)
 {
 	if (!allows_release(core) || !core->hopeless_changefeeds[0])
 		return false;
@@ -198,7 +198,7 @@ bool td_stalls_hold_all_work(const struct td_core *core)
 static bool must_stop_first(const struct td_core *core)
 {
 	return td_core_is_marked(core) && core->peers.has_earlier_deadline &&
-	       td_guard_may_hold_peer(core);
+	       td_guard_may_block_peer(core);
 }
 
 /* True if the drain is withheld beside a stall, or has been withheld for as long as a stall takes.
@@ -216,7 +216,7 @@ static bool is_withheld_for_good(const struct td_core *core)
 	return has_stall || td_elapsed(core, core->stalls.withheld_ms, TD_STALL_MS);
 }
 
-bool td_stalls_hold_tables(const struct td_core *core)
+bool td_stalls_block_tables(const struct td_core *core)
 {
 	bool is_sick = td_health_shows(&core->health, TD_RULE_OWN_STALL) &&
 		       is_current(core, TD_REQUEST_COUNTS);
@@ -225,7 +225,7 @@ bool td_stalls_hold_tables(const struct td_core *core)
 		return is_sick && must_stop_first(core);
 	/* A sick pod does not wait for the replacement of a pod that may be waiting for it. */
 	if (is_sick)
-		return !is_last_pod(core) || td_guard_may_hold_peer(core);
+		return !is_last_pod(core) || td_guard_may_block_peer(core);
 	return is_withheld_for_good(core) && !is_last_pod(core);
 }
 

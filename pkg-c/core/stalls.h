@@ -14,7 +14,7 @@ void td_stalls_observe_peers(struct td_core *core);
 void td_stalls_watch(struct td_core *core);
 
 /* True if the pod does not wait for a changefeed that has stood still since before its drain
- * (health/checkpoints.h). That holds for a terminating classic pod: its stop loses no rows, and
+ * (health/checkpoints.h). That applies to a terminating classic pod: its stop loses no rows, and
  * each second of waiting puts off the restart of a sick pod, to which drains move healthy tables.
  *
  * Such a changefeed lags by 10 s, and its checkpoint has stood still for 1.5 s. A sink that is slow
@@ -30,18 +30,18 @@ bool td_core_delays_resignation(const struct td_core *core);
 
 /* True if all work that is left is hopeless (lag.h), and has had its time to
  * leave. This ending has the stored name work_stalled. */
-bool td_stalls_hold_all_work(const struct td_core *core);
+bool td_stalls_block_all_work(const struct td_core *core);
 
 /* True if the capture's own tables have stalled, or the guard withholds its drain for good. Only
  * the new architecture has this ending. */
-bool td_stalls_hold_tables(const struct td_core *core);
+bool td_stalls_block_tables(const struct td_core *core);
 
 /* The clock: true if a changefeed's lag has grown by TD_STALL_MS while the pod waited.
  * While work keeps leaving, only changefeeds with tables on the capture count. */
 bool td_stalls_cost_too_much(const struct td_core *core);
 
-/* Names the changefeeds for the condition ChangefeedStalled: a stalled changefeed that holds the
- * drain back, or those that have led to one of the three endings above. Returns "" if TiCDC has not
+/* Names the changefeeds for the condition ChangefeedStalled: a stalled changefeed that blocks the
+ * drain, or those that have led to one of the three endings above. Returns "" if TiCDC has not
  * listed them, and NULL if the condition does not apply. */
 const char *td_core_stall(const struct td_core *core);
 

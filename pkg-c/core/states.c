@@ -378,7 +378,7 @@ static void poll_progress(struct td_core *core)
 
 /* True if the drain gets nowhere: the drain request fails, TiCDC is busy draining another capture,
  * or there has been no progress for SLOW_MS. */
-static bool is_held_up(const struct td_core *core)
+static bool gets_nowhere(const struct td_core *core)
 {
 	return td_core_is_failing(core, TD_REQUEST_DRAIN) ||
 	       td_observed_for(core, TD_REQUEST_DRAIN, core->since.blocked_ms, USUAL_DRAIN_MS) ||
@@ -415,7 +415,7 @@ static void moving(struct td_core *core)
 	} else if (td_marks_must_wait(core) && td_core_is_read_with_work(core)) {
 		td_core_become(core, TD_STATE_ASKING);
 	} else if (!td_core_yields_slot(core)) {
-		if (is_held_up(core))
+		if (gets_nowhere(core))
 			td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
 		if (td_observed_for(core, TD_REQUEST_DRAIN, core->since.blocked_ms, SLOT_FREE_MS))
 			free_the_slot(core);

@@ -105,7 +105,7 @@ struct td_work_counts {
 	 * tables, so for each changefeed only the more numerous kind is reported. */
 	uint32_t paired : 31;
 	/* True if a missing metric may hide work, so that the counts above are incomplete. It
-	 * shares a word with `paired`, because each cached DrainRequest holds this struct twice. */
+	 * shares a word with `paired`, because each cached DrainRequest has this struct twice. */
 	bool may_hide_work : 1;
 };
 
@@ -200,7 +200,7 @@ struct td_capture_load {
 	const struct td_move_count *moves;
 	size_t move_count;
 	/* The sorted list of the changefeeds with a dispatcher manager in this process. A manager
-	 * holds the changefeed's sink, and is the last of its parts to close. A classic process has
+	 * owns the changefeed's sink, and is the last of its parts to close. A classic process has
 	 * this list only if its metric of tables is missing, and then lists its processors. */
 	const char *const *manager_changefeeds;
 	size_t manager_count;
@@ -300,9 +300,9 @@ uint32_t td_work_counts_tables(const struct td_work_counts *counts);
 /* Raises the maintainers, dispatchers and tables of `most` to at least those of `counts`. */
 void td_work_counts_raise(struct td_work_counts *most, const struct td_work_counts *counts);
 
-/* True if the capture holds this kind of work of the changefeed. */
-static inline bool td_load_holds(const struct td_capture_load *load, enum td_work_kind work,
-				 const char *changefeed)
+/* True if the capture has this kind of work of the changefeed. */
+static inline bool td_load_has(const struct td_capture_load *load, enum td_work_kind work,
+			       const char *changefeed)
 {
 	return td_strv_contains(load->changefeeds[work], load->changefeed_counts[work], changefeed);
 }

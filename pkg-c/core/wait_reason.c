@@ -9,7 +9,7 @@
 #include "core/shared_timing.h"
 #include "core/turn.h"
 
-bool td_core_holds_work(const struct td_core *core)
+bool td_core_has_work(const struct td_core *core)
 {
 	return td_core_has_counts(core) && td_work_counts_nonzero(&core->counts);
 }
@@ -80,11 +80,11 @@ static bool is_under_way(const struct td_core *core)
 	return is_pending(core) || is_moving(core) || core->state == TD_STATE_PROVING;
 }
 
-static bool is_held_up_by_versions(const struct td_core *core)
+static bool is_blocked_by_versions(const struct td_core *core)
 {
 	bool would_move = is_under_way(core) || core->state == TD_STATE_DRY_RUN;
 
-	return would_move && core->state != TD_STATE_IDLE && td_core_holds_work(core) &&
+	return would_move && core->state != TD_STATE_IDLE && td_core_has_work(core) &&
 	       td_core_has_version_conflict(core);
 }
 
@@ -100,21 +100,21 @@ static bool waits_to_begin(const struct td_core *core)
 }
 
 /* The wait for the first list is part of every drain's preparation, so it does not count. */
-static bool is_held_up_by_pause(const struct td_core *core)
+static bool is_blocked_by_pause(const struct td_core *core)
 {
-	enum td_pause_wait hold = td_core_pause_wait(core);
+	enum td_pause_wait wait = td_core_pause_wait(core);
 
 	if (core->state == TD_STATE_MOVING_OWNERSHIP && td_core_is_resigning(core))
 		return false;
-	if (hold == TD_PAUSE_WAIT_BEFORE_ELECTION)
+	if (wait == TD_PAUSE_WAIT_BEFORE_ELECTION)
 		return core->state == TD_STATE_MOVING_OWNERSHIP;
-	if (hold == TD_PAUSE_WAIT_FOR_RESUMES)
+	if (wait == TD_PAUSE_WAIT_FOR_RESUMES)
 		return !td_core_awaited_pod(core);
-	return hold == TD_PAUSE_WAIT_FOR_PAUSES;
+	return wait == TD_PAUSE_WAIT_FOR_PAUSES;
 }
 
 /* A drain that TiCDC has begun goes on, so only its pod's stop waits. */
-static bool is_held_up_by_tikv(const struct td_core *core)
+static bool is_blocked_by_tikv(const struct td_core *core)
 {
 	if (!is_under_way(core) || core->state == TD_STATE_MOVING || td_core_is_refused(core))
 		return false;
@@ -126,7 +126,7 @@ static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
 	if (td_core_is_refused(core) ||
 	    td_core_failing_for(core, TD_REQUEST_DRAIN, TD_TRANSIENT_MS))
 		return TD_WAIT_REASON_FAILING_CALLS;
-	if (is_held_up_by_pause(core))
+	if (is_blocked_by_pause(core))
 		return TD_WAIT_REASON_PAUSE;
 	if (td_core_guarding_checkpoint(core).changefeed && !td_core_awaited_pod(core))
 		return TD_WAIT_REASON_GUARD;
@@ -140,7 +140,7 @@ static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
 
 enum td_wait_reason td_core_wait_reason(const struct td_core *core)
 {
-	if (is_held_up_by_versions(core))
+	if (is_blocked_by_versions(core))
 		return TD_WAIT_REASON_VERSIONS;
 	if (is_pending(core) && td_core_stays_in_office(core, TD_TRANSIENT_MS))
 		return TD_WAIT_REASON_RESIGNATION;
@@ -149,7 +149,7 @@ enum td_wait_reason td_core_wait_reason(const struct td_core *core)
 	/* An empty pod needs no destination: it stops after its proof. */
 	if (is_under_way(core) && td_core_awaits_new_pod(core) && !td_core_looks_empty(core))
 		return TD_WAIT_REASON_NEW_POD;
-	if (is_held_up_by_tikv(core))
+	if (is_blocked_by_tikv(core))
 		return TD_WAIT_REASON_TIKV;
 	if (waits_to_begin(core))
 		return wait_reason_of_beginning(core);

@@ -1,4 +1,4 @@
-/* Says what holds up a drain that has no result yet. The status follows from that, and other
+/* Says what blocks a drain that has no result yet. The status follows from that, and other
  * daemons act on the status: a helper takes over, or the controller restarts a drained pod. */
 #ifndef TD_CORE_WAIT_REASON_H
 #define TD_CORE_WAIT_REASON_H
@@ -35,7 +35,7 @@ enum td_wait_reason {
 enum td_wait_reason td_core_wait_reason(const struct td_core *core);
 
 /* True if the capture's metrics showed work when they were last read. */
-bool td_core_holds_work(const struct td_core *core);
+bool td_core_has_work(const struct td_core *core);
 
 /* True if this sidecar's requests to TiCDC keep failing, so that another pod should try the
  * drain. */

@@ -1,7 +1,7 @@
 /* A "wave" moves all tables of a changefeed, hundreds at a time, early in a native drain.
  * moves/wave_plan.h chooses the changefeeds and ends their waves. TiCDC's drain moves what is left.
  *
- * A moved table restarts from a checkpoint that earlier moves have held back. So moves in batches
+ * A moved table restarts from a checkpoint that earlier moves have delayed. So moves in batches
  * send more rows twice, and delay a redo log for the whole drain. */
 #ifndef TD_CORE_WAVE_H
 #define TD_CORE_WAVE_H

@@ -41,7 +41,7 @@ struct td_shared_state {
 	/* The pod's IP, from its status, or "". It is saved for the same reason. */
 	char pod_ip[TD_IP_MAX];
 	struct td_login_pause login_pause;
-	/* A new user that is on trial has its own pause, so its refusal cannot hold up a drain. */
+	/* A new user that is on trial has its own pause, so its refusal cannot delay a drain. */
 	struct td_login_pause candidate_login_pause;
 };
 

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #define METRICS_MAX 65536
-/* How often the state is read again while a probe is held. */
-#define HOLD_POLL_MS 100
+/* How often the state is read again while a probe is deferred. */
+#define DEFERRAL_POLL_MS 100
 /* How long the metric ticdc_drain_stopping keeps showing a pod after it has stopped. This is longer
  * than any scrape interval. */
 #define STOPPING_SHOWN_MS 300000
@@ -47,46 +47,47 @@ static void reply_readiness(const struct td_endpoints *endpoints, struct td_http
 	reply_text(exchange, not_ready ? 503 : 200, not_ready ? not_ready : "ok\n");
 }
 
-static bool holds_probes(const struct td_endpoints *endpoints)
+static bool defers_probes(const struct td_endpoints *endpoints)
 {
-	if (!endpoints->hold_timer || td_loop_now_ms(endpoints->loop) >= endpoints->hold_until_ms)
+	if (!endpoints->deferral_timer ||
+	    td_loop_now_ms(endpoints->loop) >= endpoints->deferral_until_ms)
 		return false;
 	return not_ready_reason(endpoints) != NULL;
 }
 
-static void forget_held_probe(void *userdata)
+static void forget_deferred_probe(void *userdata)
 {
 	struct td_endpoints *endpoints = userdata;
 
-	endpoints->held_probe = NULL;
-	td_timer_disarm(endpoints->hold_timer);
+	endpoints->deferred_probe = NULL;
+	td_timer_disarm(endpoints->deferral_timer);
 }
 
-static void poll_held_probe(void *userdata)
+static void poll_deferred_probe(void *userdata)
 {
 	struct td_endpoints *endpoints = userdata;
-	struct td_http_exchange *probe = endpoints->held_probe;
+	struct td_http_exchange *probe = endpoints->deferred_probe;
 
-	if (holds_probes(endpoints)) {
-		td_timer_arm(endpoints->hold_timer, HOLD_POLL_MS);
+	if (defers_probes(endpoints)) {
+		td_timer_arm(endpoints->deferral_timer, DEFERRAL_POLL_MS);
 		return;
 	}
-	forget_held_probe(endpoints);
+	forget_deferred_probe(endpoints);
 	reply_readiness(endpoints, probe);
 }
 
-/* The kubelet sends one probe at a time, so a second request is not held. */
+/* The kubelet sends one probe at a time, so a second request is not deferred. */
 static void readyz(struct td_http_exchange *exchange, void *userdata)
 {
 	struct td_endpoints *endpoints = userdata;
 
-	if (endpoints->held_probe || !holds_probes(endpoints)) {
+	if (endpoints->deferred_probe || !defers_probes(endpoints)) {
 		reply_readiness(endpoints, exchange);
 		return;
 	}
-	endpoints->held_probe = exchange;
-	td_http_defer(exchange, forget_held_probe, endpoints);
-	td_timer_arm(endpoints->hold_timer, HOLD_POLL_MS);
+	endpoints->deferred_probe = exchange;
+	td_http_defer(exchange, forget_deferred_probe, endpoints);
+	td_timer_arm(endpoints->deferral_timer, DEFERRAL_POLL_MS);
 }
 
 static bool append_header(struct td_buf *out, const char *name, const char *type, const char *help)
@@ -355,9 +356,10 @@ void td_endpoints_register(struct td_endpoints *endpoints, struct td_http_server
 	td_http_server_route(server, "GET", "/metrics", metrics, endpoints);
 }
 
-void td_endpoints_hold_probes(struct td_endpoints *endpoints, struct td_loop *loop, int64_t hold_ms)
+void td_endpoints_defer_probes(struct td_endpoints *endpoints, struct td_loop *loop,
+			       int64_t deferral_ms)
 {
 	endpoints->loop = loop;
-	endpoints->hold_timer = td_timer_new(loop, poll_held_probe, endpoints);
-	endpoints->hold_until_ms = td_loop_now_ms(loop) + hold_ms;
+	endpoints->deferral_timer = td_timer_new(loop, poll_deferred_probe, endpoints);
+	endpoints->deferral_until_ms = td_loop_now_ms(loop) + deferral_ms;
 }

@@ -33,20 +33,20 @@ struct td_endpoints_state {
 struct td_endpoints {
 	void (*get_state)(struct td_endpoints_state *ret, void *userdata);
 	void *userdata;
-	/* The remaining members are zero unless td_endpoints_hold_probes() was called. */
+	/* The remaining members are zero unless td_endpoints_defer_probes() was called. */
 	struct td_loop *loop;
-	struct td_timer *hold_timer;
-	int64_t hold_until_ms;
+	struct td_timer *deferral_timer;
+	int64_t deferral_until_ms;
 	/* The request for /readyz that waits for its response, or NULL. */
-	struct td_http_exchange *held_probe;
+	struct td_http_exchange *deferred_probe;
 };
 
 /* Adds the routes to the server. endpoints is borrowed, and must outlive the server. */
 void td_endpoints_register(struct td_endpoints *endpoints, struct td_http_server *server);
 
-/* For the next hold_ms, /readyz waits for the pod to become ready instead of responding with 503.
- * The kubelet records a Warning for each failed probe, even while the pod starts normally. */
-void td_endpoints_hold_probes(struct td_endpoints *endpoints, struct td_loop *loop,
-			      int64_t hold_ms);
+/* For the next deferral_ms, /readyz waits for the pod to become ready instead of responding with
+ * 503. The kubelet records a Warning for each failed probe, even while the pod starts normally. */
+void td_endpoints_defer_probes(struct td_endpoints *endpoints, struct td_loop *loop,
+			       int64_t deferral_ms);
 
 #endif

@@ -4,8 +4,7 @@
 #include "api/pod.h"
 #include "base/json.h"
 
-/* The most pods that one list holds, which bounds its memory. With more pods it confirms nothing.
- */
+/* The most pods in one list, which bounds its memory. With more pods it confirms nothing. */
 #define LIST_LIMIT "50"
 #define LIST_TIMEOUT_MS 3000
 

@@ -1,4 +1,4 @@
-/* A "target" is the drain of one pod. It holds the drain's state machine (the "core"), and the
+/* A "target" is the drain of one pod. It owns the drain's state machine (the "core"), and the
  * DrainRequests that show the drain's status. A sidecar has a target for its own pod. A sidecar or
  * the controller creates a further target when it takes over the drain of another pod
  * (remote/remote_drain.h). */

@@ -65,8 +65,8 @@ bool td_target_requests_capture_is_gone(const struct td_target_requests *request
  * Always false once the current drain has written to that DrainRequest. */
 bool td_target_requests_is_report_outdated(const struct td_target_requests *requests);
 
-/* Returns the DrainRequest that holds the last written status of this drain. Returns NULL if there
- * is none, or if the pod is terminating and TiCDC has restarted since that write. */
+/* Returns the DrainRequest that contains the last written status of this drain. Returns NULL if
+ * there is none, or if the pod is terminating and TiCDC has restarted since that write. */
 const struct td_drainrequest *
 td_target_requests_previous_status(const struct td_target_requests *requests);
 

@@ -199,7 +199,7 @@ static void observe_maintainer(struct td_known_changefeed *changefeed,
 			       int64_t now_ms)
 {
 	const char *slash = strchr(changefeed->name, '/');
-	bool is_here = td_load_holds(load, TD_WORK_MAINTAINERS, changefeed->name);
+	bool is_here = td_load_has(load, TD_WORK_MAINTAINERS, changefeed->name);
 	bool is_moving = slash && td_strv_contains((const char *const *)moving->at, moving->count,
 						   slash + 1);
 

@@ -21,7 +21,7 @@ struct td_progress_input {
 	/* The last change in any pod's readiness, normally the end of that replacement. Checkpoints
 	 * may stand still until then. */
 	int64_t ready_ms;
-	/* Since when nothing else holds the rollout back, or INT64_MAX. Only a later advance
+	/* Since when nothing else blocks the rollout, or INT64_MAX. Only a later advance
 	 * counts: a new pod gets its first tables up to 20 s after its start, so the advances
 	 * right after it has become Ready are those of the other pods. */
 	int64_t unblocked_ms;

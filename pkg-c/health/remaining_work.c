@@ -70,7 +70,7 @@ static void add_changefeed(struct td_remaining_work *remaining, const char *name
 			td_max_ms(remaining->blocked_ms, td_checkpoint_still_ms(checkpoint));
 }
 
-/* True if the capture holds work, and its metrics name the changefeeds of all of it. */
+/* True if the capture has work, and its metrics name the changefeeds of all of it. */
 static bool names_all_work(const struct td_capture_load *load)
 {
 	size_t maintainers = load->changefeed_counts[TD_WORK_MAINTAINERS];
@@ -100,7 +100,7 @@ void td_remaining_work_assess(struct td_remaining_work *remaining,
 	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
 		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
 
-		if (!td_load_holds(load, TD_WORK_DISPATCHERS, name))
+		if (!td_load_has(load, TD_WORK_DISPATCHERS, name))
 			add_changefeed(remaining, name, load, checkpoints, drain);
 	}
 }

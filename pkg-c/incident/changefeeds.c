@@ -9,9 +9,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* A pod holds a changefeed back if its own checkpoint is at most this far ahead. The margin covers
+/* A pod delays a changefeed if its own checkpoint is at most this far ahead. The margin covers
  * the time between the two reads. */
-#define HOLDING_MS 5000
+#define DELAYING_MARGIN_MS 5000
 /* After this time, the search for the pods of further classic changefeeds is given up. */
 #define SEARCH_MS 20000
 #define PODS_TEXT_MAX 2048
@@ -32,7 +32,8 @@ static void find_by_checkpoints(const struct td_inventory *inventory,
 		json_int_t own_wall_ms =
 			json_integer_value(json_object_get(capture->checkpoints, changefeed->name));
 
-		if (own_wall_ms && own_wall_ms - changefeed->checkpoint_wall_ms <= HOLDING_MS)
+		if (own_wall_ms &&
+		    own_wall_ms - changefeed->checkpoint_wall_ms <= DELAYING_MARGIN_MS)
 			append_pod(pods, capture->pod);
 	}
 }
@@ -79,8 +80,8 @@ static void find_by_slowest_table(struct td_invocation *run, const char *changef
 
 /* ---- the table ---- */
 
-static void find_holders(struct td_invocation *run, const struct td_changefeed *changefeed,
-			 struct td_buf *pods)
+static void find_delaying_pods(struct td_invocation *run, const struct td_changefeed *changefeed,
+			       struct td_buf *pods)
 {
 	if (run->inventory.is_classic)
 		find_by_slowest_table(run, changefeed->name, pods);
@@ -118,7 +119,7 @@ static void print_row(const struct changefeed_table *table, const struct td_chan
 
 	td_buf_init(&pods, PODS_TEXT_MAX);
 	if (td_changefeed_lags(changefeed, table->listed_wall_ms))
-		find_holders(table->run, changefeed, &pods);
+		find_delaying_pods(table->run, changefeed, &pods);
 	if (changefeed->checkpoint_wall_ms)
 		td_format_span(table->listed_wall_ms - changefeed->checkpoint_wall_ms, lag);
 	td_snprintf_utf8(checkpoint, sizeof(checkpoint), "%" PRIu64, changefeed->checkpoint_tso);

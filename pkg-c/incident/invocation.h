@@ -82,7 +82,7 @@ void td_changefeed_list_done(struct td_changefeed_list *list);
 /* True if the changefeed runs, and lags by so much that a restart could lose its rows. */
 bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms);
 
-/* Reads the metrics of all captures. The inventory holds any error. */
+/* Reads the metrics of all captures. The inventory contains any error. */
 void td_invocation_take_inventory(struct td_invocation *run);
 
 /* Tries for at most TD_PAUSE_HAZARDS_MS to have a fresh inventory for td_inventory_find_hazards().

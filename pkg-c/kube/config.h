@@ -21,7 +21,7 @@ struct td_kube_config {
 /* Builds the configuration from KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT.
  *
  * `folder` is where the kubelet mounts the ServiceAccount's files, which need not exist yet.
- * `namespace_` holds the pod's namespace or "", and must outlive *ret. */
+ * `namespace_` is the pod's namespace or "", and must outlive *ret. */
 enum td_error_code td_kube_config_load(struct td_kube_config *ret, const char *folder,
 				       char namespace_[TD_NAMESPACE_MAX], struct td_error *err);
 

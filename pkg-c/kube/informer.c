@@ -1,5 +1,5 @@
 /* An informer, as in client-go. The reflector decides when to list and when to watch, the framer
- * splits the response into objects, and the store holds them. One list or watch is in flight at a
+ * splits the response into objects, and the store keeps them. One list or watch is in flight at a
  * time.
  *
  * A list is collected in a second store, which replaces the cache only when the list is complete. A

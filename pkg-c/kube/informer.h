@@ -1,6 +1,6 @@
 /* A cache of the objects of one resource in one namespace, kept current by list and watch.
  *
- * For each object the cache holds the name, the uid, the resourceVersion, and a small struct that
+ * For each object the cache keeps the name, the uid, the resourceVersion, and a small struct that
  * the user's transform() fills in. It is limited to 18 MiB. Lists are streamed, so only one object
  * is in memory as JSON at a time.
  *

@@ -36,7 +36,7 @@ struct td_kube_object *td_kube_object_new(const json_t *json, size_t value_size,
 				   "the API server sent an object without a name");
 		return NULL;
 	}
-	/* The allocation holds the struct, then the value, then the three strings. */
+	/* The allocation contains the struct, then the value, then the three strings. */
 	object = td_alloc(sizeof(*object) + value_size + name_size + uid_size + version_size);
 	text = (char *)(object + 1) + value_size;
 	*object = (struct td_kube_object){

@@ -36,7 +36,7 @@ struct td_idle_schedulers {
 	 * local TiCDC started, whichever is later. */
 	int64_t quiet_ms;
 	/* When repairing and rebalancing began. They are abandoned JOB_MS later. The time is reset
-	 * while another pod holds the Lease, so that waiting does not count. */
+	 * while another pod owns the Lease, so that waiting does not count. */
 	int64_t begun_ms;
 	/* When the changefeeds and the captures were last requested from TiCDC. */
 	int64_t round_ms;
@@ -113,7 +113,7 @@ static bool run_basic_scheduler(struct td_idle_schedulers *idle, const struct td
 	td_basic_scheduler_check(&idle->basic, &idle->running, maintained);
 	if (!idle->basic.missing.count)
 		return false;
-	if (!idle->executor && td_lease_view(idle->lease)->is_held_locally)
+	if (!idle->executor && td_lease_view(idle->lease)->is_owned_locally)
 		begin_moves(idle, NULL, NULL);
 	if (!idle->executor)
 		return true;
@@ -141,7 +141,7 @@ static bool run_balance_scheduler(struct td_idle_schedulers *idle)
 	source = idle->is_share_due ? td_balance_scheduler_pick_source(nodes->at, nodes->count,
 								       idle->capture, keep)
 				    : NULL;
-	if (!source || !td_lease_view(idle->lease)->is_held_locally)
+	if (!source || !td_lease_view(idle->lease)->is_owned_locally)
 		return source != NULL;
 	begin_moves(idle, source, keep);
 	td_executor_set_destinations(idle->executor, local, 1);
@@ -157,7 +157,7 @@ static void finish_job(struct td_idle_schedulers *idle)
 	struct td_drain_state state = td_lease_view(idle->lease)->state;
 
 	td_drain_state_prune(&state, idle->options->nodes->at, idle->options->nodes->count);
-	if (td_lease_view(idle->lease)->is_held_locally || state.target[0] == '\0')
+	if (td_lease_view(idle->lease)->is_owned_locally || state.target[0] == '\0')
 		td_lease_write(idle->lease, false, &state);
 	idle->is_due = idle->is_share_due = false;
 	idle->executor = td_executor_free(idle->executor);
@@ -177,7 +177,7 @@ void td_idle_schedulers_observe(struct td_idle_schedulers *idle, const struct td
 			return;
 		}
 	}
-	if (!lease->is_held_locally)
+	if (!lease->is_owned_locally)
 		td_lease_write(idle->lease, true, &lease->state);
 }
 
@@ -210,11 +210,11 @@ static bool is_busy(const struct td_idle_schedulers *idle)
 	return idle->listing || (idle->executor && idle->source[0]);
 }
 
-/* Stops all repairs and rebalancing, and releases the Lease if this pod holds it. */
+/* Stops all repairs and rebalancing, and releases the Lease if this pod owns it. */
 static void abandon_job(struct td_idle_schedulers *idle)
 {
 	td_idle_schedulers_stop(idle);
-	if (td_lease_view(idle->lease)->is_held_locally)
+	if (td_lease_view(idle->lease)->is_owned_locally)
 		td_lease_write(idle->lease, false, &td_lease_view(idle->lease)->state);
 }
 

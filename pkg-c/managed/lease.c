@@ -129,7 +129,7 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 		view->exists = false;
 		lease->version[0] = '\0';
 	}
-	view->is_held_locally = strcmp(view->holder, lease->identity) == 0;
+	view->is_owned_locally = strcmp(view->holder, lease->identity) == 0;
 	if (object || err->http_status == 404) {
 		view->read_ms = td_loop_now_ms(lease->context->loop);
 		lease->write_failed = lease->write_failed && !lease->is_writing;
@@ -161,7 +161,7 @@ void td_lease_read(struct td_lease *lease)
 		start(lease, TD_KUBE_GET, NULL);
 }
 
-void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_state *state)
+void td_lease_write(struct td_lease *lease, bool acquires, const struct td_drain_state *state)
 {
 	char now[TD_TIME_TEXT_MAX];
 	json_t *text, *body;
@@ -174,8 +174,8 @@ void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_sta
 	body = json_pack("{s:s, s:s, s:{s:s, s:{s:o}}, s:{s:s, s:s, s:s*}}", "apiVersion",
 			 "coordination.k8s.io/v1", "kind", "Lease", "metadata", "name", lease->name,
 			 "annotations", STATE_ANNOTATION, text, "spec", "holderIdentity",
-			 hold ? lease->identity : "", "renewTime", now, "acquireTime",
-			 hold && !lease->view.is_held_locally ? now : NULL);
+			 acquires ? lease->identity : "", "renewTime", now, "acquireTime",
+			 acquires && !lease->view.is_owned_locally ? now : NULL);
 	/* The API server rejects a patch with an outdated resourceVersion. */
 	if (lease->view.exists)
 		(void)json_object_set_new(json_object_get(body, "metadata"), "resourceVersion",
@@ -185,7 +185,7 @@ void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_sta
 
 void td_lease_renew(struct td_lease *lease)
 {
-	if (lease->view.is_held_locally &&
+	if (lease->view.is_owned_locally &&
 	    td_loop_now_ms(lease->context->loop) - lease->written_ms >= RENEW_MS)
 		td_lease_write(lease, true, &lease->view.state);
 }

@@ -25,7 +25,7 @@ struct td_lease_view {
 	bool exists;
 	/* The holder, or "" if the Lease is free. */
 	char holder[TD_HOLDER_MAX];
-	bool is_held_locally;
+	bool is_owned_locally;
 	struct td_drain_state state;
 	/* When this version of the Lease was first seen. */
 	int64_t changed_ms;
@@ -46,11 +46,12 @@ const struct td_lease_view *td_lease_view(const struct td_lease *lease);
 /* True while a request is in flight. Meanwhile td_lease_read and td_lease_write do nothing. */
 bool td_lease_is_busy(const struct td_lease *lease);
 void td_lease_read(struct td_lease *lease);
-/* Acquires (hold is true) or releases the Lease, and stores `state` in it. The write succeeds only
- * if the Lease is unchanged since the last read. td_lease_view() shows the result later. */
-void td_lease_write(struct td_lease *lease, bool hold, const struct td_drain_state *state);
+/* Acquires the Lease if `acquires` is true, or else releases it, and stores `state` in it. The
+ * write succeeds only if the Lease is unchanged since the last read. td_lease_view() shows the
+ * result later. */
+void td_lease_write(struct td_lease *lease, bool acquires, const struct td_drain_state *state);
 
-/* Renews the Lease if the local pod holds it and a renewal is due. */
+/* Renews the Lease if the local pod owns it and a renewal is due. */
 void td_lease_renew(struct td_lease *lease);
 
 /* Parses the Lease's annotation with the drain state. Invalid text gives an empty state. The

@@ -34,7 +34,7 @@
 /* How long a terminating pod waits for the Lease if the holder's drain makes no progress. After
  * that, the waiting pod drains without the Lease. */
 #define STUCK_HOLDER_MS (5 * SECOND)
-/* Pods take turns to drain by holding a Lease. The pod of TiCDC's coordinator waits this long
+/* Pods take turns to drain by acquiring a Lease. The pod of TiCDC's coordinator waits this long
  * before it takes a free Lease, because its drain causes an election and is best done last. */
 #define COORDINATOR_YIELD_MS (3 * POLL_MS)
 /* The interval for listing the captures while work moves. */
@@ -107,15 +107,15 @@ static void become_idle(struct td_managed *managed)
 
 /* ---- the other captures ---- */
 
-/* True if another pod holds the Lease. A holder whose pod is gone, or that has not renewed the
+/* True if another pod owns the Lease. A holder whose pod is gone, or that has not renewed the
  * Lease, does not count. */
-static bool is_held_by_peer(const struct td_managed *managed, const struct td_lease_view *lease)
+static bool is_owned_by_peer(const struct td_managed *managed, const struct td_lease_view *lease)
 {
 	const char *uid = strrchr(lease->holder, '_');
 
 	if (now(managed) - lease->changed_ms >= TD_LEASE_DURATION_MS)
 		return false;
-	return uid && !lease->is_held_locally &&
+	return uid && !lease->is_owned_locally &&
 	       td_pod_exists(managed->options.context->pods, uid + 1);
 }
 
@@ -159,14 +159,14 @@ static void report_lease_holder(const struct td_managed *managed, struct td_peer
 {
 	const struct td_lease_view *lease = td_lease_view(managed->lease);
 
-	if (!is_held_by_peer(managed, lease) && !peers->available)
+	if (!is_owned_by_peer(managed, lease) && !peers->available)
 		/* No capture can take work. peers->slot_pod may name a drained pod, which would
 		 * take work again after a restart. Keep the name, so that the status message can
 		 * suggest that restart. */
 		return;
 	peers->slot_pod_stays = false;
 	peers->slot_pod[0] = '\0';
-	peers->has_draining = is_held_by_peer(managed, lease);
+	peers->has_draining = is_owned_by_peer(managed, lease);
 	if (peers->has_draining)
 		(void)snprintf(peers->slot_pod, sizeof(peers->slot_pod), "%.*s",
 			       (int)strcspn(lease->holder, "_"), lease->holder);
@@ -258,7 +258,7 @@ static bool has_queued_too_long(const struct td_managed *managed)
 }
 
 /* True if the local pod is terminating and may move its work without the Lease, because the pod
- * that holds the Lease makes no progress. */
+ * that owns the Lease makes no progress. */
 static bool can_overtake_holder(const struct td_managed *managed, const struct td_lease_view *lease)
 {
 	int64_t timeout_ms = lease->state.target[0] ? STUCK_HOLDER_MS : IDLE_HOLDER_MS;
@@ -318,10 +318,10 @@ static void wait_for_lease(struct td_managed *managed)
 		begin_moves(managed);
 	} else if (!is_fresh || td_lease_is_busy(managed->lease)) {
 		return;
-	} else if (lease->is_held_locally && recorded != TD_ALIVE) {
+	} else if (lease->is_owned_locally && recorded != TD_ALIVE) {
 		managed->liveness = recorded;
 		begin_moves(managed);
-	} else if (is_held_by_peer(managed, lease)) {
+	} else if (is_owned_by_peer(managed, lease)) {
 		managed->free_ms = INT64_MAX;
 		if (can_overtake_holder(managed, lease))
 			begin_moves(managed);
@@ -344,7 +344,7 @@ static void release_lease(struct td_managed *managed)
 
 	if (td_lease_is_busy(managed->lease))
 		return;
-	if (lease->is_held_locally && is_writable) {
+	if (lease->is_owned_locally && is_writable) {
 		td_drain_state_mark_stopping(&state, managed->capture);
 		td_lease_write(managed->lease, false, &state);
 	} else {
@@ -382,7 +382,7 @@ static void tick(void *userdata)
 	if (managed->step == IDLE) {
 		td_idle_schedulers_tick(
 			managed->idle, managed->liveness == TD_ALIVE ? managed->capture : "",
-			any_terminating, is_held_by_peer(managed, td_lease_view(managed->lease)));
+			any_terminating, is_owned_by_peer(managed, td_lease_view(managed->lease)));
 	} else if (managed->step == ACQUIRING && is_requested) {
 		wait_for_lease(managed);
 	} else if (managed->step == ACQUIRING) {

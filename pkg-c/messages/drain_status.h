@@ -34,7 +34,7 @@ void td_drain_status_for_restarted_capture(bool is_dry_run, bool was_drained,
 					   struct td_drain_status *ret);
 
 /* Writes the message for a TiCDC container that restarts without a drain. counts is the work that
- * it holds, or NULL if that is not known. */
+ * it has, or NULL if that is not known. */
 void td_drain_status_describe_restart(const char *pod, enum td_family family,
 				      const struct td_work_counts *counts,
 				      char into[TD_MESSAGE_MAX]);

@@ -59,7 +59,7 @@ enum td_obstacle {
 	TD_OBSTACLE_SLOT_POD,
 };
 
-/* Why TiCDC's preStop hook has not held the pod. See messages/missing_hook.h. */
+/* Why TiCDC's preStop hook has not kept the pod waiting. See messages/missing_hook.h. */
 enum td_hook_fault {
 	TD_HOOK_FAULT_NONE,
 	TD_HOOK_FAULT_NEVER_CAME,

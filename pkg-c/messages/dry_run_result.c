@@ -65,7 +65,7 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 static void describe_needless_drain(const struct td_core *core, const char *pod,
 				    struct td_drain_status *ret)
 {
-	set_message(ret, "%s holds no work: a drain would move nothing", pod);
+	set_message(ret, "%s has no work: a drain would move nothing", pod);
 	if (td_core_waits_for_lag(core))
 		append_dry_run_warnings(core, ret);
 }

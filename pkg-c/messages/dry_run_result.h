@@ -6,7 +6,7 @@
 
 struct td_core;
 
-/* Writes what a drain of the pod would move, and what would hold it up. */
+/* Writes what a drain of the pod would move, and what would block it. */
 void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret);
 

@@ -44,7 +44,7 @@ void td_missing_hook_describe(const struct td_core *core, const char *pod, enum 
 			    pod, advice->fact);
 	else if (!is_cut_short(core))
 		set_message(status, "%s. Also, %s", status->message, advice->fact);
-	else if (td_core_holds_work(core))
+	else if (td_core_has_work(core))
 		set_message(status, "%s stops UNDRAINED: %s. %s", pod, advice->fact,
 			    td_drain_format_last_read(core, work));
 	else

@@ -1,4 +1,4 @@
-/* Decides whether Drained still holds when a report is closed. */
+/* Decides whether Drained is still true when a report is closed. */
 #include "messages/proof_age.h"
 
 #include "base/text.h"

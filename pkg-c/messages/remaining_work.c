@@ -16,7 +16,7 @@ void td_remaining_work_describe(const struct td_remaining_work *remaining,
 	td_time_format(remaining->since_wall_ms, since);
 	td_snprintf_utf8(into, TD_MESSAGE_MAX, "No work has left the pod since %s", since);
 	if (left)
-		append(into, ". It holds work of %zu changefeed%s: %s", left, left == 1 ? "" : "s",
+		append(into, ". It has work of %zu changefeed%s: %s", left, left == 1 ? "" : "s",
 		       remaining->left.text);
 	if (remaining->in_ddl.count)
 		append(into, ". It is executing a DDL of %s", remaining->in_ddl.text);

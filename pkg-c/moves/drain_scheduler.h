@@ -86,7 +86,7 @@ size_t td_drain_scheduler_set_destinations(struct td_drain_scheduler *scheduler,
 					   const struct td_node *nodes, size_t count,
 					   const char *source);
 
-/* Tells the scheduler which work the source capture holds now. */
+/* Tells the scheduler which work the source capture has now. */
 void td_drain_scheduler_observe(struct td_drain_scheduler *scheduler,
 				const struct td_capture_load *load, int64_t now_ms);
 

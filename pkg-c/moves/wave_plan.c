@@ -25,7 +25,7 @@ struct td_changefeed_wave {
 	/* A wave with a redo log has no limit. This is remembered, because TiCDC's own drain can
 	 * take all redo dispatchers away between two reads of the metrics. */
 	bool has_redo;
-	/* What the drained capture holds of the changefeed, by its last metrics. The dispatchers
+	/* What the drained capture has of the changefeed, by its last metrics. The dispatchers
 	 * are 0 while the changefeed is left to TiCDC's own drain. */
 	size_t dispatchers;
 	bool has_maintainer;
@@ -145,7 +145,7 @@ void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *con
 
 		if (wave && (wave->begun_ms || gets_wave(config, dispatchers, wave->has_redo))) {
 			wave->dispatchers = dispatchers;
-			wave->has_maintainer = td_load_holds(load, TD_WORK_MAINTAINERS, name);
+			wave->has_maintainer = td_load_has(load, TD_WORK_MAINTAINERS, name);
 		}
 	}
 	skip_crowded_waves(plan);
@@ -239,7 +239,7 @@ static void count_moves(struct td_changefeed_wave *wave, const struct td_capture
 void td_wave_plan_count(struct td_wave_plan *plan, const struct td_capture_load *peer)
 {
 	for (size_t i = 0; i < plan->count; i++)
-		if (td_load_holds(peer, TD_WORK_MAINTAINERS, plan->waves[i].changefeed))
+		if (td_load_has(peer, TD_WORK_MAINTAINERS, plan->waves[i].changefeed))
 			count_moves(&plan->waves[i], peer);
 }
 

@@ -39,7 +39,7 @@ enum td_pause_request { TD_SEND_NOTHING, TD_SEND_PAUSE, TD_SEND_RESUME };
 /* What a pause of a running changefeed would destroy, by the metrics of the captures. */
 struct td_pause_hazards {
 	/* If not NULL, the changefeed's checkpoint has "jumped" past a table in this pod. The table
-	 * still holds its rows after true_tso, but a pause would restart it beyond them. */
+	 * still has its rows after true_tso, but a pause would restart it beyond them. */
 	const char *jump_pod;
 	uint64_t true_tso;
 	/* True if that jump is hidden now, and known only from a report. */

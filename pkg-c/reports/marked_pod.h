@@ -18,7 +18,7 @@ enum td_restart_advice {
 	TD_RESTART_IS_EMPTY,
 	/* The pod's sidecar runs, so its hook waits for any work that is left. */
 	TD_RESTART_HAS_HOOK,
-	/* The pod may hold work, and no hook would wait for it. */
+	/* The pod may have work, and no hook would wait for it. */
 	TD_RESTART_ONCE_EMPTY,
 };
 

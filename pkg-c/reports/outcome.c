@@ -131,7 +131,7 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	const struct td_core *core = input->core;
 	const struct td_core_status drain = td_core_status(core);
 	const struct td_termination *termination = input->termination;
-	bool is_overdue = termination->is_terminating && termination->holds_gate &&
+	bool is_overdue = termination->is_terminating && termination->blocks_after_deadline &&
 			  input->now_ms >= termination->deadline_ms;
 
 	if (input->is_refilled && status->phase != TD_PHASE_DRAINED) {
@@ -309,8 +309,8 @@ static void name_limit(const struct td_outcome_input *input, struct td_drain_sta
 {
 	if (td_termination_is_immediate(input->termination))
 		set_message(status,
-			    "%s stops UNDRAINED: the setting maxDrainSeconds is 0, so no pod is "
-			    "held for a drain. " TD_UNDRAINED_EFFECT,
+			    "%s stops UNDRAINED: the setting maxDrainSeconds is 0, so no pod "
+			    "waits for a drain. " TD_UNDRAINED_EFFECT,
 			    input->pod_name);
 	else
 		append(status, ". The setting maxDrainSeconds limits a drain to %lld s",

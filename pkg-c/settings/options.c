@@ -92,7 +92,7 @@ const struct td_option td_options[] = {
 	       "seconds of the grace period that are reserved for TiCDC's own shutdown (at most a "
 	       "quarter of that period)"),
 	LIMIT(DAEMON, "max-drain-seconds", max_drain_seconds, 0, 604800,
-	      "longest time that a terminating pod is held, also with --on-timeout=Hold; 0 lets it "
+	      "longest time that a terminating pod is kept, also with --on-timeout=Hold; 0 lets it "
 	      "stop at once, and DrainRequests and rollouts still drain"),
 	LIMIT(DAEMON, "pause-lagging-seconds", pause_lagging_seconds, 10, 604800,
 	      "before a pod of TiCDC's new architecture stops, pause each changefeed that lags by "

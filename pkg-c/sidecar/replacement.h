@@ -7,7 +7,7 @@
  *
  * Nothing records when the predecessor's pod was gone. After a drain, that time is estimated from
  * the report, and a later pod passes for a scale-out, even if a quota, a hung exit or an unready
- * pod has held it back. That is harmless, because a drained pod leaves no lag that lasts so long.
+ * pod has delayed it. That is harmless, because a drained pod leaves no lag that lasts so long.
  * After any other stop, each new pod counts as a replacement. */
 #ifndef TD_SIDECAR_REPLACEMENT_H
 #define TD_SIDECAR_REPLACEMENT_H

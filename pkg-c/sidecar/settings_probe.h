@@ -17,7 +17,8 @@ typedef void (*td_settings_probe_fn)(enum td_verdict verdict, const struct td_er
 /* Tests the new settings in context->config against the API server and TiCDC, and retries until
  * they work. The context needs no informers.
  *
- * `in_use` holds the current settings. An unchanged pod selector or TiCDC user name is not tested.
+ * `in_use` contains the current settings. An unchanged pod selector or TiCDC user name is not
+ * tested.
  *
  * The callback `done` runs after each attempt. */
 struct td_settings_probe *td_settings_probe_new(const struct td_context *context,

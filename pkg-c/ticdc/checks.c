@@ -17,14 +17,14 @@
 struct check_call {
 	struct td_ticdc_call call;
 	td_ticdc_check_fn done;
-	bool holds;
+	bool is_true;
 };
 
 static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct check_call *op = (struct check_call *)call;
 
-	op->done(err->code == TD_OK && op->holds, err, call->userdata);
+	op->done(err->code == TD_OK && op->is_true, err, call->userdata);
 }
 
 static struct td_ticdc_call *start_check(struct td_ticdc_client *client,
@@ -74,7 +74,7 @@ static void handle_tables(struct td_ticdc_call *call, const struct td_http_respo
 	if (!root)
 		return;
 	if (find_table_0(json_object_get(root, "items"), &has_table_0))
-		((struct check_call *)call)->holds = !has_table_0;
+		((struct check_call *)call)->is_true = !has_table_0;
 	else
 		td_error_set(err, TD_ERR_PROTOCOL,
 			     "the list of tables is not in the expected format");
@@ -97,8 +97,8 @@ struct td_ticdc_call *td_ticdc_check_maintainer(struct td_ticdc_client *client,
 
 /* ---- a changefeed's configuration ---- */
 
-/* Returns the changefeed, or NULL. Its sink's URI can hold a password, and a parser's error quotes
- * the text near the fault, so the callers have errors of their own. */
+/* Returns the changefeed, or NULL. Its sink's URI can contain a password, and a parser's error
+ * quotes the text near the fault, so the callers have errors of their own. */
 static json_t *parse_changefeed(const struct td_http_response *response)
 {
 	struct td_error ignored = {0};
@@ -136,7 +136,7 @@ static void handle_sync_point(struct td_ticdc_call *call, const struct td_http_r
 	const json_t *config = json_object_get(root, "config");
 
 	if (json_is_object(config))
-		((struct check_call *)call)->holds = may_be_at_sync_point(root, config);
+		((struct check_call *)call)->is_true = may_be_at_sync_point(root, config);
 	else
 		td_error_set(err, TD_ERR_PROTOCOL, "the response has no configuration");
 	json_decref(root);
@@ -167,7 +167,7 @@ static void handle_sink(struct td_ticdc_call *call, const struct td_http_respons
 	const char *uri = td_ticdc_text(root, "sink_uri");
 
 	if (uri)
-		((struct check_call *)call)->holds =
+		((struct check_call *)call)->is_true =
 			has_scheme(uri, "kafka") || has_scheme(uri, "kafka+ssl");
 	else
 		td_error_set(err, TD_ERR_PROTOCOL, "the response does not name the sink");

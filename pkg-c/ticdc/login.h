@@ -13,7 +13,7 @@
 
 #include "base/error.h"
 
-/* What all requests of a client share. It starts zeroed, and holds no pointer, so it can outlive
+/* What all requests of a client share. It starts zeroed, and contains no pointer, so it can outlive
  * the process. */
 struct td_login_pause {
 	/* The hash of the refused user and password, or 0 if none are refused. */

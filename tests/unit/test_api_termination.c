@@ -130,12 +130,12 @@ static void who_is_held_is_drained_until_the_grace_ends_or_somebody_is_in_a_hurr
 	(void)state;
 	config.on_timeout = hold;
 	td_termination_update(&ending, &mine, 1000, NEVER, &config, 1000);
-	assert_true(ending.holds_gate);
+	assert_true(ending.blocks_after_deadline);
 	assert_int_equal(ending.deadline_ms, 91000);
 	assert_int_equal(ending.until_ms, 118000); /* but for the last word */
 	pod.grace_ms = 1000;
 	td_termination_update(&ending, &mine, 1000, NEVER, &config, 50000);
-	assert_false(ending.holds_gate);
+	assert_false(ending.blocks_after_deadline);
 	assert_int_equal(ending.until_ms, 50750);
 }
 
@@ -450,7 +450,7 @@ static void max_drain_seconds_limit_each_kind_of_stop(void **state)
 		td_termination_update(&termination, &mine, 1000, 1000, &config, 2000);
 		assert_int_equal(termination.until_ms, 1000 + cases[i].until_s * 1000);
 		assert_int_equal(termination.is_limited, cases[i].is_limited);
-		assert_false(termination.is_limited && termination.holds_gate);
+		assert_false(termination.is_limited && termination.blocks_after_deadline);
 	}
 }
 

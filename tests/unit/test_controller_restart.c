@@ -50,7 +50,7 @@ static enum verdict decide_at(struct test *test, int64_t seconds)
 	td_restart_report(&test->drained, &test->snapshot, pod);
 	pod->stop_cause = td_stop_find_cause(&test->snapshot, pod);
 	if (!pod->stop_cause)
-		return pod->restart.is_hold_over ? AWAITS_REPLACEMENT : NOT_DUE;
+		return pod->restart.is_keeping_over ? AWAITS_REPLACEMENT : NOT_DUE;
 	return td_stop_is_for_blocked_drain(pod) ? BLOCKED : DUE;
 }
 

@@ -57,7 +57,7 @@ static const struct row rows[] = {
 	{"a terminating pod waits", {.process = TD_PROCESS_DRAINED, .restart.is_kept = true, EMPTY}, .hinders_terminating_pod = true,
 	 .bypasses_budget = true,
 	 .status = "ticdc-0 is empty"},
-	{"the hold is over", {.process = TD_PROCESS_DRAINED, .restart = {.is_kept = true, .is_hold_over = true}, EMPTY},
+	{"the hold is over", {.process = TD_PROCESS_DRAINED, .restart = {.is_kept = true, .is_keeping_over = true}, EMPTY},
 	 .status = "ticdc-0 is empty"},
 	{"a rollout", {.process = TD_PROCESS_DRAINED, .drain = {.phase = TD_DRAIN_DONE, .load = TD_LOAD_EMPTY}},
 	 .status = "ticdc-0 is empty"},

@@ -134,7 +134,7 @@ static void run(void (*body)(struct test *test))
 	td_endpoints_register(&test.endpoints, test.server);
 	body(&test);
 	td_http_server_free(test.server);
-	td_timer_free(test.endpoints.hold_timer);
+	td_timer_free(test.endpoints.deferral_timer);
 	td_buf_done(&test.answer);
 	peer_stop(&test.peer);
 }
@@ -216,7 +216,7 @@ static void hold_until_ready(struct test *test)
 	int64_t began_ms = td_loop_now_ms(test->peer.loop);
 
 	test->not_ready = "no TiCDC";
-	td_endpoints_hold_probes(&test->endpoints, test->peer.loop, HOLD_MS);
+	td_endpoints_defer_probes(&test->endpoints, test->peer.loop, HOLD_MS);
 	td_timer_arm(timer, HOLD_MS / 4);
 	assert_string_equal(get(test, "/readyz"), "ok\n");
 	assert_int_equal(test->status, 200);
@@ -235,7 +235,7 @@ static void hold_until_the_limit(struct test *test)
 	int64_t began_ms = td_loop_now_ms(test->peer.loop);
 
 	test->not_ready = "no TiCDC";
-	td_endpoints_hold_probes(&test->endpoints, test->peer.loop, HOLD_MS);
+	td_endpoints_defer_probes(&test->endpoints, test->peer.loop, HOLD_MS);
 	for (int probe = 0; probe < 2; probe++) {
 		assert_string_equal(get(test, "/readyz"), "no TiCDC");
 		assert_int_equal(test->status, 503);
@@ -258,7 +258,7 @@ static void hold_beside_other_clients(struct test *test)
 	struct td_http_call *first;
 
 	test->not_ready = "no TiCDC";
-	td_endpoints_hold_probes(&test->endpoints, test->peer.loop, HOLD_MS);
+	td_endpoints_defer_probes(&test->endpoints, test->peer.loop, HOLD_MS);
 	(void)snprintf(url, sizeof(url), "http://127.0.0.1:%d/readyz", td_http_server_port(test->server));
 	first = td_http_start(test->peer.http, &request, NULL, on_answer, test);
 	peer_run_for(&test->peer, HOLD_MS / 10);

@@ -17,7 +17,7 @@
 	"ticdc_owner_ownership_counter 0\n"
 #define REFILLED                                                                                                            \
 	"Undrained ticdc-0 stops UNDRAINED: it did not exit after its drain, and got new work. When it was last "           \
-	"asked, it held "
+	"asked, it had "
 #define ADVICE                                                                                                              \
 	". Check that any start script runs TiCDC with exec, so that SIGTERM reaches it. If that is not the cause, read "   \
 	"the kubelet's log on the pod's node"
@@ -134,9 +134,8 @@ static void start_released(struct test *test)
 	start(test, "");
 	(void)run(test, 10000);
 	test->finality = TD_FINAL;
-	assert_string_equal(
-		run(test, 10000),
-		"Drained ticdc-0 is empty: it holds no changefeeds or tables, and may stop, over; mark Drained; ");
+	assert_string_equal(run(test, 10000),
+			    "Drained ticdc-0 is empty: it has no changefeeds or tables, and may stop, over; mark Drained; ");
 }
 
 static void stop(struct test *test)

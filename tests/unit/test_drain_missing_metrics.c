@@ -50,7 +50,7 @@ static void a_drain_waits_while_the_count_falls(void **state)
 		}
 		script_leave_nothing(&s);
 		script_until(&s, TD_STATE_EMPTY, 4000);
-		expect_message(&s, "pod is empty: it holds no changefeeds or tables");
+		expect_message(&s, "pod is empty: it has no changefeeds or tables");
 		expect_message(&s, *family == TD_FAMILY_CLASSIC ? "(ticdc_processor_num_of_tables)"
 								: "(ticdc_dispatchermanager_table_dispatcher_count)");
 	}
@@ -261,7 +261,7 @@ static void a_dry_run_warns_without_a_drain_request(void **state)
 			script_want(&s);
 			script_until(&s, TD_STATE_DRY_RUN, 5000);
 			assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-			expect_message(&s, runs ? "an unknown amount of work" : "holds no work");
+			expect_message(&s, runs ? "an unknown amount of work" : "has no work");
 			assert_int_equal(s.core.metrics.missing, runs ? TD_METRIC_TABLES : 0);
 		}
 	}

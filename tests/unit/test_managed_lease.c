@@ -91,11 +91,11 @@ static void one_write_changes_holder_and_record(void **state)
 	test.lease = open_lease(&test, "ticdc-0");
 	other = open_lease(&test, "ticdc-1");
 	assert_false(read_lease(&test, test.lease)->exists);
-	assert_true(write_lease(&test, test.lease, true, &record)->is_held_locally);
+	assert_true(write_lease(&test, test.lease, true, &record)->is_owned_locally);
 	assert_int_equal(test.version, 1);
 
 	assert_string_equal(read_lease(&test, other)->holder, "ticdc-0_u");
-	assert_false(td_lease_view(other)->is_held_locally);
+	assert_false(td_lease_view(other)->is_owned_locally);
 	assert_memory_equal(&td_lease_view(other)->state, &record, sizeof(record));
 
 	td_drain_state_mark_stopping(&record, "a");
@@ -119,10 +119,10 @@ static void of_two_writers_one_wins_and_the_other_sees_it(void **state)
 	other = open_lease(&test, "ticdc-1");
 	(void)read_lease(&test, test.lease);
 	(void)read_lease(&test, other);
-	assert_true(write_lease(&test, other, true, &his)->is_held_locally);
+	assert_true(write_lease(&test, other, true, &his)->is_owned_locally);
 	assert_string_equal(write_lease(&test, test.lease, true, &mine)->holder, "ticdc-1_u");
 	assert_string_equal(td_lease_view(test.lease)->state.target, "b");
-	assert_false(td_lease_view(test.lease)->is_held_locally);
+	assert_false(td_lease_view(test.lease)->is_owned_locally);
 	td_lease_free(other);
 	td_lease_free(test.lease);
 	json_decref(test.object);

@@ -162,7 +162,7 @@ static void a_drained_pod_that_stays_is_to_be_deleted(void **state)
 	core.desired.pod_terminating = true;
 	assert_says(&core, "ticdc-1 is empty: 1 changefeed and 40 tables were moved to other captures");
 	core.initial = (struct td_work_counts){0}; /* another sidecar had moved it all */
-	assert_says(&core, "ticdc-1 is empty: it holds no changefeeds or tables, and may stop");
+	assert_says(&core, "ticdc-1 is empty: it has no changefeeds or tables, and may stop");
 }
 
 static void drained_is_said_only_of_what_is_empty(void **state)
@@ -179,7 +179,7 @@ static void drained_is_said_only_of_what_is_empty(void **state)
 	core.desired.pod_terminating = true;
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. When it was last "
-			   "asked, it held 3 tables. See TiCDC's log for the cause");
+			   "asked, it had 3 tables. See TiCDC's log for the cause");
 	assert_true(words_for(&core, POD).is_fault);
 }
 
@@ -216,12 +216,12 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	assert_says(&core,
 		    "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 0;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. How much work it holds is not known");
+	assert_says(&core, "ticdc-1 stops UNDRAINED: the drain timed out after 60 s. How much work it has is not known");
 	end_for(&core, TD_ENDING_PROCESS_SILENT);
 	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond. See TiCDC's log, and check the Helm values "
 			   "ticdc.port and ticdc.tls. The last error: no answer in 3 s");
 	core.polls[TD_REQUEST_COUNTS].fresh_ms = 1;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond any more. When it was last asked, it held 2 "
+	assert_says(&core, "ticdc-1 stops UNDRAINED: its TiCDC does not respond any more. When it was last asked, it had 2 "
 			   "changefeeds and 3 tables. See TiCDC's log, and check the Helm values ticdc.port and ticdc.tls. "
 			   "The last error: no answer in 3 s");
 	end_for(&core, TD_ENDING_MAINTAINERS_STAY);
@@ -238,7 +238,7 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	assert_says(&core,
 		    "ticdc-1 was NOT drained: the drain timed out after 60 s. 2 changefeeds and 3 tables were not moved");
 	core.counts = (struct td_work_counts){0};
-	assert_says(&core, "ticdc-1 may still hold work: it looked empty, but the drain timed out after 60 s, before the "
+	assert_says(&core, "ticdc-1 may still have work: it looked empty, but the drain timed out after 60 s, before the "
 			   "sidecar could confirm that. The pod keeps running. To try again, create a new DrainRequest");
 }
 
@@ -300,7 +300,7 @@ static void a_helper_that_saw_nothing_left_says_that_it_is_not_proven(void **sta
 	td_drain_status_for_deleted_pod(&core, POD, &summary);
 	assert_string_equal(summary.message,
 			    "ticdc-1 has stopped before its drain was finished, so it is probably UNDRAINED. When it was "
-			    "last asked, it held 3 tables. " TD_UNDRAINED_EFFECT);
+			    "last asked, it had 3 tables. " TD_UNDRAINED_EFFECT);
 }
 
 /* The rest of a changefeed's work: it moves with its maintainer, and is neither. */
@@ -472,9 +472,9 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 	core.peers.available = 1;
 	assert_says(&core, "a drain would move 3 tables off ticdc-1. This dry run moved nothing");
 	core.counts.dispatchers = 0;
-	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
+	assert_says(&core, "ticdc-1 has no work: a drain would move nothing");
 	core.peers.available = 0; /* nor does it need anybody */
-	assert_says(&core, "ticdc-1 holds no work: a drain would move nothing");
+	assert_says(&core, "ticdc-1 has no work: a drain would move nothing");
 	core.counts.dispatchers = 3;
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "this version of TiCDC cannot be drained: 3 tables would be left in ticdc-1. "
@@ -685,7 +685,7 @@ static void a_stuck_coordinator_is_not_explained_by_another_requests_error(void 
 	core.since.stuck_ms = core.polls[TD_REQUEST_CAPTURES].failing_ms = 1000;
 	core.polls[TD_REQUEST_CAPTURES].failed_ms = 9000;
 	core.last_cause = TD_ERROR_CAUSE_UNEXPECTED_RESPONSE;
-	assert_says(&core, "the drain of ticdc-1 is held up: it is TiCDC's coordinator, and the request for its captures "
+	assert_says(&core, "the drain of ticdc-1 is delayed: it is TiCDC's coordinator, and the request for its captures "
 			   "fails: GET /api/v1/captures times out. See TiCDC's log for the cause. After a minute "
 			   "without a response, the pod stops undrained");
 }

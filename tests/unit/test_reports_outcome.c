@@ -211,7 +211,7 @@ static void a_pod_that_is_held_says_that_its_time_is_over(void **state)
 
 	(void)state;
 	start(&test, TD_STATE_MOVING);
-	test.ending.holds_gate = true;
+	test.ending.blocks_after_deadline = true;
 	test.ending.deadline_ms = 90001;
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 	test.ending.deadline_ms = 90000;
@@ -258,11 +258,10 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	stand_still(&test, 60000);
 	test.input.remaining.still = (struct td_name_list){.count = 1, .text = "b"};
 	assert_ends_with(
-		&test,
-		"the drain of ticdc-1 makes no progress. No work has left the pod since 1970-01-01T00:00:05Z. It "
-		"holds work of 2 changefeeds: a, b. The checkpoint stands still for b: check TiKV and its sink. If you "
-		"cannot wait, let the pod stop undrained: kubectl delete pod ticdc-1 "
-		"--grace-period=5. " TD_SLOW_EXIT_ADVICE);
+		&test, "the drain of ticdc-1 makes no progress. No work has left the pod since 1970-01-01T00:00:05Z. It "
+		       "has work of 2 changefeeds: a, b. The checkpoint stands still for b: check TiKV and its sink. If you "
+		       "cannot wait, let the pod stop undrained: kubectl delete pod ticdc-1 "
+		       "--grace-period=5. " TD_SLOW_EXIT_ADVICE);
 	test.core.desired.exit_timer_ms = 30000;
 	assert_ends_with(&test, "--grace-period=5");
 	assert_string_equal(summary(&test)->reason, "MovingTables");
@@ -445,9 +444,9 @@ static void hold_calls_only_an_overdue_termination_timed_out(void **state)
 	(void)state;
 	start(&test, TD_STATE_MOVING);
 	test.core.desired = (struct td_desired){.requested = true};
-	test.ending = (struct td_termination){.holds_gate = true};
+	test.ending = (struct td_termination){.blocks_after_deadline = true};
 	assert_string_equal(summary(&test)->reason, "MovingTables");
-	test.ending = (struct td_termination){.holds_gate = true, .is_terminating = true, .deadline_ms = 90000};
+	test.ending = (struct td_termination){.blocks_after_deadline = true, .is_terminating = true, .deadline_ms = 90000};
 	assert_string_equal(summary(&test)->reason, "TimedOut");
 }
 

@@ -28,7 +28,7 @@ struct td_check_timing {
 enum td_result_kind {
 	TD_RESULT_NONE,
 	/* The check does not apply, for example because the pods have no Service. This result does
-	 * not expire, and holds until the check's inputs change. */
+	 * not expire, and is valid until the check's inputs change. */
 	TD_RESULT_SKIPPED,
 	TD_RESULT_ANSWERED,
 };

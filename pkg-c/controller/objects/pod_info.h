@@ -108,7 +108,7 @@ bool td_pod_info_has_owner(const struct td_pod_info *pod, const char *name);
 bool td_pod_info_tls_differs(const struct td_pod_info *pod, bool sidecar_uses_tls);
 
 /* True if the pod has all of the given labels, or all of the given image pull Secrets. The arrays
- * hold hashes, as built by td_hash_labels() and td_hash_pull_secrets(). */
+ * contain hashes, as built by td_hash_labels() and td_hash_pull_secrets(). */
 bool td_pod_info_has_labels(const struct td_pod_info *pod, const uint64_t labels[TD_LABELS_MAX]);
 bool td_pod_info_has_pull_secrets(const struct td_pod_info *pod,
 				  const uint64_t secrets[TD_PULL_SECRETS_MAX]);

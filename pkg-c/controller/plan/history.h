@@ -74,7 +74,7 @@ struct td_pod_history {
 	struct td_streak preview_pending;
 
 	/* How many requests to update, drain or evict this pod have failed in a row. After several
-	 * failures, action_error holds the last error, which the status then reports. */
+	 * failures, action_error is the last error, which the status then reports. */
 	unsigned action_failures;
 	char action_error[sizeof(((struct td_error *)0)->text)];
 	bool may_not_delete;

@@ -235,7 +235,7 @@ void td_restart_report(const struct td_drained_process *drained, const struct td
 		return;
 	pod->restart.is_kept = drained->is_taken_out;
 	pod->restart.is_closed = drained->closed.is_running;
-	pod->restart.is_hold_over =
+	pod->restart.is_keeping_over =
 		pod->restart.is_kept && (drained->is_time_up || hinders_rollout(snapshot, pod));
 	pod->restart.is_blocked = drained->is_blocked && hook_can_take_over(snapshot, pod);
 }

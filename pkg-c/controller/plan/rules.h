@@ -37,7 +37,7 @@ bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 /* True if TiCDC's last responses are fresh enough for an eviction. */
 bool td_survey_is_fresh(const struct td_snapshot *snapshot);
 
-/* True if the pod holds no TiCDC work, according to results that are fresh enough for an
+/* True if the pod has no TiCDC work, according to results that are fresh enough for an
  * eviction. */
 bool td_pod_is_empty_now(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
@@ -76,7 +76,7 @@ bool td_hinders_terminating_pod(const struct td_snapshot *snapshot,
 				const struct td_pod_snapshot *drained);
 
 /* True if a pod is terminating, and a preStop hook gives its work time to leave. */
-bool td_hook_holds_any_pod(const struct td_snapshot *snapshot);
+bool td_hook_keeps_any_pod(const struct td_snapshot *snapshot);
 
 /* True if the pod's drain has made no progress for a minute, and slow moves do not explain that.
  * Its capture has not resigned, or all of its work is hopeless, or some of it had stopped

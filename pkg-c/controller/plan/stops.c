@@ -55,15 +55,15 @@ static bool has_stuck_maintainer(const struct td_snapshot *snapshot,
 	return pod->maintainers == TD_MAINTAINER_STUCK && is_in_drain(pod);
 }
 
-static bool holds_terminating_pod_in_silence(const struct td_snapshot *snapshot,
-					     const struct td_pod_snapshot *pod)
+static bool blocks_terminating_pod_in_silence(const struct td_snapshot *snapshot,
+					      const struct td_pod_snapshot *pod)
 {
 	(void)snapshot;
 	return is_awaited_in_vain(pod) && pod->process == TD_PROCESS_UNREACHABLE;
 }
 
-static bool holds_terminating_pod(const struct td_snapshot *snapshot,
-				  const struct td_pod_snapshot *pod)
+static bool blocks_terminating_pod(const struct td_snapshot *snapshot,
+				   const struct td_pod_snapshot *pod)
 {
 	(void)snapshot;
 	return is_awaited_in_vain(pod);
@@ -117,7 +117,7 @@ static bool has_turn_to_restart(const struct td_snapshot *snapshot,
 {
 	bool awaits_replacement = td_pod_is_missing(snapshot) || td_find_pod_in_transit(snapshot);
 
-	return pod->restart.is_hold_over && !awaits_replacement;
+	return pod->restart.is_keeping_over && !awaits_replacement;
 }
 
 /* ---- the table ---- */
@@ -162,7 +162,7 @@ static const struct td_stop_cause causes[] = {
 	},
 	/* Emergency: a terminating pod waits for the pod, whose TiCDC does not respond. */
 	{
-		.test = holds_terminating_pod_in_silence,
+		.test = blocks_terminating_pod_in_silence,
 		.urgency = TD_URGENCY_EMERGENCY,
 		.evidence = TD_EVIDENCE_FRESH_WATCH,
 		.budget = TD_BUDGET_BYPASSED,
@@ -172,7 +172,7 @@ static const struct td_stop_cause causes[] = {
 	},
 	/* Emergency: a terminating pod waits for the pod, which is half drained and stalled. */
 	{
-		.test = holds_terminating_pod,
+		.test = blocks_terminating_pod,
 		.urgency = TD_URGENCY_EMERGENCY,
 		.evidence = TD_EVIDENCE_FRESH_WATCH,
 		.budget = TD_BUDGET_BYPASSED,
@@ -312,7 +312,7 @@ bool td_stop_bypasses_budget(const struct td_snapshot *snapshot, const struct td
 		return false;
 	/* A terminating pod without a hook stops at once, so no restart can help it. */
 	if (budget == TD_BUDGET_BYPASSED_FOR_TERMINATING_POD)
-		return td_hook_holds_any_pod(snapshot) && td_hinders_terminating_pod(snapshot, pod);
+		return td_hook_keeps_any_pod(snapshot) && td_hinders_terminating_pod(snapshot, pod);
 	return budget == TD_BUDGET_BYPASSED;
 }
 

@@ -4,7 +4,7 @@
 
 void td_query_answered(struct td_query_time *time, int64_t sent_ms, int64_t now_ms)
 {
-	/* A response that was delayed on its way holds old data, and must not count as fresh. So
+	/* A response that was delayed on its way contains old data, and must not count as fresh. So
 	 * the data is dated to the latest time at which a punctual response would have arrived.
 	 *
 	 * The previous response's latency counts as punctual. Otherwise the data of a server that

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-/* True if the pod stops without a sidecar, and needs the drain slot that `drained` holds. */
+/* True if the pod stops without a sidecar, and needs the drain slot that `drained` occupies. */
 static bool waits_for_slot(const struct td_context *context, const struct td_kube_object *object,
 			   const struct td_kube_object *drained)
 {

@@ -35,7 +35,7 @@ static const struct td_error *find_lost_access(const struct td_witness *witness)
 		return &witness->pods.last;
 	if (is_denied(&witness->drains))
 		return &witness->drains.last;
-	/* Without the CRD no controller could do better, so that must not hold up the rollout of
+	/* Without the CRD no controller could do better, so that must not block the rollout of
 	 * the controller's own Deployment. */
 	if (td_witness_crd_is_gone(witness))
 		return NULL;

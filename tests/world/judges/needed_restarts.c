@@ -103,7 +103,7 @@ static bool risks_rows_in_hook(const struct pod *pod)
 	return is_held(pod) && waits_in_hook(pod) && !is_draining(pod) && has_watched(pod, 0) && maintains_stuck_move(pod);
 }
 
-static bool holds_terminating_pod(const struct pod *pod)
+static bool blocks_terminating_pod(const struct pod *pod)
 {
 	if (!cluster_has_coordinator() || !has_unfinished_drain(pod))
 		return false;
@@ -120,7 +120,7 @@ static bool must_restart(const struct pod *pod)
 	if (is_ticdc_silent(pod) ||
 	    (!budget_allows_eviction(pod) && (world.traits.forbids_deletions || !may_pass_budget(pod))))
 		return false;
-	if (is_last_hope(pod) || is_stuck || holds_terminating_pod(pod))
+	if (is_last_hope(pod) || is_stuck || blocks_terminating_pod(pod))
 		return true;
 	if (is_listed("late-restart", pod_has_sidecar(pod) && !has_been_sound(pod, 0)))
 		return false;
