@@ -106,6 +106,26 @@ static void an_emptied_pod_sees_the_checkpoints_advance(void **state)
 	}
 }
 
+/* TiCDC never confirms this drain, so the proof rests on how long the capture has been empty. */
+static void a_proof_by_duration_awaits_the_checkpoints_too(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	script_leave_nothing(&s);
+	s.left = 10;
+	set_subject(&s.health, TD_RULE_YOUNG_HOLD, "default/orders");
+	for (int i = 0; i < 60; i++) {
+		s.health.emptied_ms = s.now_ms;
+		script_pass(&s, 1000);
+	}
+	assert_int_equal(s.core.proof.proven_ms, 0);
+	set_subject(&s.health, TD_RULE_YOUNG_HOLD, "");
+	script_until(&s, TD_STATE_EMPTY, 3000);
+}
+
 static void an_empty_pod_awaits_its_first_list(void **state)
 {
 	struct script s;
@@ -246,6 +266,7 @@ int main(void)
 		cmocka_unit_test(the_coordinator_does_not_resign_beside_a_hold),
 		cmocka_unit_test(a_drain_that_has_begun_goes_on_but_its_pod_stays),
 		cmocka_unit_test(an_emptied_pod_sees_the_checkpoints_advance),
+		cmocka_unit_test(a_proof_by_duration_awaits_the_checkpoints_too),
 		cmocka_unit_test(an_empty_pod_awaits_its_first_list),
 		cmocka_unit_test(an_ending_waits_for_the_hold),
 		cmocka_unit_test(the_wait_does_not_count_as_a_withheld_drain),
