@@ -3,9 +3,14 @@
 
 #include "changefeeds.h"
 
+#include <string.h>
+
 #define JUMP_PERMILLE 500
 #define SHORTEST_JUMP_MS SECONDS(5)
 #define LONGEST_JUMP_MS SECONDS(9)
+/* A moved table starts at its destination so long after it has closed at its origin. */
+#define EARLIEST_START_MS 500
+#define LATEST_START_MS 1700
 
 static struct table_hold {
 	int64_t until_ms;
@@ -15,7 +20,16 @@ static struct table_hold {
 	int capture;
 	/* The checkpoint has jumped past rows that only this run of the table can still deliver. */
 	bool is_passed;
+	/* While it is passed, these captures have sent the tables that carried the jumps. */
+	bool is_passed_from[CAPTURES_MAX];
 } holds[FEEDS][1 + TABLES];
+
+/* The stale watermark that each moved table will carry to its maintainer when it starts. */
+static struct stale_watermark {
+	int64_t due_ms; /* 0 if the table carries none */
+	int64_t limit_ms;
+	int origin;
+} stale_watermarks[FEEDS][1 + TABLES];
 
 /* Most lives have no hold, and skip the work of each tick. */
 static bool has_had_hold;
@@ -70,22 +84,77 @@ int64_t oldest_hold_ms(int feed)
 
 /* ---- jumps ---- */
 
-/* The maintainer takes a stale watermark that lacks the moving table. That watermark has passed no other table. */
-static void jump_past(int feed, int number)
+/* The maintainer takes a stale watermark that lacks the held table. That watermark has passed no other table. Returns
+ * true if the checkpoint has jumped. */
+static bool jump_past(int feed, int number, int64_t limit_ms)
 {
 	int64_t own_ms = table_checkpoint_ms(feed, number);
-	int64_t to_ms = own_ms + sim_range(SHORTEST_JUMP_MS, LONGEST_JUMP_MS);
+	int64_t to_ms = td_min_ms(limit_ms, own_ms + sim_range(SHORTEST_JUMP_MS, LONGEST_JUMP_MS));
 
 	for (int other = 1; other <= TABLES; other++)
 		if (other != number)
 			to_ms = td_min_ms(to_ms, table_checkpoint_ms(feed, other));
 	if (to_ms <= later(own_ms, world.checkpoint_ms[feed]))
-		return;
+		return false;
 	changefeed_jump_to(feed, piece_of(feed, number)->at, to_ms);
+	if (!holds[feed][number].is_passed)
+		memset(holds[feed][number].is_passed_from, 0, sizeof(holds[feed][number].is_passed_from));
 	holds[feed][number].is_passed = true;
 	sim_count(JUMP_PAST_HOLD);
 	sim_trace("TiCDC", "* the checkpoint of %s jumps %.1f s past a held table", changefeed_names[feed],
 		  (double)(to_ms - own_ms) / SECOND);
+	return true;
+}
+
+/* True if the stale watermark of the carrier's capture can lack this table. A hung puller also holds the tables that were
+ * in its process before, so the watermark lacks only a table that has just arrived there. */
+static bool may_be_omitted(int feed, int number, int carrier)
+{
+	if (piece_of(feed, number)->at != piece_of(feed, carrier)->at)
+		return false;
+	return number == carrier ? is_table_held(feed, number) : is_held_by_tikv(feed, number);
+}
+
+/* The jump cannot pass the checkpoint at which its carrier has closed. A held table that carries its own jump stands for
+ * a healthy table of the same batch. */
+static void prepare_stale_watermark(int feed, int carrier, int origin)
+{
+	bool is_sure = world.traits.has_sure_late_jumps;
+	bool finds_held_table = false;
+
+	for (int number = 1; number <= TABLES; number++)
+		finds_held_table |= may_be_omitted(feed, number, carrier);
+	if (!finds_held_table || !(is_sure || sim_chance(JUMP_PERMILLE)))
+		return;
+	stale_watermarks[feed][carrier] = (struct stale_watermark){
+		.due_ms = sim_now_ms() + (is_sure ? LATEST_START_MS : sim_range(EARLIEST_START_MS, LATEST_START_MS)),
+		.limit_ms = is_table_held(feed, carrier) ? fresh_resolved_ms() : table_checkpoint_ms(feed, carrier),
+		.origin = origin};
+}
+
+static void send_stale_watermark(int feed, int carrier)
+{
+	struct stale_watermark *watermark = &stale_watermarks[feed][carrier];
+
+	if (!watermark->due_ms || sim_now_ms() < watermark->due_ms)
+		return;
+	watermark->due_ms = 0;
+	if (is_paused(feed) || !capture_runs(piece_of(feed, carrier)->at))
+		return;
+	for (int number = 1; number <= TABLES; number++)
+		if (may_be_omitted(feed, number, carrier) && jump_past(feed, number, watermark->limit_ms))
+			holds[feed][number].is_passed_from[watermark->origin] = true;
+}
+
+bool has_provoked_jump(int capture, int feed)
+{
+	for (int number = 1; number <= TABLES; number++) {
+		const struct table_hold *hold = &holds[feed][number];
+
+		if (hold->is_passed && hold->is_passed_from[capture] && is_table_held(feed, number))
+			return true;
+	}
+	return false;
 }
 
 /* A table that restarts begins at the changefeed's checkpoint. */
@@ -103,30 +172,34 @@ static void follow_table(int feed, int number)
 {
 	struct table_hold *hold = &holds[feed][number];
 	struct piece *table = piece_of(feed, number);
-	bool has_changed_place = table->at != hold->capture;
-	bool has_moved = has_changed_place && table->at != NOBODY && hold->capture != NOBODY;
+	int origin = hold->capture;
+	bool has_changed_place = table->at != origin;
+	bool has_moved = has_changed_place && table->at != NOBODY && origin != NOBODY && world.ticdc.arch != CLASSIC;
 
 	hold->capture = table->at;
+	if (has_changed_place)
+		stale_watermarks[feed][number].due_ms = 0;
+	if (has_moved)
+		prepare_stale_watermark(feed, number, origin);
 	if (hold->is_passed && (has_changed_place || !capture_runs(table->at)))
 		lose_passed_rows(feed, number);
 	if (!is_table_held(feed, number)) {
 		hold->delivered_ms = fresh_resolved_ms();
 		hold->is_passed &= table_checkpoint_ms(feed, number) < world.checkpoint_ms[feed];
 		table->awaits_start = false;
-		return;
+	} else if (has_moved) {
+		table->awaits_start = true;
 	}
-	if (!has_moved || world.ticdc.arch == CLASSIC)
-		return;
-	table->awaits_start = true;
-	if (sim_chance(JUMP_PERMILLE))
-		jump_past(feed, number);
 }
 
 void holds_tick(void)
 {
-	for (int feed = 0; feed < FEEDS && has_had_hold; feed++)
+	for (int feed = 0; feed < FEEDS && has_had_hold; feed++) {
 		for (int number = 1; number <= TABLES; number++)
 			follow_table(feed, number);
+		for (int number = 1; number <= TABLES; number++)
+			send_stale_watermark(feed, number);
+	}
 }
 
 void jump_past_held_table(int feed, const struct pod *destination)
@@ -136,7 +209,7 @@ void jump_past_held_table(int feed, const struct pod *destination)
 			continue;
 		piece_of(feed, number)->at = holds[feed][number].capture = destination->capture;
 		piece_of(feed, number)->awaits_start = true;
-		jump_past(feed, number);
+		(void)jump_past(feed, number, NEVER);
 		return;
 	}
 }

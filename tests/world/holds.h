@@ -7,10 +7,14 @@
  * In classic TiCDC, a held table cannot finish its move. TiCDC's drain begins no batch of that changefeed meanwhile, but
  * single moves of the other tables work.
  *
- * In the new architecture, a held table leaves its pod at once, because its sink is empty. It does not start at its
- * destination until the hold ends, so its move stays unfinished. That move can make the checkpoint jump 5 to 9 s past the
- * table, which is far more frequent here than in TiCDC. The table then loses rows if it restarts before the hold ends: by a
- * further move, a stop or a pause.
+ * In the new architecture, a held table leaves its pod at once, because its sink is empty. It does not replicate at its
+ * destination until the hold ends, so its move stays unfinished.
+ *
+ * A moved table starts 0.5 to 1.7 s after it has closed, so its origin may be empty by then. Its first status can carry a
+ * stale watermark that lacks a held table of its new capture (collectComponentStatusWhenChanged). The checkpoint then jumps
+ * up to 9 s past the held table, but never past the moment at which the carrier has closed. That is far more frequent here
+ * than in TiCDC, and also hits a held table that has not moved. The table then loses rows if it restarts before the hold
+ * ends: by a move, a stop or a pause.
  *
  * Not simulated: eight held tables that stop the other tables of their classic process. */
 #ifndef TD_WORLD_HOLDS_H
@@ -36,6 +40,8 @@ void holds_tick(void); /* after each tick of the model */
 
 bool is_table_held(int feed, int number);
 bool has_held_table(int feed);
+/* True if a table that left the capture has made the checkpoint jump past a table that is still held. */
+bool has_provoked_jump(int capture, int feed);
 /* True if a hold keeps a classic table from finishing its move. */
 bool is_classic_move_held(int feed, int number);
 /* The time up to which TiKV has delivered the table's rows, or NEVER if nothing holds the table. */

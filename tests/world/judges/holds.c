@@ -7,17 +7,22 @@
  *  - A hold of 120 s may be a hung puller, which the restart cures. A jump lifts that bound.
  *  - A pod waits for at most half of the time to its deadline.
  *
+ * A younger hold meets the drain, whose last table can make the checkpoint jump when the pod is already empty. The
+ * replacement then sets off TiCDC's balancers, so a pod that stops during that hold must mark the changefeed.
+ *
  * The other judges ask may_wait_for_tikv before they demand that a pod gets on. */
 #include "../holds.h"
 #include "../changefeeds.h"
 #include "../replays.h"
+#include "pauses.h"
 #include "truth.h"
 
 #define OLD_HOLD_MS SECONDS(120)
 #define CATCH_UP_MS SECONDS(10)
-#define VACANCY_MS SECONDS(12) /* of the 15 s for which a pod waits for an absent metric */
-#define RESERVE_MS SECONDS(30) /* of the grace period, for TiCDC's own shutdown. At most a quarter */
-#define SLACK_MS SECONDS(3)    /* the age of a sidecar's last list, and of the metric */
+#define VACANCY_MS SECONDS(12)	/* of the 15 s for which a pod waits for an absent metric */
+#define RESERVE_MS SECONDS(30)	/* of the grace period, for TiCDC's own shutdown. At most a quarter */
+#define SLACK_MS SECONDS(3)	/* the age of a sidecar's last list, and of the metric */
+#define LATE_JUMP_MS SECONDS(3) /* a jump can follow the release of an empty pod by less than this */
 
 /* Each time is the last moment at which it was so. */
 static struct hold_history {
@@ -25,7 +30,11 @@ static struct hold_history {
 	int64_t possible_ms; /* a sidecar could take the changefeed for held, and wait */
 } histories[FEEDS];
 
-static int64_t exported_ms; /* a process that responds had the metric */
+static int64_t exported_ms;   /* a process that responds had the metric */
+static int64_t unreadable_ms; /* TiCDC could not list its checkpoints, or a capture was silent */
+
+/* When each pod was released empty, although it had the time and the means to wait. 0 for any other pod. */
+static int64_t free_release_ms[PODS_MAX];
 
 /* ---- what a sidecar can read ---- */
 
@@ -76,8 +85,22 @@ static bool may_seem_held(int feed)
 	return is_recent(held_ms, OLD_HOLD_MS + SLACK_MS) || has_jumped(feed);
 }
 
+static void demand_marks_of_provoked_jumps(const struct pod *pod)
+{
+	int64_t released_ms = free_release_ms[pod - world.pods];
+
+	if (!released_ms || !is_recent(released_ms, LATE_JUMP_MS))
+		return;
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (runs(feed) && has_provoked_jump(pod->capture, feed))
+			demand_mark_of_jump(pod, feed);
+}
+
 void judge_holds_step(void)
 {
+	FOR_EACH_POD (pod)
+		demand_marks_of_provoked_jumps(pod);
+	note_if(!can_list_checkpoints() || has_silent_capture(), &unreadable_ms);
 	note_if(is_metric_exported(), &exported_ms);
 	for (int feed = 0; feed < FEEDS; feed++) {
 		note_if(!is_clear_hold(feed), &histories[feed].unclear_ms);
@@ -161,8 +184,19 @@ static void count_classic_stop(const struct pod *pod)
 		sim_count(has_healthy_table ? HEALTHY_TABLES_STAYED : ONLY_HELD_TABLES_STAYED);
 }
 
+static bool could_have_waited(const struct pod *pod)
+{
+	if (!has_known_deadline(pod) || sim_now_ms() >= half_time_ms(pod) - SLACK_MS)
+		return false;
+	return has_watched(pod, READ_MS) && !is_recent(truth_of(pod)->faulty_ms, METRICS_MS) &&
+	       !is_recent(unreadable_ms, READ_MS);
+}
+
 void judge_release_beside_holds(const struct pod *pod)
 {
+	if (capture_runs(pod->capture) && !holds_work(pod) && could_have_waited(pod))
+		free_release_ms[pod - world.pods] = sim_now_ms();
+	demand_marks_of_provoked_jumps(pod);
 	if (world.ticdc.arch == CLASSIC)
 		count_classic_stop(pod);
 	judge_pods_work(pod, "stops");

@@ -51,11 +51,16 @@ void judge_pause_beside_jump(const struct daemon *caller, int feed)
 		sim_fail("jump: %s pauses %s, and so discards rows", caller->pod->name, changefeed_names[feed]);
 }
 
+void demand_mark_of_jump(const struct pod *pod, int feed)
+{
+	owed_ms[pod - world.pods][feed] = own_checkpoint_ms(changefeeds[feed].jump_capture, feed);
+}
+
 void note_release_beside_jumps(const struct pod *pod)
 {
 	for (int feed = 0; feed < FEEDS; feed++)
 		if (hidden_ms[feed] < pod->deleted_ms - SLOW_TICK_MS)
-			owed_ms[pod - world.pods][feed] = own_checkpoint_ms(changefeeds[feed].jump_capture, feed);
+			demand_mark_of_jump(pod, feed);
 }
 
 void judge_mark_of_jump(const struct pod *pod, int feed, const json_t *entry)

@@ -62,6 +62,7 @@ bool are_pauses_pending(void);
 void judge_jumps_step(void);
 void judge_pause_beside_jump(const struct daemon *caller, int feed);
 void note_release_beside_jumps(const struct pod *pod); /* for a pod that could pause, and that nothing hindered */
+void demand_mark_of_jump(const struct pod *pod, int feed);
 void judge_mark_of_jump(const struct pod *pod, int feed, const json_t *entry);
 
 /* ---- commands.c ---- */
