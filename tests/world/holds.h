@@ -52,6 +52,8 @@ int64_t oldest_hold_ms(int feed); /* the earliest such time of the changefeed's 
 
 void log_coordinator_step(void);       /* every SLOW_TICK_MS */
 struct pod *log_coordinator_pod(void); /* NULL while the office is vacant */
+/* True if ticdc_owner_resolved_ts is absent or frozen for good. */
+bool is_resolved_metric_broken(void);
 /* The changefeed's value of ticdc_owner_resolved_ts, or NEVER if no process exports it. */
 int64_t exported_resolved_ms(int feed);
 

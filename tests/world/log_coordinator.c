@@ -5,7 +5,11 @@
  * until that capture leaves the list (handleNodeChange), so the metric also stands still beside a dead or a hung process.
  *
  * This office has an election of its own (campaignLogCoordinator), which no resignation and no drain ends. Its holder does
- * not resign when it stops either, so the metric is absent until its lease has expired. */
+ * not resign when it stops either, so the metric is absent until its lease has expired.
+ *
+ * TiCDC can also break the metric for good, as its issues 2408 and 3311 report. The end of a removed changefeed deletes the
+ * series of its successor with the same name, and a late report of a removed capture stays in the minimum. The traits
+ * lacks_resolved_metric and frozen_resolved_ms do that to all changefeeds, and under each log coordinator. */
 #include "holds.h"
 
 #define LEASE_MS SECONDS(10)
@@ -80,9 +84,16 @@ struct pod *log_coordinator_pod(void)
 	return capture_runs(log_coordinator) ? world.capture_pods[log_coordinator] : NULL;
 }
 
+bool is_resolved_metric_broken(void)
+{
+	int64_t frozen_ms = world.traits.frozen_resolved_ms;
+
+	return world.traits.lacks_resolved_metric || (frozen_ms && frozen_ms < fresh_resolved_ms());
+}
+
 int64_t exported_resolved_ms(int feed)
 {
-	int64_t oldest_ms = NEVER;
+	int64_t oldest_ms = world.traits.frozen_resolved_ms ? world.traits.frozen_resolved_ms : NEVER;
 
 	if (!log_coordinator_pod() || world.traits.lacks_resolved_metric)
 		return NEVER;

@@ -103,6 +103,8 @@ void traits_trace(void)
 	TRACE_TRAIT(exits_slowly);
 	TRACE_TRAIT(has_long_lag);
 	TRACE_TRAIT(hides_checkpoints);
+	TRACE_TRAIT(lacks_resolved_metric);
+	TRACE_TRAIT(frozen_resolved_ms);
 	TRACE_TRAIT(holds_on_timeout);
 	TRACE_TRAIT(has_drain_limit);
 	TRACE_TRAIT(pause_lagging_s);

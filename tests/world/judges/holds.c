@@ -7,6 +7,9 @@
  *  - A hold of 120 s may be a hung puller, which the restart cures. A jump lifts that bound.
  *  - A pod waits for at most half of the time to its deadline.
  *
+ * If TiCDC has lost or frozen its metric, no sidecar can tell a hold from a hung sink. The duty to wait is the same, unless
+ * the automatic pause takes the changefeed. The price is that the pod may wait as long for any still checkpoint.
+ *
  * A younger hold meets the drain, whose last table can make the checkpoint jump when the pod is already empty. The
  * replacement then sets off TiCDC's balancers, so a pod that stops during that hold must mark the changefeed.
  *
@@ -42,7 +45,7 @@ static bool is_metric_exported(void)
 {
 	const struct pod *pod = log_coordinator_pod();
 
-	return pod && !is_ticdc_silent(pod) && !world.traits.lacks_resolved_metric;
+	return pod && !is_ticdc_silent(pod) && !is_resolved_metric_broken();
 }
 
 /* The metric also stands still beside such a process, so it proves no hold then. */
@@ -62,6 +65,20 @@ static bool runs(int feed)
 	return world.ticdc.arch != CLASSIC && is_listed_as_running(feed) && !is_paused(feed);
 }
 
+static bool may_be_taken_by_pause(int feed)
+{
+	int64_t limit_ms = SECONDS(world.traits.pause_lagging_s) - SLOW_TICK_MS;
+
+	return has_pause_value() && !has_jumped(feed) && !is_recent(world.checkpoint_ms[feed], limit_ms);
+}
+
+static bool has_reason_to_suspect_hold(int feed)
+{
+	if (is_resolved_metric_broken())
+		return !may_be_taken_by_pause(feed);
+	return is_recent(exported_ms, VACANCY_MS);
+}
+
 /* A checkpoint that is older than the hold shows a sick sink, which gets no wait. */
 static bool is_clear_hold(int feed)
 {
@@ -70,7 +87,7 @@ static bool is_clear_hold(int feed)
 
 	if (!runs(feed) || checkpoint_ms < held_ms || is_recent(checkpoint_ms, STILL_MS + SLACK_MS))
 		return false;
-	if (!can_list_checkpoints() || !is_recent(exported_ms, VACANCY_MS) || has_silent_capture())
+	if (!can_list_checkpoints() || !has_reason_to_suspect_hold(feed) || has_silent_capture())
 		return false;
 	return is_recent(held_ms, OLD_HOLD_MS - SLACK_MS) || has_jumped(feed);
 }
@@ -78,7 +95,8 @@ static bool is_clear_hold(int feed)
 /* TiKV also delivers no rows until a resumed changefeed has scanned its tables, and no metric tells that from a hold. */
 static bool may_seem_held(int feed)
 {
-	int64_t held_ms = awaits_first_rows(feed) ? world.checkpoint_ms[feed] : oldest_hold_ms(feed);
+	bool hides_cause = awaits_first_rows(feed) || is_resolved_metric_broken();
+	int64_t held_ms = hides_cause ? world.checkpoint_ms[feed] : oldest_hold_ms(feed);
 
 	if (!runs(feed) || is_recent(held_ms, STILL_MS - SLACK_MS))
 		return false;

@@ -234,6 +234,15 @@ static void roll_beside_jump(void)
 	roll();
 }
 
+/* The metric freezes long before any hold or sickness begins. */
+static void break_resolved_metric(void)
+{
+	if (sim_chance(500))
+		world.traits.lacks_resolved_metric = true;
+	else
+		world.traits.frozen_resolved_ms = sim_range(SETUP_MS, STOP_MS - SECONDS(60));
+}
+
 /* At STOP_MS, the hold is too young to show, or its lag is below or above the value. */
 static void add_hold(void)
 {
@@ -245,6 +254,15 @@ static void add_hold(void)
 	enum incident_kind kind = kinds[sim_range(0, LENGTH(kinds) - 1)];
 
 	add(kind, draw_ordinal(), STOP_MS - age_ms, age_ms + remaining_ms);
+	if (sim_chance(300))
+		break_resolved_metric();
+}
+
+static void delete_beside_broken_metric(void)
+{
+	world.traits.pause_lagging_s = 0;
+	break_resolved_metric();
+	delete_one();
 }
 
 static void delete_beside_old_hold(void)
@@ -338,6 +356,7 @@ static const struct scenario {
 	{"a hold, and two pods together", delete_two, .has_hold = true},
 	{"a hold, and seconds between pods", roll_at_once, .has_hold = true},
 	{"a hold, and 20 s between pods", roll, .has_hold = true},
+	{"a hold without its metric or the value", delete_beside_broken_metric, .has_hold = true, .pauses_nothing = true},
 	{"a hold that is minutes old", .plan = delete_beside_old_hold},
 	{"TiCDC denies the changefeed for a while", .plan = delete_beside_denial},
 	{"a user's pause", .plan = roll_after_users_pause},
