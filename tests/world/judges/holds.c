@@ -45,7 +45,12 @@ static bool is_metric_exported(void)
 {
 	const struct pod *pod = log_coordinator_pod();
 
-	return pod && !is_ticdc_silent(pod) && !is_resolved_metric_broken();
+	return pod && !hides_metrics(pod) && !is_resolved_metric_broken();
+}
+
+static bool does_exporter_fail(void)
+{
+	return log_coordinator_pod() && has_trouble(log_coordinator_pod(), TROUBLE_METRICS_FAIL);
 }
 
 /* The metric also stands still beside such a process, so it proves no hold then. */
@@ -54,7 +59,7 @@ static bool has_silent_capture(void)
 	FOR_EACH_POD (pod) {
 		bool is_listed_capture = pod->capture != NOBODY && world.ticdc.captures[pod->capture].listed;
 
-		if (is_listed_capture && (is_ticdc_silent(pod) || pod->node_lost_ms != NEVER))
+		if (is_listed_capture && (hides_metrics(pod) || pod->node_lost_ms != NEVER))
 			return true;
 	}
 	return false;
@@ -95,7 +100,7 @@ static bool is_clear_hold(int feed)
 /* TiKV also delivers no rows until a resumed changefeed has scanned its tables, and no metric tells that from a hold. */
 static bool may_seem_held(int feed)
 {
-	bool hides_cause = awaits_first_rows(feed) || is_resolved_metric_broken();
+	bool hides_cause = awaits_first_rows(feed) || is_resolved_metric_broken() || does_exporter_fail();
 	int64_t held_ms = hides_cause ? world.checkpoint_ms[feed] : oldest_hold_ms(feed);
 
 	if (!runs(feed) || is_recent(held_ms, STILL_MS - SLACK_MS))

@@ -2,6 +2,7 @@
  *
  *  - No daemon pauses the changefeed while it runs, because that would discard the table's rows. Nor does a command,
  *    unless its user has named the changefeed for a pause.
+ *  - Once a report has the jump, no daemon pauses the changefeed while that jump is open, even if it cannot be read.
  *  - The report of a pod that stops with the value marks the changefeed, with a checkpoint from before the jump. */
 #include "pauses.h"
 
@@ -15,6 +16,8 @@
 
 /* The last moment at which the changefeed had no jump that a daemon could read. */
 static int64_t hidden_ms[FEEDS];
+/* The last moment at which the changefeed had no open jump that was in a stored report. */
+static int64_t unreported_ms[FEEDS];
 /* The checkpoint that each pod's report must not exceed, or 0. */
 static int64_t owed_ms[PODS_MAX][FEEDS];
 
@@ -27,10 +30,34 @@ static bool is_jump_readable(int feed)
 	return !is_recent(truth_of(world.capture_pods[changefeed->jump_capture])->faulty_ms, METRICS_MS);
 }
 
+const char *reason_of_risk(const json_t *report, int feed)
+{
+	const json_t *entries = node_at(report, "status.laggingChangefeeds");
+
+	return text_at(item_with(entries, "changefeed", changefeed_names[feed]), "reason");
+}
+
+static bool has_open_jump_in(const json_t *report, int feed)
+{
+	return has_jumped(feed) && is_equal(reason_of_risk(report, feed), OPEN_JUMP);
+}
+
+static bool is_jump_reported(int feed)
+{
+	const json_t *report;
+
+	for (size_t i = 0; has_jumped(feed) && (report = api_at("drainrequests", i)); i++)
+		if (has_open_jump_in(report, feed))
+			return true;
+	return false;
+}
+
 void judge_jumps_step(void)
 {
-	for (int feed = 0; feed < FEEDS; feed++)
+	for (int feed = 0; feed < FEEDS; feed++) {
 		note_if(!is_jump_readable(feed), &hidden_ms[feed]);
+		note_if(!is_jump_reported(feed), &unreported_ms[feed]);
+	}
 }
 
 /* A command's look follows its start, and a sidecar's look follows its pod's deletion. */
@@ -43,12 +70,25 @@ static int64_t earliest_look_ms(const struct daemon *caller)
 	return sim_now_ms() - LOOK_MS;
 }
 
+/* Only the API server tells a daemon of another pod's report. */
+static bool must_know_of_jump(const struct daemon *caller, int feed)
+{
+	const struct record *own = report_of(caller->pod);
+
+	if (own && has_open_jump_in(own->object, feed))
+		return true;
+	return has_jumped(feed) && unreported_ms[feed] < earliest_look_ms(caller) - SLOW_TICK_MS &&
+	       has_been_sound(caller->pod, sim_now_ms() - earliest_look_ms(caller));
+}
+
 void judge_pause_beside_jump(const struct daemon *caller, int feed)
 {
 	if (pauses_by_name(caller->command, feed))
 		return;
 	if (has_jumped(feed) && hidden_ms[feed] < earliest_look_ms(caller) - SLOW_TICK_MS)
 		sim_fail("jump: %s pauses %s, and so discards rows", caller->pod->name, changefeed_names[feed]);
+	else if (!caller->command && must_know_of_jump(caller, feed))
+		sim_fail("jump: %s pauses %s, although a report has its jump", caller->pod->name, changefeed_names[feed]);
 }
 
 void demand_mark_of_jump(const struct pod *pod, int feed)

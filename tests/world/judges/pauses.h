@@ -59,6 +59,12 @@ bool are_pauses_pending(void);
 
 /* ---- jumps.c ---- */
 
+/* These values of status.laggingChangefeeds[].reason name a jump. */
+#define OPEN_JUMP "CheckpointJumped"
+#define HEALED_JUMP "EarlierJump"
+#define REPORTED_JUMP "ReportedJump"
+
+const char *reason_of_risk(const json_t *report, int feed); /* "" if the report has none */
 void judge_jumps_step(void);
 void judge_pause_beside_jump(const struct daemon *caller, int feed);
 void note_release_beside_jumps(const struct pod *pod); /* for a pod that could pause, and that nothing hindered */

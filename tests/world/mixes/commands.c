@@ -241,7 +241,8 @@ static const struct story *story;
 /* Returns NULL past the last story. */
 static const struct story *story_at(size_t index)
 {
-	static const struct story *const lists[] = {pause_stories, replay_stories, automatic_stories, hold_stories};
+	static const struct story *const lists[] = {pause_stories, replay_stories, automatic_stories, hold_stories,
+						    jump_stories};
 
 	for (size_t i = 0; i < LENGTH(lists); i++)
 		for (const struct story *each = lists[i]; each->name; each++)

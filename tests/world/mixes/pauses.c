@@ -228,6 +228,24 @@ static void delete_two_beside_jump(void)
 	delete_two();
 }
 
+static void fail_metrics(void *userdata)
+{
+	add_trouble(userdata, TROUBLE_METRICS_FAIL, SECONDS(200));
+	note_mishap(MISHAP_POD, SECONDS(200));
+}
+
+/* The first pod's report has the jump by the time the second pod cannot read it. */
+static void delete_beside_reported_jump(void)
+{
+	int sick = draw_ordinal();
+	int replicas = world.owners[0].replicas;
+
+	hang_and_jump(sick);
+	add(INCIDENT_DELETION, (sick + 1) % replicas, STOP_MS, 0);
+	sim_after(STOP_MS + sim_range(SECONDS(5), SECONDS(20)), fail_metrics, &world.pods[sick]);
+	add(INCIDENT_DELETION, (sick + 2) % replicas, STOP_MS + sim_range(SECONDS(20), SECONDS(120)), 0);
+}
+
 static void roll_beside_jump(void)
 {
 	hang_and_jump(draw_ordinal());
@@ -352,6 +370,7 @@ static const struct scenario {
 	{"a jump, and one pod", .plan = delete_beside_jump},
 	{"a jump, and two pods together", .plan = delete_two_beside_jump},
 	{"a jump, and 20 s between pods", .plan = roll_beside_jump},
+	{"a reported jump, and failing metrics", .plan = delete_beside_reported_jump},
 	{"a hold, and one pod", delete_one, .has_hold = true},
 	{"a hold, and two pods together", delete_two, .has_hold = true},
 	{"a hold, and seconds between pods", roll_at_once, .has_hold = true},

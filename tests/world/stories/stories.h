@@ -5,7 +5,8 @@
  *	pauses.c	the stories of changefeeds, pause and resume
  *	replays.c	the stories of replay
  *	automatic.c	the stories of the automatic pause
- *	holds.c		the stories of pods that wait for TiKV */
+ *	holds.c		the stories of pods that wait for TiKV
+ *	jumps.c		the stories of jumps that a report has recorded */
 #ifndef TD_WORLD_STORIES_STORIES_H
 #define TD_WORLD_STORIES_STORIES_H
 
@@ -35,6 +36,7 @@ extern const struct story pause_stories[];
 extern const struct story replay_stories[];
 extern const struct story automatic_stories[];
 extern const struct story hold_stories[];
+extern const struct story jump_stories[];
 
 /* Lets time pass, and keeps the life from ending meanwhile. */
 void wait_for_span(int64_t span_ms);
