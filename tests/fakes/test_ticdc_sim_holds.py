@@ -130,12 +130,38 @@ class Jumps(unittest.TestCase):
         sim = Sim()
         sim.hold(ago_ms=20000)
         sim.move_table(NAME, sim.table, sim.id(sim.origin))
-        sim.sleep(2)
+        sim.sleep(3)
         return sim
+
+    def beside_held_table(self, ago_ms, destination):
+        """Returns a cluster whose held table stays on `sick`, just when a healthy table has closed on `origin`."""
+        sim = Sim()
+        sim.hold(ago_ms=ago_ms, start_ms=1500)
+        before = sim.truth(sim.origin)["dispatchers"]
+        sim.move_table(NAME, max(sim.tables(NAME)[sim.id(sim.origin)]), sim.id(destination(sim)))
+        sim.until(lambda: sim.truth(sim.origin)["dispatchers"] < before)
+        return sim
+
+    def test_the_jump_comes_when_a_moved_table_starts_beside_the_held_table(self):
+        sim = self.beside_held_table(20000, lambda sim: sim.sick)
+        self.assertAlmostEqual(sim.took(lambda: sim.events("jump")), 1500, delta=300)
+        self.assertTrue(5 <= sim.own_lag(sim.sick) - sim.lag(NAME) <= 9)
+
+    def test_the_jump_does_not_pass_the_close_of_the_table_that_carries_it(self):
+        sim = self.beside_held_table(1000, lambda sim: sim.sick)
+        closed_s = sim.unix_seconds()
+        sim.sleep(2)
+        (jump,) = sim.events("jump")
+        self.assertLessEqual(jump["unix_ms"] / 1000, closed_s)
+
+    def test_a_table_that_starts_in_another_process_carries_no_jump(self):
+        sim = self.beside_held_table(20000, lambda sim: sim.owner())
+        sim.sleep(2)
+        self.assertEqual(sim.events("jump"), [])
 
     def test_the_move_makes_the_checkpoint_jump_once_which_only_the_destination_shows(self):
         sim = self.jumped()
-        sim.sleep(20)
+        sim.sleep(19)
         self.assertEqual(len(sim.events("jump")), 1)
         self.assertTrue(5 <= sim.own_lag(sim.origin) - sim.lag(NAME) <= 9)
         self.assertEqual((round(sim.own_lag(sim.origin)), round(sim.resolved_lag())), (42, 42))
@@ -255,6 +281,13 @@ class LogCoordinator(unittest.TestCase):
         sim.cluster.pause(sim.cluster.changefeeds[NAME])
         sim.sleep(3)
         self.assertIsNone(sim.gauge(RESOLVED))
+
+    def test_the_metric_can_stick_while_the_checkpoint_advances(self):
+        sim = Sim()
+        sim.fault("resolved_ts_sticks", changefeeds=[NAME], unix_ms=round(sim.unix_seconds() * 1000))
+        sim.sleep(30)
+        self.assertEqual(round(sim.resolved_lag()), 30)
+        self.assertLess(max(sim.lag(NAME), sim.resolved_lag(HEALTHY)), REPORT_S)
 
     def test_the_metric_can_be_absent(self):
         sim = Sim()

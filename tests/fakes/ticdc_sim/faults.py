@@ -46,8 +46,9 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
     "sink_hangs": {"changefeeds", "ago_ms"},  # it takes nothing, and says no error: their checkpoints stand still, but their tables can close
-    "tikv_holds": {"changefeeds", "tables", "ago_ms", "jumps"},  # this and the next: see holds.py
+    "tikv_holds": {"changefeeds", "tables", "ago_ms", "jumps", "start_ms"},  # this and the next: see holds.py
     "puller_hangs": {"changefeeds", "tables", "ago_ms"},
+    "resolved_ts_sticks": {"changefeeds", "unix_ms"},  # see log_coordinator.py
     "connection_hangs": {"changefeeds", "ago_ms", "rate"},  # this and the next three: see stalls.py
     "close_hangs": set(),
     "queue_blocks": {"changefeeds"},

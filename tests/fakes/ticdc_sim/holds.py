@@ -9,11 +9,15 @@ With `ago_ms`, the hold began that much earlier. The checkpoint waits for a held
 Holds are independent of the faults of sinks, so a hung sink can hide behind a hold.
 
 In the new architecture, a held table leaves its process at once, because its sink is empty. The destination creates
-its dispatcher, but the move lasts until the hold ends. Meanwhile the checkpoint jumps 5 to 9 s past the table, and only
-the destination's own checkpoint shows that. The inferred cause is the stale watermark of own_checkpoints.py. If the
-table closes again before it has caught up, it restarts after its missing rows, and the judge records `rows_lost`.
-TiCDC jumped only with instant scans, and when a drain took two batches. The simulator assumes the worst, and jumps
-whenever no other table keeps the checkpoint back, unless the fault says `jumps: false`.
+its dispatcher, but the move lasts until the hold ends.
+
+A moved table starts 0.5 to 1.7 s after it has closed, or after the fault's `start_ms`, so its origin may be empty by
+then. Its start can make the checkpoint jump 5 to 9 s past a held table of its new process, but never past the moment
+at which it has closed. Only that process' own checkpoint shows the jump. The inferred cause is the stale watermark of
+own_checkpoints.py. If the held table closes before it has caught up, it restarts after its missing rows, and the judge
+records `rows_lost`. TiCDC jumped only with instant scans, when a drain took two batches, and past a table that had
+moved. The simulator assumes the worst, and jumps whenever no other table keeps the checkpoint back, unless the fault
+says `jumps: false`.
 
 A classic destination cannot prepare a held table (updateReceivedSorterResolvedTs in table_sink_wrapper.go). So the
 table stays at its origin, and a drain begins no further batch, while single moves of the other tables still work.
@@ -30,6 +34,8 @@ from . import stalls
 FAULTS = ("tikv_holds", "puller_hangs")
 _JUMP_MIN_MS = 5000
 _JUMP_MAX_MS = 9000
+_START_MIN_MS = 500
+_START_MAX_MS = 1700
 
 
 def _applies(fault, key, capture):
@@ -44,7 +50,7 @@ class Holds:
 
     def __init__(self, cluster):
         self._cluster = cluster
-        self._racing = []  # the moves of held tables that have not yet made their checkpoint jump
+        self._racing = []  # (operator, destination, time from close to start) of the moves that may carry a jump
         self._passed = {}  # (capture, key) -> how far that dispatcher is, which a jump has left behind
 
     def _faults(self):
@@ -97,11 +103,20 @@ class Holds:
     # ---- the jump, in the new architecture
 
     def note_move(self, operator, destination):
-        """A stale watermark is ahead of a held table only if the destination has other tables of its changefeed."""
+        """Notes a move whose table may carry a stale watermark when it starts."""
         key = operator.span.key
-        may_jump = any(fault.get("jumps", True) for fault in self._faults() if _applies(fault, key, destination))
-        if may_jump and any(other[0] == key[0] for other in destination.dispatchers):
-            self._racing.append((operator, destination))
+        neighbours = [other for other in destination.dispatchers if other[0] == key[0]]
+        # A stale watermark is ahead of a held table only if the destination has other tables of its changefeed.
+        if not neighbours:
+            return
+        for fault in self._faults():
+            # A hung puller also holds the tables that were there before, so no watermark of its process is ahead.
+            passes_neighbours = fault["name"] == "tikv_holds" and operator.kind == "move"
+            omitted = [key, *neighbours] if passes_neighbours else [key]
+            if fault.get("jumps", True) and any(_applies(fault, other, destination) for other in omitted):
+                start_ms = fault.get("start_ms") or self._cluster.rng.randint(_START_MIN_MS, _START_MAX_MS)
+                self._racing.append((operator, destination, start_ms))
+                return
 
     def note_jump(self, changefeed):
         """Call this before the checkpoint jumps. The changefeed's held tables stay where they are."""
@@ -113,22 +128,27 @@ class Holds:
     def step(self, unhindered, halted, upstream_ms):
         """Only holds and moves keep the `unhindered` changefeeds back. No table of the `halted` ones replicates."""
         self._follow_passed_tables(halted)
-        for operator, destination in list(self._racing):
+        for race in list(self._racing):
+            operator, destination, start_ms = race
             key = operator.span.key
-            is_under_way = self._cluster.span_operators.get(key) is operator
-            if is_under_way and key not in destination.dispatchers:
-                continue
-            self._racing.remove((operator, destination))
-            if is_under_way and key[0] in unhindered and self.is_held(key, destination):
-                self._jump(operator.changefeed, upstream_ms)
+            has_arrived = key in destination.dispatchers
+            if not has_arrived and self._cluster.span_operators.get(key) is not operator:
+                self._racing.remove(race)
+            elif has_arrived and self._cluster.unix_ms() >= operator.closed_ms + start_ms:
+                self._racing.remove(race)
+                if key[0] in unhindered:
+                    self._jump(operator.changefeed, destination, min(upstream_ms, operator.closed_ms))
 
-    def _jump(self, changefeed, upstream_ms):
+    def _jump(self, changefeed, destination, limit_ms):
         held = {key: position_ms for capture in self._cluster.captures
                 for key, position_ms in self.held_in(capture).items() if key[0] == changefeed.id}
-        # A held table that does not move is in its process' watermark.
-        if held.keys() - self._cluster.span_operators.keys():
+        # The watermarks have each held table that does not move, except for a single one at the destination.
+        staying = held.keys() - self._cluster.span_operators.keys()
+        if len(staying) > 1 or staying - destination.dispatchers:
             return
-        target_ms = min(min(held.values()) + self._cluster.rng.randint(_JUMP_MIN_MS, _JUMP_MAX_MS), upstream_ms)
+        if not any(self.is_held(key, destination) for key in held.keys() & destination.dispatchers):
+            return
+        target_ms = min(min(held.values()) + self._cluster.rng.randint(_JUMP_MIN_MS, _JUMP_MAX_MS), limit_ms)
         if target_ms > max(changefeed.checkpoint_ms, *held.values()):
             self.note_jump(changefeed)
             changefeed.checkpoint_ms = target_ms

@@ -9,6 +9,9 @@ Once a second, each process reports how far TiKV has delivered the rows of its d
 exports each changefeed's minimum (logservice/coordinator/coordinator.go). So the value stands still during a hold or a
 scan. It also does so after a process has ended with work, whose last report counts while that process is listed.
 
+The fault resolved_ts_sticks keeps the value of `changefeeds`, by default of all, at `unix_ms`, while their checkpoints
+advance. TiCDC's issues 2408 and 3311 report that. By its source, a late report of a removed capture stays for good.
+
 See claim_one_process_exports_an_advancing_resolved_ts. Times are unix milliseconds, unless they are named `now`.
 Not simulated: that a changefeed keeps its last value if all processes that reported it have gone.
 """
@@ -94,3 +97,7 @@ class LogCoordinator:
         for report in self._reports.values():
             for name, position_ms in report.items():
                 self.resolved_ms[name] = min(position_ms, self.resolved_ms.get(name, position_ms))
+        stuck = self._cluster.faults.find("resolved_ts_sticks")
+        if stuck:
+            for name in self.resolved_ms.keys() & stuck.get("changefeeds", self.resolved_ms):
+                self.resolved_ms[name] = min(self.resolved_ms[name], stuck["unix_ms"])

@@ -38,6 +38,7 @@ class SpanOperator:
         self.origin = span.node
         self.destination = destination.id
         self.began_ms = cluster.unix_ms()
+        self.closed_ms = self.began_ms  # unix time; that of the origin's close, once the table has stopped
         now = cluster.now()
         self._stop_ms = now + cluster.durations.move_ms * 0.5
         self._create_ms = now + cluster.durations.move_ms
@@ -85,6 +86,7 @@ class SpanOperator:
             return
         if origin:
             origin.drop_dispatcher(self.span.key, self.cluster.broker_end_ms(origin))
+        self.closed_ms = self.cluster.unix_ms()
         self.stopped = True
 
     def _create(self, now):
