@@ -3,11 +3,14 @@
 The tests in virtual time have the timings. These scenarios add ticdc_owner_resolved_ts as text, from another process.
 """
 
+import time
+
 import alarms
-from claims import Stop, cluster_of
+from claims import Stop, cluster_of, followers
 from harness import call, wait_for
 from scenarios_autopause import FIRST, UNPROTECTED_STOP, accepted, pausing_cluster
 from scenarios_drain_limit import final_report
+from scenarios_jumps import reasons_of
 
 RESOLVED = "ticdc_owner_resolved_ts"
 WAITS = "waits for TiKV"
@@ -19,8 +22,13 @@ LAGGING_MS = 35000
 OLD_MS = 600000
 # A scenario watches a waiting pod for this long. The simulations in virtual time play the long waits.
 WATCH_S = 4
-# A pod waits at most 15 s for an absent metric. The rest is for a busy machine, and far below the wait for a hold.
+# A pause waits at most 15 s for an absent metric. The rest is for a busy machine, and far below the wait for a hold.
 ABSENT_S = 25
+# A pod says after 12 s that it waits. If it only waited for the metric, it would begin its drain within this time.
+BEYOND_ABSENCE_S = 7
+# This hold shows only after the drain, whose last tables start as late as they did on TiCDC.
+UNSEEN_MS = 2000
+LATE_START_MS = 1700
 
 
 def actions(stop):
@@ -35,18 +43,18 @@ def wait_for_decision(stop):
     wait_for("the pod waits or acts", lambda: stop.said(WAITS) or actions(stop))
 
 
-def hold_one_table(stop, ago_ms):
+def hold_one_table(stop, ago_ms, **args):
     """Holds a table of the first changefeed in this pod."""
     placement = call(f"http://{stop.address}", "GET", f"/api/v2/changefeeds/{FIRST}/tables")["items"]
     table = next(max(item["table_ids"]) for item in placement if item["node_id"] == stop.id)
-    stop.cluster.configure("tikv_holds", tables=[table], ago_ms=ago_ms)
+    stop.cluster.configure("tikv_holds", tables=[table], ago_ms=ago_ms, **args)
 
 
-def assert_drains_only_after_the_hold(stop):
+def assert_drains_only_after_the_hold(stop, watch_s=WATCH_S):
     """The caller sets the hold with configure(), so that any alarm fails its scenario."""
     wait_for_decision(stop)
     assert not actions(stop), actions(stop)
-    stop.hold(WATCH_S)
+    stop.hold(watch_s)
     assert not actions(stop) and stop.said(WAITS), (actions(stop), stop.status())
     stop.cluster.configure("tikv_holds", enabled=False)
     stop.drained()
@@ -107,6 +115,39 @@ def scenario_hold_is_paused_if_its_metric_is_renamed():
         stop.delete()
         assert wait_for("the pod acts", lambda: actions(stop), ABSENT_S)[0] == "pause", actions(stop)
         stop.drained()
+
+
+def scenario_hold_is_awaited_although_its_metric_is_absent():
+    with cluster_of("N1", **THREE_PODS) as cluster:
+        stop = Stop(cluster)
+        cluster.configure("metrics_absent_series", names=[RESOLVED, f"{RESOLVED}_lag"])
+        hold_one_table(stop, YOUNG_MS)
+        assert_drains_only_after_the_hold(stop.delete(), BEYOND_ABSENCE_S)
+
+
+def scenario_hold_is_awaited_although_its_metric_is_stuck():
+    with cluster_of("N1", **THREE_PODS) as cluster:
+        stop = Stop(cluster)
+        cluster.configure("resolved_ts_sticks", unix_ms=int(time.time() * 1000) - OLD_MS)
+        hold_one_table(stop, YOUNG_MS)
+        assert_drains_only_after_the_hold(stop.delete(), BEYOND_ABSENCE_S)
+
+
+@alarms.expect(*alarms.RISK)
+def scenario_hold_is_awaited_by_a_pod_that_is_empty_before_the_jump():
+    """The held table is in another pod. The jump is the checkpoint's only advance after the last table has left."""
+    with cluster_of("N1", **{**THREE_PODS, "changefeeds": 1}) as cluster:
+        stop, other = (Stop(cluster, pod) for pod in followers(cluster))
+        hold_one_table(other, UNSEEN_MS, start_ms=LATE_START_MS)
+        stop.delete()
+        wait_for("the checkpoint jumps", lambda: accepted(cluster, "jump"))
+        assert not stop.truth()["dispatchers"], stop.truth()
+        wait_for("the pod waits or stops", lambda: stop.said(WAITS) or stop.event("prestop-end"))
+        assert not stop.event("prestop-end"), stop.status()
+        wait_for("the report has the jump", lambda: reasons_of(stop.status()) == {FIRST: "CheckpointJumped"})
+        cluster.configure("tikv_holds", enabled=False)
+        stop.drained()
+        assert list(reasons_of(final_report(stop))) == [FIRST], stop.status()
 
 
 @alarms.expect(*UNPROTECTED_STOP)
