@@ -283,6 +283,14 @@ static void delete_beside_broken_metric(void)
 	delete_one();
 }
 
+/* The sinks are healthy, so the pod is empty before the hold shows. */
+static void delete_beside_young_hold(void)
+{
+	world.traits.has_sure_late_jumps = true;
+	add(INCIDENT_TABLE_HELD, THE_THIRD_POD, STOP_MS - sim_range(0, SECONDS(2)), SECONDS(90));
+	add(INCIDENT_DELETION, THE_NEXT_POD, STOP_MS, 0);
+}
+
 static void delete_beside_old_hold(void)
 {
 	add(sim_chance(500) ? INCIDENT_TABLE_HELD : INCIDENT_PULLER_HUNG, draw_ordinal(), STOP_MS, SECONDS(400));
@@ -343,7 +351,8 @@ static const struct scenario {
 	bool pauses_nothing;
 	bool is_protected; /* a pause before the first drain leaves no risk, although hung tables may stay */
 	bool has_hold;	   /* it has a drawn hold, and only half of its lives also have a sick sink */
-	bool is_healthy;   /* it pauses nothing either, and is compared with a twin without the value */
+	bool has_healthy_sinks;
+	bool is_healthy; /* it pauses nothing either, and is compared with a twin without the value */
 } scenarios[] = {
 	{"one pod", delete_one, .is_protected = true},
 	{"the coordinator's pod", delete_coordinator, .is_protected = true},
@@ -376,6 +385,7 @@ static const struct scenario {
 	{"a hold, and seconds between pods", roll_at_once, .has_hold = true},
 	{"a hold, and 20 s between pods", roll, .has_hold = true},
 	{"a hold without its metric or the value", delete_beside_broken_metric, .has_hold = true, .pauses_nothing = true},
+	{"a hold that is too young to show", delete_beside_young_hold, .has_healthy_sinks = true},
 	{"a hold that is minutes old", .plan = delete_beside_old_hold},
 	{"TiCDC denies the changefeed for a while", .plan = delete_beside_denial},
 	{"a user's pause", .plan = roll_after_users_pause},
@@ -645,7 +655,7 @@ static void play(int value_s)
 		add_hold();
 	if (scenario->is_healthy)
 		world.traits.expected_warnings = SLOW_START;
-	else if (!scenario->has_hold || sim_chance(500))
+	else if (!scenario->has_healthy_sinks && (!scenario->has_hold || sim_chance(500)))
 		add_sickness();
 	sim_after(ALERT_MS, cure_lost_checkpoints, NULL);
 	world_live();
