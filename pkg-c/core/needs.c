@@ -307,7 +307,8 @@ static const struct need_rule rules[] = {
 				   TD_NEEDS_WAIT_FOR_TIKV},
 
 	/* A table that stands still may not close. Messages name the first of these four. */
-	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
+	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill,
+				 TD_NEEDS_WAIT_FOR_SAFETY},
 	[TD_RULE_STALL]       = {is_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
 	[TD_RULE_OWN_STILL]   = {own_tables_are_still, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
 	[TD_RULE_STILL]       = {is_still, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},

@@ -270,7 +270,7 @@ struct risk_rule {
 static const struct risk_rule rules[] = {
 	/* The next restart of that table discards its rows, in whichever pod it runs. */
 	{has_open_jump,            REPORTED,   TD_RISK_JUMP,            never},
-	/* The jump has ended, either because the table has caught up or because it has restarted. */
+	/* The jump has ended, because the table has either caught up or restarted. */
 	{had_jump,                 REPORTED,   TD_RISK_EARLIER_JUMP,    never},
 	/* The pod stops beside a lag that it could not pause. */
 	{was_spared_by_report,     REPORTED,   TD_RISK_REPORTED_JUMP,   never},

@@ -249,20 +249,14 @@ static bool is_leftover(const struct td_inventory_capture *capture, const char *
 	return lag_ms && listed_wall_ms - updated_wall_ms > TD_LAG_MS;
 }
 
-uint64_t td_inventory_reported_jump_tso(const struct td_inventory *inventory,
-					const char *changefeed)
-{
-	return td_jump_reports_find(&inventory->reports, changefeed,
-				    time_in(inventory->listed, changefeed));
-}
-
 static void add_reported_jump(const struct td_inventory *inventory, const char *changefeed,
 			      struct td_pause_hazards *hazards)
 {
-	hazards->true_tso = td_inventory_reported_jump_tso(inventory, changefeed);
+	hazards->true_tso = td_jump_reports_find(&inventory->reports, changefeed,
+						 time_in(inventory->listed, changefeed));
 	hazards->is_jump_reported = hazards->true_tso != 0;
 	if (hazards->is_jump_reported)
-		hazards->jump_pod = "a pod that cannot be read now";
+		hazards->jump_pod = TD_POD_OF_REPORTED_JUMP;
 }
 
 struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,

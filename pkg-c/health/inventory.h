@@ -98,10 +98,6 @@ void td_inventory_done(struct td_inventory *inventory);
 struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
 						  const char *changefeed);
 
-/* Returns a checkpoint from before the changefeed's reported jump, or 0 if it has none. */
-uint64_t td_inventory_reported_jump_tso(const struct td_inventory *inventory,
-					const char *changefeed);
-
 /* Returns 0 if no capture has shown a resolved time of the changefeed. */
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed);
 

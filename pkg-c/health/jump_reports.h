@@ -11,6 +11,9 @@
  * jumps advance the checkpoint, and the moves that follow the pod's restart are over by then. */
 #define TD_JUMP_HEALED_MS 300000
 
+/* A report does not name the table's pod, so messages have these words in its place. */
+#define TD_POD_OF_REPORTED_JUMP "a pod that cannot be read now"
+
 struct td_jump_report {
 	struct td_reported_jumps jumps;
 	/* When the report was finished, or 0. */

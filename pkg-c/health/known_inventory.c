@@ -24,30 +24,37 @@ static void add_records(struct td_known_changefeeds *known, const struct td_inve
 	}
 }
 
-static void open_jump(struct td_jump *jump, const struct td_pause_hazards *hazards)
+static void note_seen_jump(struct td_jump *jump, const struct td_pause_hazards *hazards)
 {
 	(void)td_strlcpy_utf8(jump->pod, sizeof(jump->pod), hazards->jump_pod);
 	jump->true_tso = hazards->true_tso;
-	jump->is_reported = hazards->is_jump_reported;
-	if (!jump->is_reported)
-		jump->seen_tso = td_tso_earlier(jump->seen_tso, jump->true_tso);
+	jump->is_reported = false;
+	jump->seen_tso = td_tso_earlier(jump->seen_tso, jump->true_tso);
 }
 
-static void end_jump(struct td_known_changefeed *changefeed, uint64_t reported_tso)
+static void end_jump(struct td_known_changefeed *changefeed)
 {
 	/* If the jump has prevented a pause, the changefeed gets another turn. */
 	if (changefeed->jump.true_tso)
 		changefeed->is_chosen_for_pause = false;
-	changefeed->jump = (struct td_jump){.seen_tso = changefeed->jump.seen_tso,
-					    .ended_report_tso = reported_tso};
+	changefeed->jump.true_tso = 0;
+	changefeed->jump.is_reported = false;
 }
 
-/* True if the hazards have a jump, unless it is only reported, and this drain knows better. */
-static bool has_news_of_jump(const struct td_jump *jump, const struct td_pause_hazards *hazards)
+/* Believes the reports, unless this drain's own reads know better. */
+static void follow_reports(struct td_known_changefeed *changefeed, uint64_t reported_tso)
 {
-	if (!hazards->is_jump_reported)
-		return hazards->jump_pod != NULL;
-	return !jump->true_tso && hazards->true_tso != jump->ended_report_tso;
+	struct td_jump *jump = &changefeed->jump;
+
+	if (jump->true_tso && !jump->is_reported)
+		return;
+	if (!reported_tso || reported_tso == jump->ended_report_tso) {
+		end_jump(changefeed);
+		return;
+	}
+	(void)td_strlcpy_utf8(jump->pod, sizeof(jump->pod), TD_POD_OF_REPORTED_JUMP);
+	jump->true_tso = reported_tso;
+	jump->is_reported = true;
 }
 
 void td_known_add_hazards(struct td_known_changefeed *changefeed,
@@ -55,13 +62,20 @@ void td_known_add_hazards(struct td_known_changefeed *changefeed,
 {
 	const struct td_pause_hazards hazards =
 		td_inventory_find_hazards(inventory, changefeed->name);
+	/* The record has a checkpoint even if the inventory's list has failed, or is under way. */
+	uint64_t reported_tso = td_jump_reports_find(&inventory->reports, changefeed->name,
+						     changefeed->listed.value_wall_ms);
 
 	changefeed->is_compared = !hazards.may_hide_jump;
 	changefeed->runs_any_ddl = hazards.has_ddl;
-	if (has_news_of_jump(&changefeed->jump, &hazards))
-		open_jump(&changefeed->jump, &hazards);
-	else if (changefeed->is_compared)
-		end_jump(changefeed, td_inventory_reported_jump_tso(inventory, changefeed->name));
+	if (hazards.jump_pod && !hazards.is_jump_reported) {
+		note_seen_jump(&changefeed->jump, &hazards);
+	} else if (changefeed->is_compared) {
+		end_jump(changefeed);
+		changefeed->jump.ended_report_tso = reported_tso;
+	} else {
+		follow_reports(changefeed, reported_tso);
+	}
 }
 
 static bool observe_hold(struct td_known_changefeed *changefeed,

@@ -165,9 +165,23 @@ static void a_reported_jump_has_healed_when_the_checkpoint_is_far_past_the_repor
 	test.report.finished_wall_ms = LISTED_MS - 300000;
 	take(LACKS_CAPTURE);
 	assert_false(must_keep_running());
+	take(LACKS_LIST);
+	assert_false(must_keep_running());
 	test.report.finished_wall_ms++;
 	take(LACKS_CAPTURE);
 	assert_true(must_keep_running());
+}
+
+static void a_reported_jump_ends_when_its_report_says_so(void **state)
+{
+	(void)state;
+	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
+	take(LACKS_CAPTURE);
+	orders()->is_chosen_for_pause = true;
+	report(ORDERS, "EarlierJump", REPORTED_TSO);
+	take(LACKS_CAPTURE);
+	assert_false(must_keep_running());
+	assert_false(orders()->is_chosen_for_pause);
 }
 
 static void more_jumps_than_the_cache_can_name_count_for_all_changefeeds(void **state)
@@ -194,6 +208,7 @@ int main(void)
 		TEST(a_jump_that_was_seen_outranks_its_report),
 		TEST(no_other_entry_of_a_report_prevents_a_pause),
 		TEST(a_reported_jump_has_healed_when_the_checkpoint_is_far_past_the_report),
+		TEST(a_reported_jump_ends_when_its_report_says_so),
 		TEST(more_jumps_than_the_cache_can_name_count_for_all_changefeeds),
 	};
 
