@@ -176,6 +176,9 @@ struct td_known_drain {
 	int64_t emptied_ms;
 	int64_t emptied_wall_ms;
 
+	/* True if a list has shown a checkpoint in the future, so this node's clock is behind PD's.
+	 */
+	bool is_clock_behind;
 	/* True once a list has decided which changefeeds are paused for their lag. A later lag may
 	 * be the drain's own. */
 	bool has_judged_lags;

@@ -22,7 +22,7 @@
  *  - DDLs: a changefeed that stands still is assumed to run a DDL.
  *  - Moves: a changefeed that stands still is assumed to have unfinished moves, and each lagging
  *    changefeed counts as at risk.
- *  - Resolved times: after a short wait, a hold of TiKV counts as a hung sink. */
+ *  - Resolved times: after a short wait, a changefeed that stands still is presumed to be held. */
 #ifndef TD_CORE_MISSING_METRICS_H
 #define TD_CORE_MISSING_METRICS_H
 

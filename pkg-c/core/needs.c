@@ -162,13 +162,12 @@ static bool may_hide_hold(struct td_changefeed_facts facts)
 {
 	const struct td_checkpoint *listed = &facts.changefeed->listed;
 	const struct td_known_drain *drain = facts.drain;
-	int64_t lag_ms = td_checkpoint_lag_ms(listed);
 
-	if (!drain->emptied_ms || !is_running(facts) || lag_ms > TD_LAG_MS)
+	if (!drain->emptied_ms || !is_running(facts) || td_checkpoint_lag_ms(listed) > TD_LAG_MS)
 		return false;
-	/* If this node's clock is behind PD's, an advance is the only evidence. */
-	if (lag_ms < 0)
-		return listed->advanced_after_ms < drain->emptied_ms;
+	/* Without a common clock, only an advance after the last possible jump is evidence. */
+	if (drain->is_clock_behind)
+		return listed->advanced_after_ms < drain->emptied_ms + LAST_JUMP_MS;
 	return listed->value_wall_ms <= drain->emptied_wall_ms;
 }
 
@@ -287,16 +286,20 @@ struct need_rule {
 };
 
 /* A row applies if both of its tests are true, and a changefeed without such a row needs nothing.
- * Each row that applies counts, except that a pause is put off while a row above it applies. */
+ * Each row that applies counts, with two exceptions: a pause is put off while a row above it
+ * applies, and a changefeed that needs to keep running gets no pause. */
 /* clang-format off */
 static const struct need_rule rules[] = {
 	/* The move of a held table can make the checkpoint jump past it, and the next stop then
-	 * loses its rows. A hold hides whether the sink works, so the pause is judged after it. */
+	 * loses its rows. A hold hides whether the sink works, so the pause is judged after it. Only
+	 * a terminating pod waits, for at most half of its time: until the changefeed has had 10 s
+	 * to catch up, or until the hold is 120 s old, unless the checkpoint has jumped. */
 	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV},
 	[TD_RULE_UNKNOWN_LAG] = {lags_for_unknown_cause, td_core_may_wait_for_tikv,
 				 TD_NEEDS_WAIT_FOR_TIKV},
 
-	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. */
+	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. With
+	 * the automatic pause, a terminating pod judges the lags once, after any wait for TiKV. */
 	[TD_RULE_PAUSE_LAG]   = {lags_when_pod_terminates, may_pause, TD_NEEDS_PAUSE},
 	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, may_pause, TD_NEEDS_PAUSE},
 	/* But after a jump, a pause would restart the table beyond its rows. That also goes for a
@@ -306,7 +309,8 @@ static const struct need_rule rules[] = {
 	[TD_RULE_PRESUMED_HOLD] = {is_presumed_held, td_core_may_wait_for_tikv,
 				   TD_NEEDS_WAIT_FOR_TIKV},
 
-	/* A table that stands still may not close. Messages name the first of these four. */
+	/* A table that stands still may not close. Messages name the first of these four. The only
+	 * terminating pod does not heed them, unless it has unfinished moves. */
 	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill,
 				 TD_NEEDS_WAIT_FOR_SAFETY},
 	[TD_RULE_STALL]       = {is_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},

@@ -1,5 +1,5 @@
-/* Whose rows are at risk. The table is at the end, after the tests of its rows. The first row that
- * applies is taken, so a test may rely on the rows above it.
+/* Whose rows are at risk. The table is at the end, after the tests of its rows. A test may rely on
+ * the rows above it.
  *
  * A lag alone is no risk, because it often has a known, harmless cause:
  *  - It began in this pod's drain, whose moves and leaving maintainers stop checkpoints.
@@ -266,6 +266,7 @@ struct risk_rule {
 	bool (*is_undecided)(struct risk_facts facts);
 };
 
+/* The first row that applies is taken. */
 /* clang-format off */
 static const struct risk_rule rules[] = {
 	/* The next restart of that table discards its rows, in whichever pod it runs. */
@@ -280,11 +281,12 @@ static const struct risk_rule rules[] = {
 	{was_never_here,           UNREPORTED, TD_RISK_NONE,            never},
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */
 	{was_never_seen_running,   UNREPORTED, TD_RISK_NONE,            never},
-	/* The report has listed it during the wait for TiKV, and needs a verdict for it. */
+	/* It has caught up after the wait for TiKV, during which the report has listed it. */
 	{has_recovered_from_hold,  REPORTED,   TD_RISK_NONE,            never},
 	{has_kept_up,              UNREPORTED, TD_RISK_NONE,            never},
 	{was_paused_first,         REPORTED,   TD_RISK_NONE,            never},
 
+	/* This includes a sink that still hangs when its hold has ended. */
 	{hangs_since_before_drain, REPORTED,   TD_RISK_HANG,            may_be_cleared},
 	{has_missed_pause,         REPORTED,   TD_RISK_MISSED_PAUSE,    may_be_cleared},
 	/* A missing metric could hide a hang, or unfinished work. */

@@ -161,6 +161,8 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 /* Proving: how long an emptied, terminating pod waits for the checkpoints to pass its last move. By
  * then, a held checkpoint lags, unless the lists fail or the node's clock is behind. */
 #define YOUNG_HOLD_MS (TD_LAG_MS + POLL_SLOW_MS)
+/* Proving: by this time after the last table has left, it has started, and any jump is listed. */
+#define LAST_JUMP_MS (3 * SECOND)
 /* Identifying: how long a dry run waits for a still checkpoint, a move or a DDL to pass. */
 #define DRY_RUN_WATCH_MS (10 * SECOND)
 /* MovingOwnership: the first backoff between two requests that the local capture resign. */

@@ -92,6 +92,7 @@ struct td_daemon {
 	struct td_remote_drain *remote_drain;
 	struct td_still_running *still_running;
 	struct td_resumer *resumer;
+	struct td_jump_watch *jump_watch;
 	struct td_endpoints endpoints;
 	struct td_timer *heartbeat_timer, *retry_timer;
 	/* The startup error of each component, such as the HTTP server. TD_OK if it is running. */

@@ -252,8 +252,7 @@ static bool is_leftover(const struct td_inventory_capture *capture, const char *
 static void add_reported_jump(const struct td_inventory *inventory, const char *changefeed,
 			      struct td_pause_hazards *hazards)
 {
-	hazards->true_tso = td_jump_reports_find(&inventory->reports, changefeed,
-						 time_in(inventory->listed, changefeed));
+	hazards->true_tso = td_jump_reports_find(&inventory->reports, changefeed);
 	hazards->is_jump_reported = hazards->true_tso != 0;
 	if (hazards->is_jump_reported)
 		hazards->jump_pod = TD_POD_OF_REPORTED_JUMP;

@@ -13,40 +13,38 @@ void td_jump_reports_done(struct td_jump_reports *reports)
 	*reports = (struct td_jump_reports){0};
 }
 
+const struct td_reported_jumps *td_jumps_of_report(const struct td_context *context,
+						   const struct td_kube_object *object)
+{
+	const struct td_drainrequest *drain = td_drainrequest_of(object);
+	const struct td_reported_jumps *jumps = td_drainrequest_jumps(drain);
+
+	if (jumps && td_drainrequest_is_of_cluster(drain, context->config->pod_selector))
+		return jumps;
+	return NULL;
+}
+
 void td_jump_reports_collect(struct td_jump_reports *reports, const struct td_context *context)
 {
 	const struct td_kube_object *object;
 
 	td_jump_reports_done(reports);
 	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
-		const struct td_drainrequest *drain = td_drainrequest_of(object);
-		const struct td_reported_jumps *jumps = td_drainrequest_jumps(drain);
+		const struct td_reported_jumps *jumps = td_jumps_of_report(context, object);
 
-		if (!jumps || !td_drainrequest_is_of_cluster(drain, context->config->pod_selector))
+		if (!jumps)
 			continue;
 		reports->at = td_realloc(reports->at, (reports->count + 1) * sizeof(*reports->at));
-		reports->at[reports->count++] = (struct td_jump_report){
-			.jumps = *jumps, .finished_wall_ms = drain->finished_wall_ms};
+		reports->at[reports->count++] = *jumps;
 	}
 }
 
-static bool has_healed(const struct td_jump_report *report, int64_t listed_wall_ms)
-{
-	return report->finished_wall_ms &&
-	       listed_wall_ms - report->finished_wall_ms >= TD_JUMP_HEALED_MS;
-}
-
-uint64_t td_jump_reports_find(const struct td_jump_reports *reports, const char *changefeed,
-			      int64_t listed_wall_ms)
+uint64_t td_jump_reports_find(const struct td_jump_reports *reports, const char *changefeed)
 {
 	uint64_t tso = 0;
 
-	for (size_t i = 0; i < reports->count; i++) {
-		const struct td_jump_report *report = &reports->at[i];
-
-		if (!has_healed(report, listed_wall_ms) &&
-		    td_reported_jumps_contain(&report->jumps, changefeed))
-			tso = td_tso_earlier(tso, report->jumps.oldest_tso);
-	}
+	for (size_t i = 0; i < reports->count; i++)
+		if (td_reported_jumps_contain(&reports->at[i], changefeed))
+			tso = td_tso_earlier(tso, reports->at[i].oldest_tso);
 	return tso;
 }

@@ -360,6 +360,8 @@ static void observe_list(struct td_known_changefeeds *known, const struct td_cha
 		else
 			observe_unlisted(known, changefeed);
 		td_tikv_hold_follow_list(changefeed);
+		known->drain.is_clock_behind |=
+			entry && td_checkpoint_lag_ms(&changefeed->listed) < 0;
 	}
 }
 

@@ -37,6 +37,9 @@ static void end_jump(struct td_known_changefeed *changefeed)
 	/* If the jump has prevented a pause, the changefeed gets another turn. */
 	if (changefeed->jump.true_tso)
 		changefeed->is_chosen_for_pause = false;
+	/* A report that was outdated does not prolong the wait for TiKV. */
+	if (!changefeed->jump.seen_tso)
+		changefeed->hold.has_jumped = false;
 	changefeed->jump.true_tso = 0;
 	changefeed->jump.is_reported = false;
 }
@@ -62,9 +65,7 @@ void td_known_add_hazards(struct td_known_changefeed *changefeed,
 {
 	const struct td_pause_hazards hazards =
 		td_inventory_find_hazards(inventory, changefeed->name);
-	/* The record has a checkpoint even if the inventory's list has failed, or is under way. */
-	uint64_t reported_tso = td_jump_reports_find(&inventory->reports, changefeed->name,
-						     changefeed->listed.value_wall_ms);
+	uint64_t reported_tso = td_jump_reports_find(&inventory->reports, changefeed->name);
 
 	changefeed->is_compared = !hazards.may_hide_jump;
 	changefeed->runs_any_ddl = hazards.has_ddl;

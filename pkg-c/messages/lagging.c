@@ -57,6 +57,12 @@ static int compare_urgency(const void *left, const void *right)
 	return order ? order : compare_age(left, right);
 }
 
+/* Later sidecars rely on an open jump, so only a writer that has seen its end replaces it. */
+static bool replaces_reason(enum td_risk risk, enum td_risk before)
+{
+	return before == TD_RISK_JUMP ? risk == TD_RISK_EARLIER_JUMP : risk != TD_RISK_NONE;
+}
+
 /* Appends a copy of the changefeed, unless it is among the list's first known_count entries. Such
  * an entry takes the changefeed's verdict, and the older of both checkpoints. */
 static void put(struct td_lagging_list *list, size_t known_count,
@@ -72,9 +78,7 @@ static void put(struct td_lagging_list *list, size_t known_count,
 					    false);
 	if (changefeed->checkpoint_tso < entry->checkpoint_tso)
 		entry->checkpoint_tso = changefeed->checkpoint_tso;
-	/* Later sidecars rely on an open jump, so only a writer that has seen its end replaces it.
-	 */
-	if (entry->risk != TD_RISK_JUMP || changefeed->risk == TD_RISK_EARLIER_JUMP)
+	if (replaces_reason(changefeed->risk, entry->risk))
 		entry->risk = changefeed->risk;
 	entry->is_at_risk = changefeed->is_at_risk;
 	entry->is_undecided = changefeed->is_undecided;
@@ -158,6 +162,7 @@ void td_lagging_list_select_risks(const struct td_lagging_list *list,
 			continue;
 		risk.checkpoint_tso = oldest_tso(&risk, stored);
 		risk.is_undecided = false;
+		risk.risk = TD_RISK_NONE;
 		put(ret, known_count, &risk);
 	}
 	td_lagging_list_sort_and_cut(ret);

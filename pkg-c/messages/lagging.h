@@ -61,7 +61,8 @@ void td_lagging_list_merge(const struct td_lagging_list *a, const struct td_lagg
 uint64_t td_lagging_list_hash(const struct td_lagging_list *list);
 
 /* Adds the changefeeds of `list` that are at risk to the sorted list *ret, as decided. Each gets
- * its checkpoint from `stored` if that is older. */
+ * its checkpoint from `stored` if that is older. It gets no reason, because that can still change.
+ */
 void td_lagging_list_select_risks(const struct td_lagging_list *list,
 				  const struct td_lagging_list *stored,
 				  struct td_lagging_list *ret);

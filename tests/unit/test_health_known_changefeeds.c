@@ -465,15 +465,18 @@ static void a_hold_may_hide_until_the_checkpoint_passes_the_last_move_or_lags(vo
 	assert_false(shows(TD_RULE_YOUNG_HOLD));
 }
 
-static void a_checkpoint_in_the_future_must_still_advance_after_the_last_move(void **state)
+/* This node's clock is behind, so even a jump passes the time of the last move. */
+static void a_checkpoint_in_the_future_must_advance_after_the_last_table_has_started(void **state)
 {
 	(void)state;
-	begin(-5000);
+	begin(-3000);
 	observe(2, 1000);
 	read_no_tables();
-	list_after(100, 1000);
+	list_after(1500, 1000);
+	list_after(1000, 1000);
+	list_after(2000, 0);
 	assert_true(shows(TD_RULE_YOUNG_HOLD));
-	list_after(900, 1000);
+	list_after(1000, 1000);
 	assert_false(shows(TD_RULE_YOUNG_HOLD));
 }
 
@@ -506,7 +509,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_hold_may_hide_until_the_checkpoint_passes_the_last_move_or_lags),
-		cmocka_unit_test(a_checkpoint_in_the_future_must_still_advance_after_the_last_move),
+		cmocka_unit_test(a_checkpoint_in_the_future_must_advance_after_the_last_table_has_started),
 		cmocka_unit_test(the_last_move_of_a_request_counts_for_the_deletion),
 		cmocka_unit_test(a_sidecar_that_finds_its_capture_drained_has_just_missed_the_last_move),
 		cmocka_unit_test(a_checkpoint_is_still_at_10_s_and_stalled_at_70_s_even_if_pd_is_ahead),

@@ -15,7 +15,7 @@ enum read { SHOWS_JUMP, SHOWS_NONE, LACKS_CAPTURE, LACKS_LIST };
 static struct {
 	struct td_known_changefeeds known;
 	struct td_core core;
-	struct td_jump_report report;
+	struct td_reported_jumps report;
 } test;
 
 static int set_up(void **state)
@@ -48,7 +48,7 @@ static void report(const char *changefeed, const char *reason, int tso)
 	json_t *object = json_pack("{s:{s:[{s:s, s:o, s:b, s:s*}]}}", "status", "laggingChangefeeds", "changefeed",
 				   changefeed, "checkpointTs", json_sprintf("%d", tso), "atRisk", 1, "reason", reason);
 
-	test.report.jumps = td_lagging_field_read_jumps(object);
+	test.report = td_lagging_field_read_jumps(object);
 	json_decref(object);
 }
 
@@ -158,40 +158,28 @@ static void no_other_entry_of_a_report_prevents_a_pause(void **state)
 	assert_false(must_keep_running());
 }
 
-static void a_reported_jump_has_healed_when_the_checkpoint_is_far_past_the_report(void **state)
-{
-	(void)state;
-	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
-	test.report.finished_wall_ms = LISTED_MS - 300000;
-	take(LACKS_CAPTURE);
-	assert_false(must_keep_running());
-	take(LACKS_LIST);
-	assert_false(must_keep_running());
-	test.report.finished_wall_ms++;
-	take(LACKS_CAPTURE);
-	assert_true(must_keep_running());
-}
-
 static void a_reported_jump_ends_when_its_report_says_so(void **state)
 {
 	(void)state;
 	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
 	take(LACKS_CAPTURE);
 	orders()->is_chosen_for_pause = true;
+	orders()->hold.has_jumped = true;
 	report(ORDERS, "EarlierJump", REPORTED_TSO);
 	take(LACKS_CAPTURE);
 	assert_false(must_keep_running());
 	assert_false(orders()->is_chosen_for_pause);
+	assert_false(orders()->hold.has_jumped);
 }
 
 static void more_jumps_than_the_cache_can_name_count_for_all_changefeeds(void **state)
 {
 	(void)state;
 	report("default/other", "CheckpointJumped", REPORTED_TSO);
-	test.report.jumps.count = TD_REPORTED_JUMPS_MAX;
+	test.report.count = TD_REPORTED_JUMPS_MAX;
 	take(LACKS_CAPTURE);
 	assert_false(must_keep_running());
-	test.report.jumps.count++;
+	test.report.count++;
 	take(LACKS_CAPTURE);
 	assert_true(must_keep_running());
 }
@@ -207,7 +195,6 @@ int main(void)
 		TEST(a_reported_jump_is_a_risk_of_this_stop_only_if_it_prevents_a_pause),
 		TEST(a_jump_that_was_seen_outranks_its_report),
 		TEST(no_other_entry_of_a_report_prevents_a_pause),
-		TEST(a_reported_jump_has_healed_when_the_checkpoint_is_far_past_the_report),
 		TEST(a_reported_jump_ends_when_its_report_says_so),
 		TEST(more_jumps_than_the_cache_can_name_count_for_all_changefeeds),
 	};

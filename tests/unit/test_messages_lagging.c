@@ -131,6 +131,23 @@ static void only_its_end_replaces_an_open_jump_as_the_reason(void **state)
 	td_lagging_list_done(&list);
 }
 
+static void a_risk_that_is_kept_takes_the_newest_reason(void **state)
+{
+	struct td_lagging_list list = {0};
+	struct td_lagging_list kept = {0};
+	struct td_lagging_list merged = {0};
+
+	(void)state;
+	td_lagging_list_add_risk(&list, "default/orders", OLDEST_TSO, TD_RISK_EARLIER_JUMP);
+	td_lagging_list_select_risks(&list, &list, &kept);
+	td_lagging_list_add_risk(&list, "default/orders", OLDEST_TSO, TD_RISK_JUMP);
+	td_lagging_list_merge(&list, &kept, &merged);
+	assert_int_equal(merged.at[0].risk, TD_RISK_JUMP);
+	td_lagging_list_done(&list);
+	td_lagging_list_done(&kept);
+	td_lagging_list_done(&merged);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -140,6 +157,7 @@ int main(void)
 		cmocka_unit_test(a_long_warning_keeps_the_oldest_checkpoint_and_its_advice),
 		cmocka_unit_test(a_cut_keeps_a_changefeed_at_risk_before_older_ones),
 		cmocka_unit_test(only_its_end_replaces_an_open_jump_as_the_reason),
+		cmocka_unit_test(a_risk_that_is_kept_takes_the_newest_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

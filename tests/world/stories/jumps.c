@@ -7,8 +7,8 @@
 
 #define SICK_MS SECONDS(900)
 #define CATCH_UP_MS SECONDS(15)
-/* A report's jump counts until the checkpoint has passed the report's end by this much. */
-#define HEEDED_MS SECONDS(300)
+/* By then, some daemon has looked whether a reported jump has ended. */
+#define LOOKED_MS SECONDS(45)
 
 /* The pod whose stop the story follows. */
 static struct pod *stopping;
@@ -132,11 +132,13 @@ static void spare_jump_of_stopping_pod(void)
 	restore_metrics();
 }
 
-/* The checkpoint stands still, so the report counts however old it is. */
+/* The report counts however old it is, and although a second jump has advanced the checkpoint. */
 static void spare_jump_of_earlier_pod(void)
 {
 	replace_pod_beside_jump();
-	wait_for_span(HEEDED_MS + SECONDS(30));
+	wait_for_span(LONG_MS + SECONDS(30));
+	changefeed_jump(SICK_FEED, pod_of(1)->capture);
+	wait_for_span(SECONDS(PAUSE_VALUE_S + 10));
 	fail_metrics();
 	stop_pod(0);
 	expect_stop_without_pause(REPORTED_JUMP);
@@ -162,15 +164,30 @@ static void pause_in_next_pod(void)
 	heal_sink();
 }
 
-static void pause_long_after_jump_without_metrics(void)
+static void pause_after_jump_without_metrics(void)
 {
 	replace_pod_beside_jump();
-	heal_for(HEEDED_MS + CATCH_UP_MS);
+	heal_for(LOOKED_MS);
+	expect(is_marked_at_risk() && has_reason(HEALED_JUMP), "the finished report learns that its jump has ended");
 	hang_sink();
 	fail_metrics();
 	stop_pod(0);
 	expect_pause();
 	restore_metrics();
+	heal_sink();
+}
+
+/* No daemon could read all tables since the jump has healed, and the next pod's first read lacks the slow pod. */
+static void pause_beside_slow_metrics(void)
+{
+	replace_pod_beside_jump();
+	fail_metrics();
+	heal_for(CATCH_UP_MS);
+	hang_sink();
+	restore_metrics();
+	add_trouble(pod_of(1), TROUBLE_METRICS_SLOW, SECONDS(60));
+	stop_pod(0);
+	expect_pause();
 	heal_sink();
 }
 
@@ -194,8 +211,8 @@ const struct story jump_stories[] = {
 	{"a sidecar spares the jump of a stopping pod", spare_jump_of_stopping_pod, .pauses_automatically = true},
 	{"a sidecar spares the jump of an earlier pod", spare_jump_of_earlier_pod, .pauses_automatically = true},
 	{"a healed jump is paused by the next pod", pause_in_next_pod, .pauses_automatically = true},
-	{"a healed jump is paused much later without metrics", pause_long_after_jump_without_metrics,
-	 .pauses_automatically = true},
+	{"a healed jump is paused later without metrics", pause_after_jump_without_metrics, .pauses_automatically = true},
+	{"a healed jump is paused beside slow metrics", pause_beside_slow_metrics, .pauses_automatically = true},
 	{"a healed jump is paused by the pod that saw it", pause_in_same_pod, .pauses_automatically = true},
 	{0},
 };
