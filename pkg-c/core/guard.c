@@ -269,6 +269,7 @@ static void watch_holds(struct td_core *core)
 	bool needs_signal = td_health_shows_hold(&core->health) ||
 			    td_health_shows(&core->health, TD_RULE_UNKNOWN_LAG);
 	bool may_have_passed_last_move = td_elapsed(core, core->health.emptied_ms, POLL_MEDIUM_MS);
+	bool may_show_last_jump = td_elapsed(core, core->health.emptied_ms, LAST_JUMP_MS);
 
 	if (!has_time || !needs_signal)
 		core->guard.resolved_ms = 0;
@@ -276,6 +277,8 @@ static void watch_holds(struct td_core *core)
 		core->guard.resolved_ms = core->clock.now_ms;
 	if (td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP) && may_have_passed_last_move)
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+	if (td_core_subject(core, TD_RULE_OLD_HOLD) && may_show_last_jump)
+		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_SLOW_MS);
 	if (td_core_waits_for_tikv(core)) {
 		td_poll_every(core, TD_REQUEST_INVENTORY, RETRY_MS);
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_SLOW_MS);

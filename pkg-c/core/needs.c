@@ -171,6 +171,17 @@ static bool may_hide_hold(struct td_changefeed_facts facts)
 	return listed->value_wall_ms <= drain->emptied_wall_ms;
 }
 
+/* True if the drain has gone ahead beside a hold that was too old to wait for, and no read has
+ * looked for a jump since the last move could cause one. */
+static bool may_hide_jump(struct td_changefeed_facts facts)
+{
+	const struct td_tikv_hold *hold = &facts.changefeed->hold;
+	int64_t emptied_ms = facts.drain->emptied_ms;
+
+	return emptied_ms && hold->stage == TD_HOLD_LASTS &&
+	       hold->last_read_ms < emptied_ms + LAST_JUMP_MS;
+}
+
 /* ---- tests of the drain ---- */
 
 bool td_core_has_time_for_tikv(const struct td_core *core)
@@ -328,6 +339,7 @@ static const struct need_rule rules[] = {
 	[TD_RULE_DOUBT]       = {is_still, may_await_advance, TD_NEEDS_LOOK_BEFORE_DRAIN},
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
 	[TD_RULE_YOUNG_HOLD]  = {may_hide_hold, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
+	[TD_RULE_OLD_HOLD]    = {may_hide_jump, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
 };
 /* clang-format on */
 static_assert(sizeof(rules) / sizeof(rules[0]) == TD_RULE_COUNT, "each rule has a row");

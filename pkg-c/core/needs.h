@@ -16,7 +16,7 @@ enum td_changefeed_need {
 	TD_NEEDS_WAIT_FOR_SAFETY,
 	/* The pod takes a few seconds for further lists before it begins its drain. */
 	TD_NEEDS_LOOK_BEFORE_DRAIN,
-	/* The pod takes a few seconds for further lists before it counts as drained. */
+	/* The pod takes a few seconds for further reads before it counts as drained. */
 	TD_NEEDS_LOOK_BEFORE_STOP,
 	TD_NEEDS_PAUSE,
 	/* No pause is sent, even if the changefeed needs one. The report says why. */

@@ -115,6 +115,18 @@ static void stalled_tables_here_are_the_first_reason_to_wait(void **state)
 	assert_int_equal(td_core_first_rule(&test.core, TD_NEEDS_WAIT_FOR_SAFETY), TD_RULE_OWN_STALL);
 }
 
+static void an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possible_jump(void **state)
+{
+	(void)state;
+	begin(150000, 150000);
+	test.drain.emptied_ms = NOW_MS - 4000;
+	test.core.health.emptied_ms = test.drain.emptied_ms;
+	test.changefeed.hold = (struct td_tikv_hold){.stage = TD_HOLD_LASTS, .age_ms = 150000, .last_read_ms = NOW_MS - 1001};
+	assert_true(needs(TD_NEEDS_LOOK_BEFORE_STOP));
+	test.changefeed.hold.last_read_ms++;
+	assert_false(needs(TD_NEEDS_LOOK_BEFORE_STOP));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -124,6 +136,7 @@ int main(void)
 		cmocka_unit_test(a_long_standstill_needs_a_pause_even_after_the_lags_are_judged),
 		cmocka_unit_test(a_changefeed_needs_to_keep_running_only_while_it_has_a_jump),
 		cmocka_unit_test(stalled_tables_here_are_the_first_reason_to_wait),
+		cmocka_unit_test(an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possible_jump),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
