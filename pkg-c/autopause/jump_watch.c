@@ -11,7 +11,11 @@
 #include "kube/version.h"
 
 /* The first daemon's interval between rounds. Each further daemon adds as much. */
-#define INTERVAL_MS 20000
+#define INTERVAL_MS 5000
+/* Metrics are costly for TiCDC, so a report of this age gets the longer interval. Its jump stays
+ * open for good if the changefeed has been removed. */
+#define OLD_REPORT_MS 600000
+#define LONG_INTERVAL_MS 30000
 
 struct td_jump_watch {
 	const struct td_context *context;
@@ -146,11 +150,15 @@ struct td_jump_watch *td_jump_watch_new(const struct td_context *context)
 void td_jump_watch_enqueue(struct td_jump_watch *watch)
 {
 	const struct td_context *context = watch->context;
+	const struct td_kube_object *report = watch->is_busy ? NULL : next_report(watch);
+	int64_t age_ms;
 	int64_t rank;
 
-	if (watch->is_busy || !next_report(watch))
+	if (!report)
 		return;
+	age_ms = td_loop_wall_ms(context->loop) - td_drainrequest_of(report)->finished_wall_ms;
 	rank = td_pod_rank(context->pods, context->pod_name);
 	watch->is_busy = true;
-	td_timer_arm(watch->timer, (rank + 1) * INTERVAL_MS);
+	td_timer_arm(watch->timer,
+		     (rank + 1) * (age_ms < OLD_REPORT_MS ? INTERVAL_MS : LONG_INTERVAL_MS));
 }

@@ -262,6 +262,17 @@ void td_guard_observe_holds(struct td_core *core, bool shows_hold)
 		core->guard.resolved_ms = core->clock.now_ms;
 }
 
+/* True if an emptied pod's look before its stop is due to read all captures. */
+static bool needs_last_inventory(const struct td_core *core)
+{
+	int64_t emptied_ms = core->health.emptied_ms;
+
+	if (td_core_subject(core, TD_RULE_OLD_HOLD))
+		return td_elapsed(core, emptied_ms, LAST_JUMP_MS);
+	return td_core_subject(core, TD_RULE_YOUNG_HOLD) &&
+	       td_elapsed(core, emptied_ms, TD_YOUNG_HOLD_MS);
+}
+
 /* Schedules the reads of the resolved times, which only a lag or a still checkpoint calls for. */
 static void watch_holds(struct td_core *core)
 {
@@ -269,7 +280,6 @@ static void watch_holds(struct td_core *core)
 	bool needs_signal = td_health_shows_hold(&core->health) ||
 			    td_health_shows(&core->health, TD_RULE_UNKNOWN_LAG);
 	bool may_have_passed_last_move = td_elapsed(core, core->health.emptied_ms, POLL_MEDIUM_MS);
-	bool may_show_last_jump = td_elapsed(core, core->health.emptied_ms, LAST_JUMP_MS);
 
 	if (!has_time || !needs_signal)
 		core->guard.resolved_ms = 0;
@@ -277,7 +287,7 @@ static void watch_holds(struct td_core *core)
 		core->guard.resolved_ms = core->clock.now_ms;
 	if (td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP) && may_have_passed_last_move)
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
-	if (td_core_subject(core, TD_RULE_OLD_HOLD) && may_show_last_jump)
+	if (needs_last_inventory(core))
 		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_SLOW_MS);
 	if (td_core_waits_for_tikv(core)) {
 		td_poll_every(core, TD_REQUEST_INVENTORY, RETRY_MS);

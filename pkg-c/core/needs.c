@@ -158,7 +158,7 @@ static bool runs_ddl(struct td_changefeed_facts facts)
 
 /* True if a hold that is too young to lag may have met the drain. A moved table's start can make
  * the checkpoint jump, but only to the time at which that table has left. */
-static bool may_hide_hold(struct td_changefeed_facts facts)
+bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts)
 {
 	const struct td_checkpoint *listed = &facts.changefeed->listed;
 	const struct td_known_drain *drain = facts.drain;
@@ -276,10 +276,14 @@ static bool may_await_advance(const struct td_core *core)
 	return !td_elapsed(core, desired->since_ms, wait_ms);
 }
 
+/* If the lists have not decided in their time, one more inventory ends the look. */
 static bool is_just_emptied(const struct td_core *core)
 {
-	return td_core_has_time_for_tikv(core) &&
-	       !td_elapsed(core, core->health.emptied_ms, YOUNG_HOLD_MS);
+	int64_t emptied_ms = core->health.emptied_ms;
+	int64_t inventory_ms = core->polls[TD_REQUEST_INVENTORY].received_ms;
+
+	return td_core_has_time_for_tikv(core) && emptied_ms &&
+	       inventory_ms < emptied_ms + TD_YOUNG_HOLD_MS;
 }
 
 static bool always(const struct td_core *core)
@@ -338,7 +342,8 @@ static const struct need_rule rules[] = {
 	 * hang. */
 	[TD_RULE_DOUBT]       = {is_still, may_await_advance, TD_NEEDS_LOOK_BEFORE_DRAIN},
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
-	[TD_RULE_YOUNG_HOLD]  = {may_hide_hold, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
+	[TD_RULE_YOUNG_HOLD]  = {td_changefeed_may_hide_hold, is_just_emptied,
+				 TD_NEEDS_LOOK_BEFORE_STOP},
 	[TD_RULE_OLD_HOLD]    = {may_hide_jump, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
 };
 /* clang-format on */

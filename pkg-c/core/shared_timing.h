@@ -13,6 +13,9 @@
 /* Any state of a terminating pod: the captures get this long to respond to its inventory
  * (health/inventory.h). With many tables, the first byte of their metrics can take 11 s. */
 #define TD_INVENTORY_MS 12000
+/* Proving: how long an emptied, terminating pod waits for the checkpoints to pass its last move. By
+ * then, a held checkpoint lags, unless the lists fail or the node's clock is behind. */
+#define TD_YOUNG_HOLD_MS (TD_LAG_MS + 1000)
 /* Moving, TimedOut: a drain makes no progress if no work has left for this long. */
 #define TD_NO_PROGRESS_MS 60000
 /* Moving: work of a stalled or paused changefeed gets this long to leave. */

@@ -158,9 +158,6 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 /* Any state of a terminating pod: its own moves stop checkpoints, so a checkpoint must stand still
  * for at least this long to be paused for that. */
 #define PAUSE_STILL_MIN_MS (30 * SECOND)
-/* Proving: how long an emptied, terminating pod waits for the checkpoints to pass its last move. By
- * then, a held checkpoint lags, unless the lists fail or the node's clock is behind. */
-#define YOUNG_HOLD_MS (TD_LAG_MS + POLL_SLOW_MS)
 /* Proving: by this time after the last table has left, it has started, and any jump is listed. */
 #define LAST_JUMP_MS (3 * SECOND)
 /* Identifying: how long a dry run waits for a still checkpoint, a move or a DDL to pass. */

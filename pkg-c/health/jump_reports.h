@@ -7,7 +7,7 @@
 #include "api/lagging_field.h"
 
 /* A report does not name the table's pod, so messages have these words in its place. */
-#define TD_POD_OF_REPORTED_JUMP "a pod that cannot be read now"
+#define TD_POD_OF_REPORTED_JUMP "some pod (as a report says, which cannot be checked now)"
 
 /* The struct starts zeroed. */
 struct td_jump_reports {

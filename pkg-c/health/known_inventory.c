@@ -1,6 +1,7 @@
 /* Implements known_inventory.h. */
 #include "health/known_inventory.h"
 
+#include "core/needs.h"
 #include "core/shared_timing.h"
 #include "health/tikv_holds.h"
 
@@ -79,10 +80,19 @@ void td_known_add_hazards(struct td_known_changefeed *changefeed,
 	}
 }
 
-static bool observe_hold(struct td_known_changefeed *changefeed,
-			 const struct td_inventory *inventory, bool are_captures_alive)
+/* True if a hold would lag by now, but the lists have failed, or this node's clock is behind. */
+static bool may_lag_unseen(struct td_changefeed_facts facts, const struct td_inventory *inventory)
 {
-	const struct td_hold_reading reading = {
+	return facts.changefeed->hold.stage == TD_HOLD_NO_LAG &&
+	       td_changefeed_may_hide_hold(facts) &&
+	       inventory->ended_ms - facts.drain->emptied_ms >= TD_YOUNG_HOLD_MS;
+}
+
+static struct td_hold_reading read_hold(const struct td_known_changefeed *changefeed,
+					const struct td_inventory *inventory,
+					bool are_captures_alive)
+{
+	return (struct td_hold_reading){
 		.checkpoint_wall_ms = changefeed->listed.value_wall_ms,
 		.resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed->name),
 		.has_jumped = changefeed->jump.true_tso != 0,
@@ -91,8 +101,6 @@ static bool observe_hold(struct td_known_changefeed *changefeed,
 		.began_ms = inventory->began_ms,
 		.now_ms = inventory->ended_ms,
 		.wall_ms = inventory->began_wall_ms};
-
-	return td_tikv_hold_observe(&changefeed->hold, &reading);
 }
 
 static void note_end(struct td_known_changefeeds *known, const struct td_inventory *inventory)
@@ -118,11 +126,15 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 	add_records(known, inventory);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
+		struct td_hold_reading reading;
 
 		td_known_add_hazards(changefeed, inventory);
 		changefeed->has_any_maintainer =
 			td_inventory_has_maintainer(inventory, changefeed->name);
-		shows_hold |= observe_hold(changefeed, inventory, are_captures_alive);
+		reading = read_hold(changefeed, inventory, are_captures_alive);
+		if (may_lag_unseen(td_known_facts(known, changefeed), inventory))
+			td_tikv_hold_follow_if_held(&changefeed->hold, &reading);
+		shows_hold |= td_tikv_hold_observe(&changefeed->hold, &reading);
 	}
 	return shows_hold;
 }

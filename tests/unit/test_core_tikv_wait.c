@@ -103,6 +103,8 @@ static void an_emptied_pod_sees_the_checkpoints_advance(void **state)
 		assert_true(s.now_ms - s.asked_ms[TD_REQUEST_DRAIN] > 3000);
 		set_subject(&s.health, TD_RULE_YOUNG_HOLD, advances ? "" : "default/orders");
 		assert_in_range(script_until(&s, TD_STATE_EMPTY, 7000), advances ? 0 : 5000, advances ? 700 : 6200);
+		/* If the lists have not decided, the resolved times get the last word. */
+		assert_int_equal(s.asked[TD_REQUEST_INVENTORY], !advances);
 	}
 }
 

@@ -184,6 +184,31 @@ static void more_jumps_than_the_cache_can_name_count_for_all_changefeeds(void **
 	assert_true(must_keep_running());
 }
 
+/* Takes an inventory without a list, 11 s after the pod was emptied, and returns the stage of the hold. */
+static enum td_hold_stage look_after_failed_lists(json_int_t resolved_wall_ms)
+{
+	const struct td_inventory inventory = {.began_ms = NOW_MS + 11000,
+					       .ended_ms = NOW_MS + 11000,
+					       .began_wall_ms = NOW_MS + 11000,
+					       .resolved = json_pack("{s:I}", ORDERS, resolved_wall_ms)};
+
+	orders()->listed.value_wall_ms = NOW_MS - 2000;
+	orders()->hold = (struct td_tikv_hold){0};
+	test.known.drain.emptied_ms = NOW_MS;
+	test.known.drain.emptied_wall_ms = NOW_MS;
+	(void)td_known_add_inventory(&test.known, &inventory, true);
+	json_decref(inventory.resolved);
+	return orders()->hold.stage;
+}
+
+static void the_resolved_time_shows_a_young_hold_if_the_lists_fail(void **state)
+{
+	(void)state;
+	assert_int_equal(look_after_failed_lists(NOW_MS - 2000), TD_HOLD_LASTS);
+	assert_int_equal(look_after_failed_lists(NOW_MS + 10000), TD_HOLD_NO_LAG);
+	assert_int_equal(look_after_failed_lists(0), TD_HOLD_NO_LAG);
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
 int main(void)
@@ -196,6 +221,7 @@ int main(void)
 		TEST(a_jump_that_was_seen_outranks_its_report),
 		TEST(no_other_entry_of_a_report_prevents_a_pause),
 		TEST(a_reported_jump_ends_when_its_report_says_so),
+		TEST(the_resolved_time_shows_a_young_hold_if_the_lists_fail),
 		TEST(more_jumps_than_the_cache_can_name_count_for_all_changefeeds),
 	};
 

@@ -8,7 +8,7 @@
 #define SICK_MS SECONDS(900)
 #define CATCH_UP_MS SECONDS(15)
 /* By then, some daemon has looked whether a reported jump has ended. */
-#define LOOKED_MS SECONDS(45)
+#define LOOKED_MS SECONDS(20)
 
 /* The pod whose stop the story follows. */
 static struct pod *stopping;
