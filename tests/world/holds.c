@@ -27,6 +27,7 @@ static struct table_hold {
 /* The stale watermark that each moved table will carry to its maintainer when it starts. */
 static struct stale_watermark {
 	int64_t due_ms; /* 0 if the table carries none */
+	int64_t span_ms;
 	int64_t limit_ms;
 	int origin;
 } stale_watermarks[FEEDS][1 + TABLES];
@@ -86,10 +87,10 @@ int64_t oldest_hold_ms(int feed)
 
 /* The maintainer takes a stale watermark that lacks the held table. That watermark has passed no other table. Returns
  * true if the checkpoint has jumped. */
-static bool jump_past(int feed, int number, int64_t limit_ms)
+static bool jump_past(int feed, int number, int64_t span_ms, int64_t limit_ms)
 {
 	int64_t own_ms = table_checkpoint_ms(feed, number);
-	int64_t to_ms = td_min_ms(limit_ms, own_ms + sim_range(SHORTEST_JUMP_MS, LONGEST_JUMP_MS));
+	int64_t to_ms = td_min_ms(limit_ms, own_ms + span_ms);
 
 	for (int other = 1; other <= TABLES; other++)
 		if (other != number)
@@ -121,13 +122,19 @@ static void prepare_stale_watermark(int feed, int carrier, int origin)
 {
 	bool is_sure = world.traits.has_sure_late_jumps;
 	bool finds_held_table = false;
+	int64_t span_ms;
+	int64_t start_ms;
 
 	for (int number = 1; number <= TABLES; number++)
 		finds_held_table |= may_be_omitted(feed, number, carrier);
 	if (!finds_held_table || !(is_sure || sim_chance(JUMP_PERMILLE)))
 		return;
+	span_ms = sim_range(SHORTEST_JUMP_MS, LONGEST_JUMP_MS);
+	/* One draw decides both times, because each further draw shifts all later events of the life. */
+	start_ms = is_sure ? LATEST_START_MS : EARLIEST_START_MS + span_ms % (LATEST_START_MS - EARLIEST_START_MS);
 	stale_watermarks[feed][carrier] = (struct stale_watermark){
-		.due_ms = sim_now_ms() + (is_sure ? LATEST_START_MS : sim_range(EARLIEST_START_MS, LATEST_START_MS)),
+		.due_ms = sim_now_ms() + start_ms,
+		.span_ms = span_ms,
 		.limit_ms = is_table_held(feed, carrier) ? fresh_resolved_ms() : table_checkpoint_ms(feed, carrier),
 		.origin = origin};
 }
@@ -142,7 +149,8 @@ static void send_stale_watermark(int feed, int carrier)
 	if (is_paused(feed) || !capture_runs(piece_of(feed, carrier)->at))
 		return;
 	for (int number = 1; number <= TABLES; number++)
-		if (may_be_omitted(feed, number, carrier) && jump_past(feed, number, watermark->limit_ms))
+		if (may_be_omitted(feed, number, carrier) &&
+		    jump_past(feed, number, watermark->span_ms, watermark->limit_ms))
 			holds[feed][number].is_passed_from[watermark->origin] = true;
 }
 
@@ -209,7 +217,7 @@ void jump_past_held_table(int feed, const struct pod *destination)
 			continue;
 		piece_of(feed, number)->at = holds[feed][number].capture = destination->capture;
 		piece_of(feed, number)->awaits_start = true;
-		(void)jump_past(feed, number, NEVER);
+		(void)jump_past(feed, number, sim_range(SHORTEST_JUMP_MS, LONGEST_JUMP_MS), NEVER);
 		return;
 	}
 }
