@@ -35,7 +35,7 @@ struct td_tikv_hold {
 	int64_t last_held_wall_ms;
 	/* How long the hold, or a series of holds, had lasted then. */
 	int64_t age_ms;
-	/* True if the checkpoint has jumped since the changefeed began to lag. */
+	/* True if a jump was open at the last read. */
 	bool has_jumped;
 	/* Since when the reads have had no usable resolved time, or 0. */
 	int64_t unusable_ms;

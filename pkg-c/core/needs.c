@@ -26,8 +26,8 @@ bool td_changefeed_may_run_here(struct td_changefeed_facts facts)
 	return is_running(facts) && (facts.changefeed->has_tables_here || !knows_tables);
 }
 
-/* An old hold may be a hung puller, which the pod's restart cures. But after a jump, both a pause
- * and a stop would discard rows, which outweighs that cure. */
+/* An old hold may be a hung puller, which the pod's restart cures. But while a jump is open, both a
+ * pause and a stop would discard rows, which outweighs that cure. */
 bool td_hold_is_awaited(const struct td_tikv_hold *hold)
 {
 	if (hold->stage == TD_HOLD_NO_LAG || hold->stage == TD_HOLD_NONE)
@@ -308,7 +308,7 @@ static const struct need_rule rules[] = {
 	/* The move of a held table can make the checkpoint jump past it, and the next stop then
 	 * loses its rows. A hold hides whether the sink works, so the pause is judged after it. Only
 	 * a terminating pod waits, for at most half of its time: until the changefeed has had 10 s
-	 * to catch up, or until the hold is 120 s old, unless the checkpoint has jumped. */
+	 * to catch up, or until the hold is 120 s old, unless a jump is open. */
 	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV},
 	[TD_RULE_UNKNOWN_LAG] = {lags_for_unknown_cause, td_core_may_wait_for_tikv,
 				 TD_NEEDS_WAIT_FOR_TIKV},

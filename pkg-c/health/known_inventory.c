@@ -38,9 +38,6 @@ static void end_jump(struct td_known_changefeed *changefeed)
 	/* If the jump has prevented a pause, the changefeed gets another turn. */
 	if (changefeed->jump.true_tso)
 		changefeed->is_chosen_for_pause = false;
-	/* A report that was outdated does not prolong the wait for TiKV. */
-	if (!changefeed->jump.seen_tso)
-		changefeed->hold.has_jumped = false;
 	changefeed->jump.true_tso = 0;
 	changefeed->jump.is_reported = false;
 }

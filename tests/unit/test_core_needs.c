@@ -121,7 +121,8 @@ static void an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possib
 	begin(150000, 150000);
 	test.drain.emptied_ms = NOW_MS - 4000;
 	test.core.health.emptied_ms = test.drain.emptied_ms;
-	test.changefeed.hold = (struct td_tikv_hold){.stage = TD_HOLD_LASTS, .age_ms = 150000, .last_read_ms = NOW_MS - 1001};
+	test.changefeed.hold =
+		(struct td_tikv_hold){.stage = TD_HOLD_LASTS, .age_ms = 150000, .last_read_ms = NOW_MS - 1001};
 	assert_true(needs(TD_NEEDS_LOOK_BEFORE_STOP));
 	test.changefeed.hold.last_read_ms++;
 	assert_false(needs(TD_NEEDS_LOOK_BEFORE_STOP));

@@ -164,12 +164,10 @@ static void a_reported_jump_ends_when_its_report_says_so(void **state)
 	report(ORDERS, "CheckpointJumped", REPORTED_TSO);
 	take(LACKS_CAPTURE);
 	orders()->is_chosen_for_pause = true;
-	orders()->hold.has_jumped = true;
 	report(ORDERS, "EarlierJump", REPORTED_TSO);
 	take(LACKS_CAPTURE);
 	assert_false(must_keep_running());
 	assert_false(orders()->is_chosen_for_pause);
-	assert_false(orders()->hold.has_jumped);
 }
 
 static void more_jumps_than_the_cache_can_name_count_for_all_changefeeds(void **state)
