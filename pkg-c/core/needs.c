@@ -306,9 +306,9 @@ struct need_rule {
 /* clang-format off */
 static const struct need_rule rules[] = {
 	/* The move of a held table can make the checkpoint jump past it, and the next stop then
-	 * loses its rows. A hold hides whether the sink works, so the pause is judged after it. Only
-	 * a terminating pod waits, for at most half of its time: until the changefeed has had 10 s
-	 * to catch up, or until the hold is 120 s old, unless a jump is open. */
+	 * loses its rows. A hold hides whether the sink works, so the pause is judged after it.
+	 * Only a terminating pod waits, for at most half of its time: until the changefeed has had
+	 * 10 s to catch up, or until the hold is 120 s old, unless a jump is open. */
 	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV},
 	[TD_RULE_UNKNOWN_LAG] = {lags_for_unknown_cause, td_core_may_wait_for_tikv,
 				 TD_NEEDS_WAIT_FOR_TIKV},
