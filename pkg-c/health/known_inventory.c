@@ -12,8 +12,9 @@ static void add_records(struct td_known_changefeeds *known, const struct td_inve
 	const char *name;
 	const json_t *checkpoint;
 
-	json_object_foreach (inventory->listed, name, checkpoint)
+	json_object_foreach (inventory->listed, name, checkpoint) {
 		td_known_append(known, sorted_count, name);
+	}
 	td_known_sort(known, sorted_count);
 	for (size_t i = 0; i < inventory->count; i++) {
 		const struct td_strv *names = &inventory->captures[i].maintainers;

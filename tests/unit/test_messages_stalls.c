@@ -179,19 +179,19 @@ static void a_drain_beside_a_ddl_names_it_although_the_changefeed_stands_still(v
 static void a_release_without_a_stall_names_what_has_withheld_the_drain(void **state)
 {
 	static const struct {
-		struct td_capture_health health;
+		enum td_rule rule;
 		const char *says;
 	} cases[] = {
-		{{.subjects[TD_RULE_DDL] = LONG_NAME}, LONG_NAME " is replicating a DDL"},
-		{{OWN_STILL(LONG_NAME)}, LONG_NAME " stands still"},
-		{{STILL(LONG_NAME)}, LONG_NAME " stands still"},
+		{TD_RULE_DDL, LONG_NAME " is replicating a DDL"},
+		{TD_RULE_OWN_STILL, LONG_NAME " stands still"},
+		{TD_RULE_STILL, LONG_NAME " stands still"},
 	};
 	struct script s;
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		script_begin(&s, TD_FAMILY_NATIVE);
-		s.health = cases[i].health;
+		set_subject(&s.health, cases[i].rule, LONG_NAME);
 		s.goal.peers_terminating = 1;
 		s.others.has_terminating = true;
 		delete_pod(&s, 75000);
