@@ -13,7 +13,7 @@
 /* The first daemon's interval between rounds. Each further daemon adds as much. */
 #define INTERVAL_MS 5000
 /* Metrics are costly for TiCDC, so a report of this age gets the longer interval. Its jump stays
- * open for good if the changefeed has been removed. */
+ * open while the changefeed is paused or removed, which looks like another cluster's list. */
 #define OLD_REPORT_MS 600000
 #define LONG_INTERVAL_MS 30000
 

@@ -125,6 +125,8 @@ struct td_known_changefeed {
 	struct td_jump jump;
 	/* True if the last read has compared the checkpoints of all its tables. */
 	bool is_compared;
+	/* When the last read that did so began, or 0. */
+	int64_t compared_ms;
 	/* True if the last read has shown a maintainer of it, or a DDL, on any capture. */
 	bool has_any_maintainer;
 	bool runs_any_ddl;

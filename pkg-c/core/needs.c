@@ -175,11 +175,13 @@ bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts)
  * looked for a jump since the last move could cause one. */
 static bool may_hide_jump(struct td_changefeed_facts facts)
 {
-	const struct td_tikv_hold *hold = &facts.changefeed->hold;
+	enum td_hold_stage stage = facts.changefeed->hold.stage;
 	int64_t emptied_ms = facts.drain->emptied_ms;
+	/* A hold seems to end while its table is between two pods. */
+	bool may_be_held = stage == TD_HOLD_LASTS || stage == TD_HOLD_ENDED;
 
-	return emptied_ms && hold->stage == TD_HOLD_LASTS &&
-	       hold->last_read_ms < emptied_ms + LAST_JUMP_MS;
+	return emptied_ms && may_be_held &&
+	       facts.changefeed->compared_ms < emptied_ms + LAST_JUMP_MS;
 }
 
 /* ---- tests of the drain ---- */
@@ -282,8 +284,9 @@ static bool is_just_emptied(const struct td_core *core)
 	int64_t emptied_ms = core->health.emptied_ms;
 	int64_t inventory_ms = core->polls[TD_REQUEST_INVENTORY].received_ms;
 
-	return td_core_has_time_for_tikv(core) && emptied_ms &&
-	       inventory_ms < emptied_ms + TD_YOUNG_HOLD_MS;
+	if (!td_core_has_time_for_tikv(core) || td_elapsed(core, emptied_ms, LAST_LOOK_MS))
+		return false;
+	return inventory_ms < emptied_ms + TD_YOUNG_HOLD_MS;
 }
 
 static bool always(const struct td_core *core)
@@ -307,8 +310,9 @@ struct need_rule {
 static const struct need_rule rules[] = {
 	/* The move of a held table can make the checkpoint jump past it, and the next stop then
 	 * loses its rows. A hold hides whether the sink works, so the pause is judged after it.
-	 * Only a terminating pod waits, for at most half of its time: until the changefeed has had
-	 * 10 s to catch up, or until the hold is 120 s old, unless a jump is open. */
+	 * Only a terminating pod waits, until the changefeed has had 10 s to catch up. It gives up
+	 * after half of its time, after 15 s without evidence, or when a hold without an open jump
+	 * is 120 s old. */
 	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV},
 	[TD_RULE_UNKNOWN_LAG] = {lags_for_unknown_cause, td_core_may_wait_for_tikv,
 				 TD_NEEDS_WAIT_FOR_TIKV},

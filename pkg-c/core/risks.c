@@ -284,6 +284,7 @@ static const struct risk_rule rules[] = {
 	/* It has caught up after the wait for TiKV, during which the report has listed it. */
 	{has_recovered_from_hold,  REPORTED,   TD_RISK_NONE,            never},
 	{has_kept_up,              UNREPORTED, TD_RISK_NONE,            never},
+	/* It was paused before the drain began. */
 	{was_paused_first,         REPORTED,   TD_RISK_NONE,            never},
 
 	/* This includes a sink that still hangs when its hold has ended. */

@@ -160,6 +160,8 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 #define PAUSE_STILL_MIN_MS (30 * SECOND)
 /* Proving: by this time after the last table has left, it has started, and any jump is listed. */
 #define LAST_JUMP_MS (3 * SECOND)
+/* Proving: an emptied pod's looks end after this time, even if its last inventory has not. */
+#define LAST_LOOK_MS (TD_YOUNG_HOLD_MS + 2 * TD_INVENTORY_MS)
 /* Identifying: how long a dry run waits for a still checkpoint, a move or a DDL to pass. */
 #define DRY_RUN_WATCH_MS (10 * SECOND)
 /* MovingOwnership: the first backoff between two requests that the local capture resign. */

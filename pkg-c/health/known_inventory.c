@@ -67,6 +67,8 @@ void td_known_add_hazards(struct td_known_changefeed *changefeed,
 	uint64_t reported_tso = td_jump_reports_find(&inventory->reports, changefeed->name);
 
 	changefeed->is_compared = !hazards.may_hide_jump;
+	if (changefeed->is_compared)
+		changefeed->compared_ms = inventory->began_ms;
 	changefeed->runs_any_ddl = hazards.has_ddl;
 	if (hazards.jump_pod && !hazards.is_jump_reported) {
 		note_seen_jump(&changefeed->jump, &hazards);
@@ -86,13 +88,31 @@ static bool may_lag_unseen(struct td_changefeed_facts facts, const struct td_inv
 	       inventory->ended_ms - facts.drain->emptied_ms >= TD_YOUNG_HOLD_MS;
 }
 
-static struct td_hold_reading read_hold(const struct td_known_changefeed *changefeed,
+/* Returns the checkpoint against which the resolved time is judged. If the lists fail, a young hold
+ * may have begun after the last of them. */
+static int64_t assumed_checkpoint_wall_ms(struct td_changefeed_facts facts,
+					  const struct td_inventory *inventory,
+					  int64_t resolved_wall_ms)
+{
+	int64_t listed_wall_ms = facts.changefeed->listed.value_wall_ms;
+	bool may_be_outdated = !inventory->has_list && td_changefeed_may_hide_hold(facts);
+
+	if (may_be_outdated && resolved_wall_ms <= facts.drain->emptied_wall_ms)
+		return td_max_ms(listed_wall_ms, resolved_wall_ms);
+	return listed_wall_ms;
+}
+
+static struct td_hold_reading read_hold(struct td_changefeed_facts facts,
 					const struct td_inventory *inventory,
 					bool are_captures_alive)
 {
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	int64_t resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed->name);
+
 	return (struct td_hold_reading){
-		.checkpoint_wall_ms = changefeed->listed.value_wall_ms,
-		.resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed->name),
+		.checkpoint_wall_ms =
+			assumed_checkpoint_wall_ms(facts, inventory, resolved_wall_ms),
+		.resolved_wall_ms = resolved_wall_ms,
 		.has_jumped = changefeed->jump.true_tso != 0,
 		.lacks_capture = inventory->silent_pod[0] && !are_captures_alive,
 		.has_list = inventory->has_list,
@@ -124,13 +144,14 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 	add_records(known, inventory);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
+		const struct td_changefeed_facts facts = td_known_facts(known, changefeed);
 		struct td_hold_reading reading;
 
 		td_known_add_hazards(changefeed, inventory);
 		changefeed->has_any_maintainer =
 			td_inventory_has_maintainer(inventory, changefeed->name);
-		reading = read_hold(changefeed, inventory, are_captures_alive);
-		if (may_lag_unseen(td_known_facts(known, changefeed), inventory))
+		reading = read_hold(facts, inventory, are_captures_alive);
+		if (may_lag_unseen(facts, inventory))
 			td_tikv_hold_follow_if_held(&changefeed->hold, &reading);
 		shows_hold |= td_tikv_hold_observe(&changefeed->hold, &reading);
 	}

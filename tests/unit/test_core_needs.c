@@ -121,10 +121,26 @@ static void an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possib
 	begin(150000, 150000);
 	test.drain.emptied_ms = NOW_MS - 4000;
 	test.core.health.emptied_ms = test.drain.emptied_ms;
-	test.changefeed.hold =
-		(struct td_tikv_hold){.stage = TD_HOLD_LASTS, .age_ms = 150000, .last_read_ms = NOW_MS - 1001};
+	test.changefeed.hold = (struct td_tikv_hold){.stage = TD_HOLD_LASTS, .age_ms = 150000, .last_read_ms = NOW_MS};
+	test.changefeed.compared_ms = NOW_MS - 1001;
 	assert_true(needs(TD_NEEDS_LOOK_BEFORE_STOP));
-	test.changefeed.hold.last_read_ms++;
+	/* The resolved time leaps forward while the held table is between two pods. */
+	test.changefeed.hold.stage = TD_HOLD_ENDED;
+	assert_true(needs(TD_NEEDS_LOOK_BEFORE_STOP));
+	test.changefeed.compared_ms++;
+	assert_false(needs(TD_NEEDS_LOOK_BEFORE_STOP));
+}
+
+static void the_look_before_a_stop_ends_even_if_no_inventory_does(void **state)
+{
+	(void)state;
+	begin(2000, 0);
+	test.drain.emptied_ms = NOW_MS;
+	test.drain.emptied_wall_ms = NOW_MS;
+	test.core.health.emptied_ms = NOW_MS;
+	test.core.clock.now_ms = NOW_MS + 34999;
+	assert_true(needs(TD_NEEDS_LOOK_BEFORE_STOP));
+	test.core.clock.now_ms++;
 	assert_false(needs(TD_NEEDS_LOOK_BEFORE_STOP));
 }
 
@@ -138,6 +154,7 @@ int main(void)
 		cmocka_unit_test(a_changefeed_needs_to_keep_running_only_while_it_has_a_jump),
 		cmocka_unit_test(stalled_tables_here_are_the_first_reason_to_wait),
 		cmocka_unit_test(an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possible_jump),
+		cmocka_unit_test(the_look_before_a_stop_ends_even_if_no_inventory_does),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

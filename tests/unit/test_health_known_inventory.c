@@ -190,7 +190,7 @@ static enum td_hold_stage look_after_failed_lists(json_int_t resolved_wall_ms)
 					       .began_wall_ms = NOW_MS + 11000,
 					       .resolved = json_pack("{s:I}", ORDERS, resolved_wall_ms)};
 
-	orders()->listed.value_wall_ms = NOW_MS - 2000;
+	orders()->listed.value_wall_ms = NOW_MS - 9000;
 	orders()->hold = (struct td_tikv_hold){0};
 	test.known.drain.emptied_ms = NOW_MS;
 	test.known.drain.emptied_wall_ms = NOW_MS;
@@ -202,6 +202,8 @@ static enum td_hold_stage look_after_failed_lists(json_int_t resolved_wall_ms)
 static void the_resolved_time_shows_a_young_hold_if_the_lists_fail(void **state)
 {
 	(void)state;
+	assert_int_equal(look_after_failed_lists(NOW_MS - 9000), TD_HOLD_LASTS);
+	/* This hold has begun after the last list. */
 	assert_int_equal(look_after_failed_lists(NOW_MS - 2000), TD_HOLD_LASTS);
 	assert_int_equal(look_after_failed_lists(NOW_MS + 10000), TD_HOLD_NO_LAG);
 	assert_int_equal(look_after_failed_lists(0), TD_HOLD_NO_LAG);
