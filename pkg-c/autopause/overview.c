@@ -83,9 +83,21 @@ bool td_open_pauses_is_turn_of(const struct td_context *context, const char *rep
 		if (!is_of_other_pod ||
 		    !td_drainrequest_is_of_cluster(drain, context->config->pod_selector))
 			continue;
-		if (drain->is_moving_ownership)
-			return false;
 		if (is_pausing(&drain->pause, wall_ms) && has_paused_before(object, own))
+			return false;
+	}
+	return true;
+}
+
+bool td_open_pauses_is_alone(const struct td_context *context, const char *report)
+{
+	const struct td_kube_object *object;
+
+	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
+		const struct td_drainrequest *drain = td_drainrequest_of(object);
+		bool is_active = !drain->is_finished || drain->pause.open;
+
+		if (is_active && strcmp(object->name, report) != 0)
 			return false;
 	}
 	return true;

@@ -29,10 +29,13 @@ struct td_open_pauses {
 
 struct td_open_pauses td_open_pauses_find(const struct td_context *context);
 
-/* True if the sidecar that writes this report may request its pauses: no other pod is resigning, or
- * has begun its pauses earlier. A second request for one changefeed would make TiCDC lose track of
- * its closing maintainer. */
+/* True if the sidecar that writes this report may request its pauses: no other pod has begun its
+ * pauses earlier. A second request for one changefeed would make TiCDC lose track of its closing
+ * maintainer. */
 bool td_open_pauses_is_turn_of(const struct td_context *context, const char *report);
+
+/* True if no other DrainRequest is unfinished, or has an open pause. */
+bool td_open_pauses_is_alone(const struct td_context *context, const char *report);
 
 /* Returns the name of any other report for which a daemon may be requesting a resume, or NULL.
  * With the name "", all reports count. */

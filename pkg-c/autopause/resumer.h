@@ -5,9 +5,6 @@
 
 #include "api/context.h"
 
-/* The first daemon's interval between rounds. Each further daemon adds as much. */
-#define TD_RESUMER_INTERVAL_MS 3000
-
 struct td_resumer;
 
 /* A resumer lives as long as its daemon. */

@@ -184,6 +184,8 @@ struct td_known_drain {
 	/* True once a list has decided which changefeeds are paused for their lag. A later lag may
 	 * be the drain's own. */
 	bool has_judged_lags;
+	/* True if any report of the cluster has an open pause. */
+	bool has_open_pause;
 	struct td_drain_history history;
 };
 

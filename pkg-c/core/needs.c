@@ -75,6 +75,14 @@ static bool is_still_beyond_limit(struct td_changefeed_facts facts)
 	return is_running(facts) && td_checkpoint_is_still_for(&facts.changefeed->listed, limit_ms);
 }
 
+/* True if the drain would restart the maintainer of a changefeed that an open pause may have
+ * missed. The list then shows it as stopped, and only the pauser's own reads show that it runs. */
+static bool may_have_missed_pause(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->is_stopped && facts.changefeed->has_maintainer_here &&
+	       facts.drain->has_open_pause;
+}
+
 static bool has_jumped(struct td_changefeed_facts facts)
 {
 	return facts.changefeed->jump.true_tso;
@@ -321,6 +329,7 @@ static const struct need_rule rules[] = {
 	 * the automatic pause, a terminating pod judges the lags once, after any wait for TiKV. */
 	[TD_RULE_PAUSE_LAG]   = {lags_when_pod_terminates, may_pause, TD_NEEDS_PAUSE},
 	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, may_pause, TD_NEEDS_PAUSE},
+	[TD_RULE_PAUSE_AGAIN] = {may_have_missed_pause, may_pause, TD_NEEDS_PAUSE},
 	/* But after a jump, a pause would restart the table beyond its rows. That also goes for a
 	 * jump from an earlier read or from a report, until a read of all tables shows none. */
 	[TD_RULE_JUMP]        = {has_jumped, always, TD_NEEDS_TO_KEEP_RUNNING},

@@ -91,6 +91,7 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 
 	memcpy(capture.id, load->status.id, sizeof(capture.id));
 	(void)td_strlcpy_utf8(capture.pod, sizeof(capture.pod), capture.id);
+	capture.is_marked = load->status.liveness != TD_ALIVE;
 	add_checkpoints(&capture, load);
 	add_resolved_times(inventory->resolved, load);
 	td_strv_add(&capture.ddls, load->ddl_changefeeds, load->ddl_count);
@@ -307,6 +308,31 @@ bool td_inventory_has_tables(const struct td_inventory *inventory, const char *c
 		if (json_object_get(inventory->captures[i].checkpoints, changefeed))
 			return true;
 	return false;
+}
+
+/* The list leaves out a changefeed that is stopped, but it covers only one keyspace. */
+static bool has_closing_maintainer(const struct td_inventory *inventory,
+				   const struct td_inventory_capture *capture)
+{
+	for (size_t i = 0; i < capture->maintainers.count; i++) {
+		const char *name = capture->maintainers.at[i];
+
+		if (td_ticdc_is_in_default_keyspace(name) &&
+		    !json_object_get(inventory->listed, name))
+			return true;
+	}
+	return false;
+}
+
+bool td_inventory_allows_election(const struct td_inventory *inventory)
+{
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_inventory_capture *capture = &inventory->captures[i];
+
+		if (capture->is_marked || has_closing_maintainer(inventory, capture))
+			return false;
+	}
+	return inventory->has_list;
 }
 
 void td_inventory_describe(const struct td_inventory *inventory, const char *changefeed,

@@ -27,6 +27,8 @@ struct td_inventory_capture {
 	/* The sorted names of the changefeeds that execute a DDL. */
 	struct td_strv ddls;
 	bool lacks_checkpoints;
+	/* True if the capture is draining or drained. */
+	bool is_marked;
 	/* The wall time of the capture's own checkpoint, by the name of each changefeed that has
 	 * tables here. So a dispatcher manager that has closed has no entry. */
 	json_t *checkpoints;
@@ -106,6 +108,10 @@ bool td_inventory_has_maintainer(const struct td_inventory *inventory, const cha
 
 /* True if any capture that has responded has tables of the changefeed. */
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed);
+
+/* True if all captures take work, and have maintainers only of changefeeds that run. An election
+ * then undoes no drain, and loses no checkpoint. */
+bool td_inventory_allows_election(const struct td_inventory *inventory);
 
 /* Adds what the last inventory says of a changefeed to the view. The strings are borrowed. */
 void td_inventory_describe(const struct td_inventory *inventory, const char *changefeed,

@@ -12,14 +12,28 @@
  *
  * No step pauses a running changefeed whose checkpoint has jumped.
  * Only a read of the changefeed shows that a request has worked, never its response.
- * A pause that has met an election is repeated. A pause that is only slow is not, because TiCDC
- * would lose track of the closing maintainer.
+ *
+ * Around an election, a single look at TiCDC proves nothing. So each daemon looks twice:
+ *  - It stores that it will send a pause or a cure, and decides again TD_PAUSE_NOTICE_MS later. No
+ *    daemon causes an election while it sees such a record, and an earlier election is over by
+ *    then.
+ *  - It believes that a changefeed has stopped, or has closed, only if two looks that are
+ *    TD_PAUSE_QUIET_MS apart agree.
+ *
+ * Whoever finds that a changefeed has missed its pause repeats that. A pause that is only slow is
+ * not repeated, because TiCDC would lose track of the closing maintainer.
  * docs/internals/upstream.md has the faults of TiCDC that the steps allow for. */
 #ifndef TD_PAUSE_STEPS_H
 #define TD_PAUSE_STEPS_H
 
 #include "pause/record.h"
 
+/* A coordinator that resigns responds for less than this time. Within it, a coordinator also
+ * replaces a closing maintainer that it has lost, and the last such maintainer goes. */
+#define TD_PAUSE_QUIET_MS 3000
+/* The other daemons get this long to see a record. */
+#define TD_PAUSE_SEEN_MS 1000
+#define TD_PAUSE_NOTICE_MS (TD_PAUSE_SEEN_MS + TD_PAUSE_QUIET_MS)
 /* A drain waits at most this long for its pauses, and requests none of them later. */
 #define TD_PAUSE_WAIT_MS 30000
 /* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
@@ -34,7 +48,7 @@
 #define TD_PAUSE_CURES "docs/operations.md#a-pause-does-not-end"
 #define TD_JUMP_CURES "docs/operations.md#a-checkpoint-has-jumped"
 
-enum td_pause_request { TD_SEND_NOTHING, TD_SEND_PAUSE, TD_SEND_RESUME };
+enum td_pause_request { TD_SEND_NOTHING, TD_SEND_PAUSE, TD_SEND_RESUME, TD_SEND_RESIGN };
 
 /* What a pause of a running changefeed would destroy, by the metrics of the captures. */
 struct td_pause_hazards {
@@ -66,7 +80,8 @@ struct td_pause_view {
 	bool must_wait;
 	/* For a pause: true if no request may be sent any more. */
 	bool is_late;
-	/* For a pause: true if TiCDC has not confirmed it, and it could still be repeated. */
+	/* For a pause: true if TiCDC has neither confirmed it, nor shown the changefeed as stopped
+	 * for TD_PAUSE_QUIET_MS. */
 	bool needs_check;
 
 	/* For a resume: a pod whose metrics could not be read, a pod with a maintainer of the
@@ -74,6 +89,10 @@ struct td_pause_view {
 	const char *silent_pod;
 	const char *maintainer_pod;
 	const char *manager_pod;
+	/* For a resume: true if the caller can send TD_SEND_RESIGN, and an election would do no
+	 * harm.
+	 */
+	bool may_resign;
 };
 
 /* Takes a step from the state Chosen or Pausing towards Paused. */

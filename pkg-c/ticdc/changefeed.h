@@ -40,6 +40,15 @@ struct td_changefeed_info {
 	bool is_bidirectional;
 };
 
+/* True if the changefeed runs. If it has missed a pause, its state can say "stopped", but it stays
+ * assigned. */
+static inline bool td_changefeed_runs(const struct td_changefeed_info *changefeed)
+{
+	if (changefeed->state == TD_CHANGEFEED_STOPPED)
+		return changefeed->is_assigned;
+	return changefeed->state == TD_CHANGEFEED_RUNNING;
+}
+
 typedef void (*td_ticdc_changefeed_fn)(const struct td_changefeed_info *info,
 				       const struct td_error *err, void *userdata);
 

@@ -60,7 +60,7 @@ static void an_unanswered_pause_is_repeated_only_if_it_has_missed(void **state)
 		assert_int_equal(td_pause_step_to_pause(&pause, VIEW(1, .changefeed = &running)), TD_SEND_PAUSE);
 		(void)td_pause_step_to_pause(&pause, VIEW(3, .changefeed = &stopped, .needs_check = true));
 		assert_int_equal(pause.state, TD_PAUSE_PAUSING);
-		assert_int_equal(td_pause_step_to_pause(&pause, VIEW(4, .changefeed = reads[i], .needs_check = true)),
+		assert_int_equal(td_pause_step_to_pause(&pause, VIEW(4, .changefeed = reads[i])),
 				 has_missed ? TD_SEND_PAUSE : TD_SEND_NOTHING);
 		assert_int_equal(pause.state, has_missed ? TD_PAUSE_PAUSING : TD_PAUSE_PAUSED);
 	}
@@ -345,6 +345,41 @@ static void a_user_takes_a_pause_over_only_between_requests(void **state)
 	}
 }
 
+static void a_lost_checkpoint_is_cured_by_at_most_five_elections(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+	int elections = 0;
+
+	(void)state;
+	pause.attempts = 4;
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(10, .changefeed = &without_checkpoint)), TD_SEND_NOTHING);
+	for (int seconds = 20; seconds < 600; seconds++) {
+		const struct td_pause_view *view = VIEW(seconds, .changefeed = &without_checkpoint, .may_resign = true);
+		enum td_pause_request request = td_pause_step_to_resume(&pause, view);
+
+		if (request == TD_SEND_NOTHING)
+			continue;
+		assert_int_equal(request, TD_SEND_RESIGN);
+		td_pause_handle_response(&pause, request, &success, view->wall_ms);
+		elections++;
+	}
+	assert_int_equal(elections, 5);
+	assert_non_null(strstr(pause.message, "Make it resign"));
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(600, .changefeed = &stopped)), TD_SEND_RESUME);
+	assert_int_equal(pause.attempts, 1);
+}
+
+static void a_resumer_repeats_a_pause_that_has_missed(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+
+	(void)state;
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(10, .changefeed = &missed, .maintainer_pod = "ticdc-1")),
+			 TD_SEND_PAUSE);
+	assert_int_equal(pause.reason, TD_PAUSE_PAUSED_AGAIN);
+	assert_false(pause.is_repeated);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -354,6 +389,8 @@ int main(void)
 		cmocka_unit_test(a_pause_is_ours_only_if_our_request_may_have_caused_it),
 		cmocka_unit_test(a_late_pause_stays_open_only_if_it_was_requested),
 		cmocka_unit_test(a_resume_makes_its_checks),
+		cmocka_unit_test(a_lost_checkpoint_is_cured_by_at_most_five_elections),
+		cmocka_unit_test(a_resumer_repeats_a_pause_that_has_missed),
 		cmocka_unit_test(a_request_of_a_dead_sidecar_gets_its_time),
 		cmocka_unit_test(the_requests_of_a_cure_do_not_inherit_a_backoff),
 		cmocka_unit_test(a_failed_resume_is_retried_with_backoff),

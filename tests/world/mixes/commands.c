@@ -222,18 +222,6 @@ static void play_drawn_commands(void)
 	}
 }
 
-/* An automatic pause that has lost its checkpoint ends only after an election, which its alert tells a person. */
-static void cure_lost_checkpoints(void *userdata)
-{
-	bool is_lost = false;
-
-	for (int feed = 0; feed < FEEDS; feed++)
-		is_lost |= has_open_pause_with(feed, "reason", "CheckpointLost");
-	if (is_lost)
-		cluster_change_coordinator();
-	sim_after(ALERT_MS, cure_lost_checkpoints, userdata);
-}
-
 /* ---- a life ---- */
 
 static const struct story *story;
@@ -308,7 +296,6 @@ static void live(void)
 		world.traits.pause_lagging_s = story->pauses_automatically ? PAUSE_VALUE_S : 0;
 	} else {
 		draw_traits();
-		sim_after(ALERT_MS, cure_lost_checkpoints, NULL);
 	}
 	world.busy_until_ms = STORY_MS;
 	sim_name_process(sim_spawn(be_user, NULL), "user");

@@ -10,7 +10,6 @@
 #define STOP_MS SECONDS(120)
 #define VALUE_S 30
 #define LONG_MS SECONDS(600)
-#define ALERT_MS SECONDS(300)
 #define SLOW_START "NotReady" /* the Warning for a TiCDC that needs over 10 s to start, as some of these do */
 
 static void add(enum incident_kind kind, int ordinal, int64_t at_ms, int64_t span_ms)
@@ -601,22 +600,6 @@ static void on_step(enum pause_step step, struct pod *actor)
 
 /* ---- a life ---- */
 
-/* The person on call knows only the reports. Each other cause ends by itself in these lives. */
-static void cure_lost_checkpoints(void *userdata)
-{
-	static bool was_lost;
-	bool is_lost = false;
-
-	for (int feed = 0; feed < FEEDS; feed++)
-		is_lost |= has_open_pause_with(feed, "reason", "CheckpointLost");
-	if (is_lost && was_lost) {
-		sim_count(fault ? "person: cured a lost checkpoint" : "person: cured a lost checkpoint without a fault");
-		cluster_change_coordinator();
-	}
-	was_lost = is_lost;
-	sim_after(ALERT_MS, cure_lost_checkpoints, userdata);
-}
-
 static void add_sickness(void)
 {
 	int64_t at_ms = STOP_MS - (sim_chance(700) ? SECONDS(40) : sim_range(SECONDS(2), SECONDS(VALUE_S)));
@@ -657,7 +640,6 @@ static void play(int value_s)
 		world.traits.expected_warnings = SLOW_START;
 	else if (!scenario->has_healthy_sinks && (!scenario->has_hold || sim_chance(500)))
 		add_sickness();
-	sim_after(ALERT_MS, cure_lost_checkpoints, NULL);
 	world_live();
 	if (pause_history.pauses && (scenario->pauses_nothing || scenario->is_healthy))
 		sim_fail("pause: a changefeed was paused in a scenario that must pause nothing");
