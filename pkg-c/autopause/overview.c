@@ -12,8 +12,8 @@
 static bool is_report_of_cluster(const struct td_context *context,
 				 const struct td_drainrequest *drain)
 {
-	return drain->report_of[0] &&
-	       td_drainrequest_is_of_cluster(drain, context->config->pod_selector);
+	return drain->report_of[0] && td_drainrequest_concerns_cluster(
+					      drain, context->config->pod_selector, context->pods);
 }
 
 static bool has_open_pause(const struct td_context *context, const struct td_kube_object *object)
@@ -164,6 +164,7 @@ struct td_pod_overview td_pod_overview_take(const struct td_context *context)
 		if (!td_pod_may_serve(pod))
 			continue;
 		pods.count++;
+		pods.started_wall_ms = td_max_ms(pods.started_wall_ms, pod->started_wall_ms);
 		pods.running += pod->ip[0] && !pod->is_down;
 		pods.has_terminating |= grace_end_wall_ms(context, object) > wall_ms - STUCK_POD_MS;
 	}

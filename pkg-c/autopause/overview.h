@@ -53,12 +53,15 @@ struct td_pod_overview {
 	bool has_terminating;
 	/* When the last drain of a terminating pod ended, or 0. */
 	int64_t stopped_wall_ms;
+	/* When the newest pod started, or 0. */
+	int64_t started_wall_ms;
 };
 
 struct td_pod_overview td_pod_overview_take(const struct td_context *context);
 
 /* Adds up the pauses for the metrics, which cover the whole namespace. So they also show a pause
- * that no daemon serves, as after a change of the pod selector. The struct starts zeroed. */
+ * that no daemon serves, as when no selector matches its pods any more. The struct starts zeroed.
+ */
 struct td_pause_tally {
 	uint64_t open;
 	/* The earliest recorded time at which a resume became due, or 0. */

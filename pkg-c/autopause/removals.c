@@ -16,21 +16,6 @@ void td_removals_forget(struct td_removals *removals)
 
 /* ---- workloads ---- */
 
-/* Kubernetes and TiDB Operator name a pod after its workload, and append a dash and a suffix. */
-static size_t workload_length(const char *pod)
-{
-	const char *dash = strrchr(pod, '-');
-
-	return dash ? (size_t)(dash - pod) : strlen(pod);
-}
-
-bool td_share_workload(const char *pod, const char *other)
-{
-	size_t length = workload_length(pod);
-
-	return workload_length(other) == length && strncmp(pod, other, length) == 0;
-}
-
 static bool has_workload_of(const struct td_strv *pods, const char *pod)
 {
 	for (size_t i = 0; i < pods->count; i++)

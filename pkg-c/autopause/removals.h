@@ -17,9 +17,6 @@
 
 #define TD_REMOVAL_MS 30000
 
-/* True if the names are those of pods of one workload, such as a StatefulSet. */
-bool td_share_workload(const char *pod, const char *other);
-
 /* To initialize the struct, set the first member, and zero the rest. */
 struct td_removals {
 	const struct td_context *context;

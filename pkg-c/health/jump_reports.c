@@ -19,7 +19,8 @@ const struct td_reported_jumps *td_jumps_of_report(const struct td_context *cont
 	const struct td_drainrequest *drain = td_drainrequest_of(object);
 	const struct td_reported_jumps *jumps = td_drainrequest_jumps(drain);
 
-	if (jumps && td_drainrequest_is_of_cluster(drain, context->config->pod_selector))
+	if (jumps &&
+	    td_drainrequest_concerns_cluster(drain, context->config->pod_selector, context->pods))
 		return jumps;
 	return NULL;
 }

@@ -184,6 +184,11 @@ void td_pause_store_save(struct td_pause_store *store, td_pause_store_fn done)
 	send_patch(store);
 }
 
+bool td_pause_store_has_lost_race(const struct td_error *err)
+{
+	return err->http_status == 409 || err->code == TD_ERR_PROTOCOL;
+}
+
 bool td_pause_store_has_changes(const struct td_pause_store *store)
 {
 	return !matches_patch(store, &store->record);

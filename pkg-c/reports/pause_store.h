@@ -36,6 +36,9 @@ void td_pause_store_done(struct td_pause_store *store);
 void td_pause_store_load(struct td_pause_store *store, const char *report, td_pause_store_fn done);
 void td_pause_store_save(struct td_pause_store *store, td_pause_store_fn done);
 
+/* True if a save has failed because of another writer, so that the record is outdated. */
+bool td_pause_store_has_lost_race(const struct td_error *err);
+
 /* True if a save would change the report. */
 bool td_pause_store_has_changes(const struct td_pause_store *store);
 

@@ -62,6 +62,8 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 		info->state = TD_CHANGEFEED_GONE;
 		return;
 	}
+	if (pause_faults.hangs_reads_of[call->feed])
+		call->wait_ms = TIMEOUT_MS;
 	info->state = changefeed->is_shown_stopped ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
 	info->is_assigned = is_shown_assigned(call->feed);
 	info->checkpoint_tso = changefeed->has_lost_checkpoint ? 1 : to_tso(world.checkpoint_ms[call->feed]);

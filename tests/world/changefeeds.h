@@ -59,6 +59,7 @@ struct pause_faults {
 	/* From the first read by a pod that stays, TiCDC denies a stopped changefeed for so long. */
 	int64_t denial_ms;
 	int64_t pause_delay_ms;	      /* TiCDC takes so long to store a pause */
+	bool hangs_reads_of[FEEDS];   /* TiCDC does not respond to a read of this one changefeed */
 	bool hides_captures;	      /* TiCDC fails to list its captures */
 	bool lacks_checkpoint_metric; /* no capture exports its own checkpoints */
 };
