@@ -267,6 +267,15 @@ class ApiTest(KubeSimTest):
         self.patch(200, self.path(DRAINS, "d"), {"metadata": {"finalizers": None}})
         self.call(404, "GET", self.path(DRAINS, "d"))
 
+    def test_report_with_an_open_pause_cannot_be_deleted(self):
+        self.drain_request("d")
+        path = self.path(DRAINS, "d")
+        for state in ("Pausing", "Paused", "Resuming"):
+            self.patch(200, path + "/status", {"status": {"pause": {"changefeeds": [{"state": "Ended"}, {"state": state}]}}})
+            self.assertIn("open pause", self.call(403, "DELETE", path)["message"])
+        self.patch(200, path + "/status", {"status": {"pause": {"changefeeds": [{"state": "Ended"}]}}})
+        self.call(200, "DELETE", path)
+
     def test_delete_honours_preconditions(self):
         lease = self.lease("l")
         self.call(409, "DELETE", self.path(LEASES, "l"), {"preconditions": {"uid": "other"}})

@@ -2,7 +2,8 @@
 
 Claims: names are DNS subdomains; a lease has leaseDurationSeconds > 0, leaseTransitions >= 0 and times with exactly six digits of
 fraction (MicroTime); an event lives in the namespace of its object; a pod has named containers, gets the defaults that the kubelet
-needs, and of its spec only the images can change.
+needs, and of its spec only the images can change. A DrainRequest with an open pause cannot be deleted, as under the system chart's policy
+ticdc-drain-pauses. That policy's advice is left out, and so is its exception for a deleted namespace, because no namespace can be deleted here.
 
 Leaves out, on purpose, the schema of DrainRequest: a real cluster validates it by its CRD, here any spec and status is stored, so that
 the sidecar's own validation is what gets tested. Leaves out all other schema checks too: unknown fields are kept, unless /sim/prune names them.
@@ -11,7 +12,7 @@ the sidecar's own validation is what gets tested. Leaves out all other schema ch
 import re
 
 from .errors import ApiError, invalid
-from .resources import EVENTS, LEASES, PODS
+from .resources import DRAINREQUESTS, EVENTS, LEASES, PODS
 
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 _MICRO_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)")
@@ -28,6 +29,15 @@ def admit(resource, obj, old=None):
         _admit_lease(obj)
     elif resource is EVENTS:
         _admit_event(obj)
+
+
+def admit_deletion(resource, obj):
+    if resource is not DRAINREQUESTS:
+        return
+    pauses = ((obj.get("status") or {}).get("pause") or {}).get("changefeeds") or []
+    if any(pause.get("state") != "Ended" for pause in pauses):
+        raise ApiError(403, f'{resource.qualified} "{obj["metadata"]["name"]}" is forbidden: ValidatingAdmissionPolicy \'ticdc-drain-pauses\' '
+                            "with binding 'ticdc-drain-pauses' denied request: this report is the only record of an open pause")
 
 
 def _admit_pod(pod, old):

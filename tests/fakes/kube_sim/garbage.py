@@ -34,7 +34,7 @@ class GarbageCollector:
             try:
                 self._store.delete(resource, meta["namespace"], meta["name"], uid=meta["uid"])
             except ApiError:
-                pass  # somebody else deleted or replaced it first
+                pass  # somebody else deleted or replaced it first, or its deletion is refused
 
 
 def _is_orphan(meta, alive):
