@@ -6,7 +6,7 @@
  * changefeed, in each visit for TD_REMOVAL_MS. This module does no I/O.
  *
  * The rule has two blind spots. While a selected workload has no pod that responds, the pause of a
- * removed changefeed stays open, unless its report is deleted. And a second selected cluster can
+ * removed changefeed stays open, unless a user erases its record. And a second selected cluster can
  * end a pause without a resume, if the changefeed's own cluster has no pod at all, and is no
  * StatefulSet. */
 #ifndef TD_AUTOPAUSE_REMOVALS_H

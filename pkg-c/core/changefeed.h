@@ -83,6 +83,8 @@ struct td_changefeed_history {
 	int64_t waited_ms;
 	int64_t recovered_ms;
 	struct td_prior_lag prior;
+	/* Since when the lists before the drain have shown that lag to be over, or 0. */
+	int64_t caught_up_ms;
 	/* Its checkpoint in the first and in the last list that showed it running, or 0. A later
 	 * checkpoint would not serve for a repair, because it can have jumped. */
 	uint64_t first_tso;
@@ -106,6 +108,8 @@ struct td_known_changefeed {
 	/* True if the last list shows that it is paused, removed or failed. Its metrics stay until
 	 * its sink has closed, but it has no maintainer that could restart. */
 	bool is_stopped;
+	/* The checkpoint in the first list since the drain's moment, or 0. */
+	int64_t at_moment_wall_ms;
 
 	/* ---- from the capture's metrics ---- */
 
@@ -113,6 +117,8 @@ struct td_known_changefeed {
 	bool has_tables_here;
 	/* True if that maintainer has unfinished moves. */
 	bool has_moves;
+	/* True if the sink here is executing a DDL, with or without that maintainer. */
+	bool executes_ddl_here;
 	/* When that maintainer was last seen to run a DDL, or 0 once a gap has followed. */
 	int64_t ddl_ms;
 	/* The checkpoint of the tables here. A classic capture does not show it. */
@@ -122,6 +128,8 @@ struct td_known_changefeed {
 	/* ---- from the metrics of all captures ---- */
 
 	struct td_tikv_hold hold;
+	/* The age of the resolved time in the last read, or 0 if that had no usable time. */
+	int64_t resolved_lag_ms;
 	struct td_jump jump;
 	/* True if the last read has compared the checkpoints of all its tables. */
 	bool is_compared;
@@ -160,10 +168,12 @@ struct td_drain_history {
 
 /* What the rules need to know beside a changefeed's record. */
 struct td_known_drain {
-	/* The value of --pause-lagging-seconds, or 0 if it is unset. */
+	/* The value of --pause-lagging-seconds, or 0 if the pause is off. */
 	int64_t lag_limit_ms;
 	/* True in a helper, which drains another pod, and pauses nothing. */
 	bool is_remote;
+	/* The drain's "moment": when it was requested, or when the pod began to terminate. */
+	int64_t moment_wall_ms;
 
 	/* True once the metrics of the capture's present process have been read. The next three
 	 * members describe the last read. */
@@ -181,8 +191,8 @@ struct td_known_drain {
 	/* True if a list has shown a checkpoint in the future, so this node's clock is behind PD's.
 	 */
 	bool is_clock_behind;
-	/* True once a list has decided which changefeeds are paused for their lag. A later lag may
-	 * be the drain's own. */
+	/* True once each changefeed has passed the test of sinks.h, or has had its time for that. A
+	 * later lag may be the drain's own. */
 	bool has_judged_lags;
 	/* True if any report of the cluster has an open pause. */
 	bool has_open_pause;

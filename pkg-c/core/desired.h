@@ -20,6 +20,9 @@ enum td_pause_wait {
 	/* A terminating pod neither resigns, drains nor stops until it has listed the changefeeds.
 	 */
 	TD_PAUSE_WAIT_FOR_LIST,
+	/* The same, until each changefeed has passed the test of sinks.h, or is due for its pause.
+	 */
+	TD_PAUSE_WAIT_FOR_SINKS,
 	/* The same, until the lagging changefeeds have the state "stopped". */
 	TD_PAUSE_WAIT_FOR_PAUSES,
 	/* A terminating pod causes no election until the pauses have finished. */
@@ -63,7 +66,7 @@ struct td_desired {
 	/* How long after SIGTERM the hook's exit timer will end TiCDC, or 0. Only messages use it.
 	 */
 	int64_t exit_timer_ms;
-	/* The value of --pause-lagging-seconds, or 0 if it is unset. */
+	/* The value of --pause-lagging-seconds, or 0 if the pause is off. */
 	int64_t lag_limit_ms;
 	/* True with --on-timeout=Hold: a terminating pod also waits for hopeless work (lag.h). */
 	bool waits_for_hopeless;

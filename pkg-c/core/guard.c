@@ -70,6 +70,24 @@ static bool needs_checkpoints(const struct td_core *core)
 	return is_concerned && td_elapsed(core, listed_ms, CHECKPOINTS_POLL_MS);
 }
 
+/* Schedules the reads that end a wait for the sinks. A healthy changefeed needs a second or two.
+ * Only the resolved times show whether a lag is the sink's, and they are costly for TiCDC. */
+static void watch_sinks(struct td_core *core)
+{
+	int64_t since_ms = core->desired.since_ms;
+	bool is_long_wait = td_elapsed(core, since_ms, SINKS_WAIT_MS);
+
+	if (!td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
+		return;
+	if (!td_health_shows(&core->health, TD_RULE_LAG)) {
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+		return;
+	}
+	td_poll_every(core, TD_REQUEST_CHECKPOINTS,
+		      is_long_wait ? CHECKPOINTS_POLL_MS : POLL_SLOW_MS);
+	td_poll_every(core, TD_REQUEST_INVENTORY, is_long_wait ? SINKS_WAIT_MS : RETRY_MS);
+}
+
 /* Schedules the reads that a drain's beginning rests on. */
 static void request_reads(struct td_core *core)
 {
@@ -77,8 +95,8 @@ static void request_reads(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 	if (needs_checkpoints(core))
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
-	if (td_core_is_in_doubt(core))
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_SLOW_MS);
+	if (!core->desired.pod_terminating)
+		watch_sinks(core);
 }
 
 static bool awaits_reads(const struct td_core *core)
@@ -113,7 +131,7 @@ static void guard_request(struct td_core *core, enum td_request_kind kind)
 	wake_when_hanging(core, TD_REQUEST_CHECKPOINTS);
 	request_reads(core);
 	poll->wanted = !awaits_reads(core) && !td_core_is_guarded(core);
-	if (td_core_needs(core, TD_NEEDS_LOOK_BEFORE_DRAIN))
+	if (td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
 		poll->wanted = false;
 	if (awaits_pauses(core) || td_core_waits_for_tikv(core))
 		poll->wanted = false;
@@ -325,5 +343,7 @@ void td_guard_run(struct td_core *core)
 		guard_request(core, TD_REQUEST_RESIGN);
 	if (depends_on_order(core))
 		td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
+	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
+		watch_sinks(core);
 	watch_holds(core);
 }

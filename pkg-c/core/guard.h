@@ -73,7 +73,7 @@ struct td_still_checkpoint {
  */
 struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core);
 
-/* True if the drain must not begin because of health.worst_lag. */
+/* True if the drain must not begin because a sink lags. */
 bool td_core_waits_for_lag(const struct td_core *core);
 
 /* Returns the pod that must stop before this terminating pod may stop with its work, or NULL. */

@@ -8,6 +8,7 @@
 
 #include "core/facts.h"
 #include "core/polling.h"
+#include "core/sinks.h"
 #include "core/timing.h"
 
 /* ---- tests of a changefeed ---- */
@@ -57,15 +58,31 @@ static bool lags_for_unknown_cause(struct td_changefeed_facts facts)
 	return facts.changefeed->hold.stage == TD_HOLD_UNKNOWN;
 }
 
-static bool lags_beyond_limit(struct td_changefeed_facts facts)
+static bool has_slow_sink(struct td_changefeed_facts facts)
 {
-	return is_running(facts) &&
-	       td_checkpoint_lag_ms(&facts.changefeed->listed) > facts.drain->lag_limit_ms;
+	return is_running(facts) && td_sink_lag_ms(facts) >= TD_LAG_MS;
 }
 
-static bool lags_when_pod_terminates(struct td_changefeed_facts facts)
+/* True if the changefeed has yet to pass the test of sinks.h. */
+static bool is_behind(struct td_changefeed_facts facts)
 {
-	return lags_beyond_limit(facts) && !facts.drain->has_judged_lags;
+	if (!is_running(facts) || facts.drain->has_judged_lags ||
+	    facts.changefeed->is_chosen_for_pause)
+		return false;
+	return has_slow_sink(facts) || !td_sink_has_passed_moment(facts);
+}
+
+static bool sink_lags_beyond_limit(struct td_changefeed_facts facts)
+{
+	return is_behind(facts) && td_sink_lag_ms(facts) > facts.drain->lag_limit_ms;
+}
+
+/* A short grace period can end the wait before even a healthy changefeed has passed the moment. */
+static bool is_clearly_behind(struct td_changefeed_facts facts)
+{
+	bool is_still = td_checkpoint_is_still_for(&facts.changefeed->listed, TD_STILL_MS);
+
+	return is_behind(facts) && (has_slow_sink(facts) || is_still);
 }
 
 static bool is_still_beyond_limit(struct td_changefeed_facts facts)
@@ -81,6 +98,18 @@ static bool may_have_missed_pause(struct td_changefeed_facts facts)
 {
 	return facts.changefeed->is_stopped && facts.changefeed->has_maintainer_here &&
 	       facts.drain->has_open_pause;
+}
+
+/* True if another capture executes a DDL of the changefeed, and this one is known to have neither
+ * that DDL nor the maintainer. */
+static bool runs_ddl_elsewhere(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	bool knows_own_part = facts.drain->has_load && !facts.drain->missing_metrics;
+
+	if (!is_running(facts) || !changefeed->runs_any_ddl || !knows_own_part)
+		return false;
+	return !changefeed->has_maintainer_here && !changefeed->executes_ddl_here;
 }
 
 static bool has_jumped(struct td_changefeed_facts facts)
@@ -267,23 +296,27 @@ bool td_core_heeds_lag(const struct td_core *core)
 	       td_core_may_withhold_drain(core);
 }
 
-bool td_core_is_in_doubt(const struct td_core *core)
-{
-	return td_health_shows(&core->health, TD_RULE_DOUBT) &&
-	       !td_health_shows(&core->health, TD_RULE_STALL) && !td_core_looks_empty(core);
-}
-
-/* The wait for an advance takes at most a tenth of a terminating pod's time. */
-static bool may_await_advance(const struct td_core *core)
+/* The wait for the sinks takes at most a quarter of a terminating pod's time. */
+static bool have_sinks_had_time(const struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
-	int64_t wait_ms = ADVANCE_WAIT_MS;
+	int64_t quarter_ms = (desired->deadline_ms - desired->since_ms) / 4;
 
-	if (!desired->pod_terminating || !td_core_is_in_doubt(core))
-		return false;
-	if (desired->deadline_ms)
-		wait_ms = td_min_ms(wait_ms, (desired->deadline_ms - desired->since_ms) / 10);
-	return !td_elapsed(core, desired->since_ms, wait_ms);
+	return td_elapsed(core, desired->since_ms, td_min_ms(SINKS_WAIT_MS, quarter_ms));
+}
+
+static bool may_pause_after_wait(const struct td_core *core)
+{
+	return may_pause(core) && have_sinks_had_time(core);
+}
+
+/* A request needs no bound, but it does not wait for a list that keeps failing. */
+static bool may_wait_for_sinks(const struct td_core *core)
+{
+	if (core->desired.pod_terminating)
+		return may_pause(core) && !have_sinks_had_time(core);
+	return td_core_heeds_lag(core) &&
+	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS);
 }
 
 /* If the lists have not decided in their time, one more inventory ends the look. */
@@ -324,10 +357,16 @@ static const struct need_rule rules[] = {
 	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV},
 	[TD_RULE_UNKNOWN_LAG] = {lags_for_unknown_cause, td_core_may_wait_for_tikv,
 				 TD_NEEDS_WAIT_FOR_TIKV},
+	/* A pause would make a long DDL begin again, which the stop of this pod alone does not. */
+	[TD_RULE_OTHERS_DDL]  = {runs_ddl_elsewhere, always, TD_NEEDS_TO_BE_LEFT_ALONE},
 
-	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. With
-	 * the automatic pause, a terminating pod judges the lags once, after any wait for TiKV. */
-	[TD_RULE_PAUSE_LAG]   = {lags_when_pod_terminates, may_pause, TD_NEEDS_PAUSE},
+	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. So a
+	 * terminating pod pauses it, after any wait for TiKV: at once if its sink lags by more than
+	 * the limit, and otherwise if it is still behind (see TD_RULE_BEHIND) 30 s after the
+	 * deletion. */
+	[TD_RULE_PAUSE_LAG]   = {sink_lags_beyond_limit, may_pause, TD_NEEDS_PAUSE},
+	[TD_RULE_PAUSE_LATE]  = {is_clearly_behind, may_pause_after_wait, TD_NEEDS_PAUSE},
+	/* These two also apply once the drain has begun. */
 	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, may_pause, TD_NEEDS_PAUSE},
 	[TD_RULE_PAUSE_AGAIN] = {may_have_missed_pause, may_pause, TD_NEEDS_PAUSE},
 	/* But after a jump, a pause would restart the table beyond its rows. That also goes for a
@@ -348,12 +387,14 @@ static const struct need_rule rules[] = {
 	[TD_RULE_MOVES]       = {may_have_moves, td_core_may_withhold_drain,
 				 TD_NEEDS_WAIT_FOR_SAFETY},
 	[TD_RULE_DDL]         = {runs_ddl, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_SAFETY},
-	/* The restart that follows a request would have to pause the changefeed. */
-	[TD_RULE_LAG]         = {lags_beyond_limit, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_SAFETY},
+	/* The restart that follows a request would have to pause the changefeed. The request waits
+	 * without a bound. */
+	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_SAFETY},
+	/* Unless the pause is off, a drain or a stop begins only when each changefeed has replicated
+	 * past its moment, with a sink that is under 10 s behind. A lag that TiKV or a clock explains
+	 * does not count (sinks.h). */
+	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK},
 
-	/* Once the drain's moves stop the checkpoint, the report cannot tell a steady lag from a
-	 * hang. */
-	[TD_RULE_DOUBT]       = {is_still, may_await_advance, TD_NEEDS_LOOK_BEFORE_DRAIN},
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
 	[TD_RULE_YOUNG_HOLD]  = {td_changefeed_may_hide_hold, is_just_emptied,
 				 TD_NEEDS_LOOK_BEFORE_STOP},

@@ -14,10 +14,13 @@ enum td_changefeed_need {
 	TD_NEEDS_WAIT_FOR_TIKV,
 	/* The pod begins no drain and no hand-off, and says why. A drain that has begun goes on. */
 	TD_NEEDS_WAIT_FOR_SAFETY,
-	/* The pod takes a few seconds for further lists before it begins its drain. */
-	TD_NEEDS_LOOK_BEFORE_DRAIN,
+	/* The pod begins no drain. If it terminates, it also causes no election, and does not stop.
+	 */
+	TD_NEEDS_WAIT_FOR_SINK,
 	/* The pod takes a few seconds for further reads before it counts as drained. */
 	TD_NEEDS_LOOK_BEFORE_STOP,
+	/* Nothing is done for the changefeed, and its pause is put off. */
+	TD_NEEDS_TO_BE_LEFT_ALONE,
 	TD_NEEDS_PAUSE,
 	/* No pause is sent, even if the changefeed needs one. The report says why. */
 	TD_NEEDS_TO_KEEP_RUNNING,
@@ -64,9 +67,6 @@ bool td_core_may_withhold_drain(const struct td_core *core);
 
 /* True if a lag can withhold the drain. A terminating pod cannot wait, and pauses instead. */
 bool td_core_heeds_lag(const struct td_core *core);
-
-/* True if a changefeed with tables here may be still, or may merely lag, as a second list shows. */
-bool td_core_is_in_doubt(const struct td_core *core);
 
 /* True if this terminating pod has used less than half of its time. */
 bool td_core_has_time_for_tikv(const struct td_core *core);

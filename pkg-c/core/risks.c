@@ -4,7 +4,7 @@
  * A lag alone is no risk, because it often has a known, harmless cause:
  *  - It began in this pod's drain, whose moves and leaving maintainers stop checkpoints.
  *  - It began in another pod's drain, is no stall, and that pod has not failed amid its moves.
- *  - It was a hold of TiKV, and the changefeed had caught up before the drain began. */
+ *  - It had ended before the drain began, as after a hold of TiKV. */
 #include "core/risks.h"
 
 #include "core/needs.h"

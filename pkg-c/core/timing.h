@@ -69,9 +69,8 @@ static_assert(SUSPENDED_MS < TD_STALE_MS, "a response that has waited in a socke
 #define PODS_POLL_MS (4 * SECOND)
 /* Any state of a drain: the poll of the checkpoints, for the clock and the guard. */
 #define CHECKPOINTS_POLL_MS (3 * SECOND)
-/* Before a terminating pod's drain: how long a lagging checkpoint gets to show that it advances. */
-#define ADVANCE_WAIT_MS (5 * SECOND / 2)
-_Static_assert(ADVANCE_WAIT_MS > 2 * POLL_SLOW_MS, "the wait has room for three lists");
+/* Before a terminating pod's drain: how long the sinks get to show that they keep up. */
+#define SINKS_WAIT_MS (30 * SECOND)
 
 /* The response to the next poll arrives before the last response is stale. */
 #define STAYS_FRESH(poll_ms) ((poll_ms) + FIRST_TIMEOUT_MS <= TD_STALE_MS)

@@ -171,8 +171,7 @@ struct td_slowest_table {
 	int64_t id;
 };
 
-/* The time up to which TiKV has delivered the rows of all of a changefeed's tables. */
-struct td_resolved_time {
+struct td_changefeed_time {
 	char changefeed[TD_NAME_MAX];
 	int64_t wall_ms;
 };
@@ -206,10 +205,16 @@ struct td_capture_load {
 	size_t manager_count;
 	const struct td_slowest_table *slowest_tables;
 	size_t slowest_table_count;
-	/* In the new architecture, only the process of the log coordinator has these. It need not
-	 * be the coordinator. */
-	const struct td_resolved_time *resolved_times;
+	/* The time up to which TiKV has delivered the rows of all of each changefeed's tables. In
+	 * the new architecture, only the process of the log coordinator has these. It need not be
+	 * the coordinator. */
+	const struct td_changefeed_time *resolved_times;
 	size_t resolved_count;
+	/* When each "intervention" that this process has served as the coordinator ended: a resume,
+	 * or a pause of a changefeed that was paused already. TiCDC records its last 100 requests,
+	 * from v8.5.7 on. */
+	const struct td_changefeed_time *interventions;
+	size_t intervention_count;
 };
 
 /* The running changefeed of the cluster that lags most. The struct is zeroed if there is none. */
@@ -222,7 +227,9 @@ struct td_worst_lag {
 enum td_rule {
 	TD_RULE_HOLD,
 	TD_RULE_UNKNOWN_LAG,
+	TD_RULE_OTHERS_DDL,
 	TD_RULE_PAUSE_LAG,
+	TD_RULE_PAUSE_LATE,
 	TD_RULE_PAUSE_STILL,
 	TD_RULE_PAUSE_AGAIN,
 	TD_RULE_JUMP,
@@ -234,7 +241,7 @@ enum td_rule {
 	TD_RULE_MOVES,
 	TD_RULE_DDL,
 	TD_RULE_LAG,
-	TD_RULE_DOUBT,
+	TD_RULE_BEHIND,
 	TD_RULE_YOUNG_HOLD,
 	TD_RULE_OLD_HOLD,
 	TD_RULE_COUNT
@@ -283,7 +290,7 @@ static inline bool td_health_shows(const struct td_capture_health *health, enum 
 void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_t lag_ms);
 
 /* True if the lag deserves a warning: it exceeds what a sink that writes once a minute explains,
- * or limit_ms, which is --pause-lagging-seconds, or 0 if that is unset. */
+ * or limit_ms, which is --pause-lagging-seconds, or 0 if the pause is off. */
 bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms);
 
 /* Returns the number of maintainers and tables, which is what a drain moves. */

@@ -4,6 +4,7 @@
 #include "core/facts.h"
 #include "core/guard.h"
 #include "core/marks.h"
+#include "core/needs.h"
 #include "core/polling.h"
 #include "core/resignation.h"
 #include "core/shared_timing.h"
@@ -99,7 +100,8 @@ static bool waits_to_begin(const struct td_core *core)
 	return core->state == TD_STATE_ASKING;
 }
 
-/* The wait for the first list is part of every drain's preparation, so it does not count. */
+/* The waits for the first list and for healthy sinks are part of every drain's preparation, so they
+ * do not count. */
 static bool is_blocked_by_pause(const struct td_core *core)
 {
 	enum td_pause_wait wait = td_core_pause_wait(core);
@@ -110,6 +112,9 @@ static bool is_blocked_by_pause(const struct td_core *core)
 		return core->state == TD_STATE_MOVING_OWNERSHIP;
 	if (wait == TD_PAUSE_WAIT_FOR_RESUMES)
 		return !td_core_awaited_pod(core);
+	if (wait == TD_PAUSE_WAIT_FOR_SINKS)
+		return td_core_subject(core, TD_RULE_BEHIND) &&
+		       td_elapsed(core, core->desired.since_ms, TD_TRANSIENT_MS);
 	return wait == TD_PAUSE_WAIT_FOR_PAUSES;
 }
 

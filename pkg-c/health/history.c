@@ -78,6 +78,29 @@ static void note_recovery(struct td_changefeed_history *history,
 	history->prior = (struct td_prior_lag){0};
 }
 
+static void note_catching_up(struct td_changefeed_history *history,
+			     const struct td_drain_history *drain, struct td_sample sample)
+{
+	if (drain->has_begun || !history->prior.exists)
+		return;
+	if (shows_prior_lag(drain, sample))
+		history->caught_up_ms = 0;
+	else if (!history->caught_up_ms)
+		history->caught_up_ms = sample.now_ms;
+}
+
+void td_history_add_comparison(struct td_changefeed_history *history, int64_t began_ms)
+{
+	int64_t caught_up_ms = history->caught_up_ms;
+
+	if (!caught_up_ms || began_ms < caught_up_ms || history->hung_ms > caught_up_ms)
+		return;
+	history->recovered_ms = caught_up_ms;
+	history->caught_up_ms = 0;
+	history->hung_ms = 0;
+	history->prior = (struct td_prior_lag){0};
+}
+
 void td_history_add_listed(struct td_changefeed_history *history,
 			   const struct td_drain_history *drain, struct td_sample sample,
 			   uint64_t tso)
@@ -86,6 +109,7 @@ void td_history_add_listed(struct td_changefeed_history *history,
 	note_lag(history, sample);
 	follow_prior_lag(history, drain, sample);
 	note_recovery(history, drain, sample);
+	note_catching_up(history, drain, sample);
 	if (!history->first_tso)
 		history->first_tso = tso;
 }

@@ -18,6 +18,8 @@ void td_inventory_done(struct td_inventory *inventory)
 	inventory->listed = NULL;
 	json_decref(inventory->resolved);
 	inventory->resolved = NULL;
+	json_decref(inventory->interventions);
+	inventory->interventions = NULL;
 	inventory->has_list = false;
 	inventory->has_all_checkpoints = false;
 	td_jump_reports_done(&inventory->reports);
@@ -61,16 +63,13 @@ static int64_t time_in(const json_t *times, const char *changefeed)
 	return json_integer_value(json_object_get(times, changefeed));
 }
 
-/* A former log coordinator keeps its last values, so the latest time counts. */
-static void add_resolved_times(json_t *times, const struct td_capture_load *load)
+/* A former coordinator or log coordinator keeps its last values, so the latest time counts. */
+static void add_latest_times(json_t *latest, const struct td_changefeed_time *times, size_t count)
 {
-	for (size_t i = 0; i < load->resolved_count; i++) {
-		const struct td_resolved_time *resolved = &load->resolved_times[i];
-
-		if (resolved->wall_ms > time_in(times, resolved->changefeed))
-			(void)json_object_set_new(times, resolved->changefeed,
-						  json_integer(resolved->wall_ms));
-	}
+	for (size_t i = 0; i < count; i++)
+		if (times[i].wall_ms > time_in(latest, times[i].changefeed))
+			(void)json_object_set_new(latest, times[i].changefeed,
+						  json_integer(times[i].wall_ms));
 }
 
 static json_t *new_slowest_tables(const struct td_capture_load *load)
@@ -93,7 +92,8 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	(void)td_strlcpy_utf8(capture.pod, sizeof(capture.pod), capture.id);
 	capture.is_marked = load->status.liveness != TD_ALIVE;
 	add_checkpoints(&capture, load);
-	add_resolved_times(inventory->resolved, load);
+	add_latest_times(inventory->resolved, load->resolved_times, load->resolved_count);
+	add_latest_times(inventory->interventions, load->interventions, load->intervention_count);
 	td_strv_add(&capture.ddls, load->ddl_changefeeds, load->ddl_count);
 	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
 		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
@@ -186,6 +186,7 @@ static void on_list(const struct td_changefeed *changefeeds, size_t count,
 	inventory->list_call = NULL;
 	inventory->listed = json_object();
 	inventory->resolved = json_object();
+	inventory->interventions = json_object();
 	inventory->has_list = err->code == TD_OK;
 	td_relay_observe(&inventory->relay, err);
 	for (size_t i = 0; i < count && inventory->has_list; i++)
@@ -292,6 +293,12 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed)
 {
 	return time_in(inventory->resolved, changefeed);
+}
+
+int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
+					  const char *changefeed)
+{
+	return time_in(inventory->interventions, changefeed);
 }
 
 bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed)

@@ -60,6 +60,8 @@ struct td_inventory {
 	bool has_list;
 	/* The resolved time of each changefeed (health/tikv_holds.h), by its name. */
 	json_t *resolved;
+	/* Likewise, the time of its last intervention (struct td_capture_load). */
+	json_t *interventions;
 	/* True if the checkpoints of all captures that may run have been read. */
 	bool has_all_checkpoints;
 	/* The reports whose jumps count otherwise. */
@@ -102,6 +104,10 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 
 /* Returns 0 if no capture has shown a resolved time of the changefeed. */
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed);
+
+/* Returns 0 if no capture has shown an intervention in the changefeed. */
+int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
+					  const char *changefeed);
 
 /* True if any capture that has responded has the changefeed's maintainer. */
 bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed);

@@ -153,6 +153,7 @@ void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool i
 	if (known->since_ms == since_ms)
 		return;
 	known->since_ms = since_ms;
+	known->drain.moment_wall_ms = since_ms + wall_ms - now_ms;
 	if (!is_draining) {
 		known->drain.emptied_ms = 0;
 		known->drain.history = (struct td_drain_history){0};
@@ -160,11 +161,12 @@ void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool i
 	}
 	/* A drain that these records have watched keeps its beginning when the pod is deleted. */
 	if (!is_draining || !known->count)
-		known->drain.history.since_wall_ms = since_ms + wall_ms - now_ms;
+		known->drain.history.since_wall_ms = known->drain.moment_wall_ms;
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_checkpoint *listed = &known->at[i].listed;
 
 		begin_history(&known->at[i].history, is_draining);
+		known->at[i].at_moment_wall_ms = 0;
 		/* The time that replication has lost during a request does not count against a
 		 * deletion. The next list adds all the time since the last, so this is below 0. */
 		listed->added_lag_ms = listed->listed_ms - now_ms;
@@ -205,7 +207,9 @@ static void observe_maintainer(struct td_known_changefeed *changefeed,
 
 	changefeed->has_maintainer_here = is_here;
 	changefeed->has_moves = is_here && is_moving;
-	if (is_here && td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed->name))
+	changefeed->executes_ddl_here =
+		td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed->name);
+	if (is_here && changefeed->executes_ddl_here)
 		changefeed->ddl_ms = now_ms;
 	else if (now_ms - changefeed->ddl_ms >= DDL_GAP_MS)
 		changefeed->ddl_ms = 0;
@@ -313,6 +317,8 @@ static void observe_listed(const struct td_known_changefeeds *known,
 					 .wall_ms = known->listed_wall_ms};
 
 	changefeed->listed = td_checkpoint_follow(before, sample, entry->lacks_sink);
+	if (!changefeed->at_moment_wall_ms)
+		changefeed->at_moment_wall_ms = entry->checkpoint_wall_ms;
 	changefeed->is_listed = true;
 	changefeed->was_listed = true;
 	changefeed->is_stopped = entry->lacks_sink;

@@ -3,6 +3,7 @@
 
 #include "core/needs.h"
 #include "core/shared_timing.h"
+#include "health/history.h"
 #include "health/tikv_holds.h"
 
 /* Adds the changefeeds that only the inventory has shown, such as a paused one that is closing. */
@@ -75,6 +76,7 @@ void td_known_add_hazards(struct td_known_changefeed *changefeed,
 	} else if (changefeed->is_compared) {
 		end_jump(changefeed);
 		changefeed->jump.ended_report_tso = reported_tso;
+		td_history_add_comparison(&changefeed->history, inventory->began_ms);
 	} else {
 		follow_reports(changefeed, reported_tso);
 	}
@@ -153,6 +155,7 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 		reading = read_hold(facts, inventory, are_captures_alive);
 		if (may_lag_unseen(facts, inventory))
 			td_tikv_hold_follow_if_held(&changefeed->hold, &reading);
+		changefeed->resolved_lag_ms = td_hold_reading_resolved_lag_ms(&reading);
 		shows_hold |= td_tikv_hold_observe(&changefeed->hold, &reading);
 	}
 	return shows_hold;

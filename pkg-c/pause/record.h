@@ -1,5 +1,5 @@
 /* What a report remembers of the changefeeds that its pod's sidecar has paused. TiCDC stores no
- * author of a pause, so only this record tells our pauses from a user's. */
+ * author with a pause, so only this record tells our pauses from a user's. */
 #ifndef TD_PAUSE_RECORD_H
 #define TD_PAUSE_RECORD_H
 

@@ -93,6 +93,10 @@ struct td_pause_view {
 	 * harm.
 	 */
 	bool may_resign;
+	/* For a resume: when anyone last resumed the changefeed or paused it a second time, by
+	 * TiCDC's record of operations, and when the pod that paused it stopped. Each may be 0. */
+	int64_t intervention_wall_ms;
+	int64_t pod_stopped_wall_ms;
 };
 
 /* Takes a step from the state Chosen or Pausing towards Paused. */

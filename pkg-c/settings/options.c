@@ -94,10 +94,11 @@ const struct td_option td_options[] = {
 	LIMIT(DAEMON, "max-drain-seconds", max_drain_seconds, 0, 604800,
 	      "longest time that a terminating pod is kept, also with --on-timeout=Hold; 0 lets it "
 	      "stop at once, and DrainRequests and rollouts still drain"),
-	LIMIT(DAEMON, "pause-lagging-seconds", pause_lagging_seconds, 10, 604800,
-	      "before a pod of TiCDC's new architecture stops, pause each changefeed that lags by "
-	      "more than this, and resume it after the restart; DrainRequests and rollouts wait "
-	      "for such a changefeed instead"),
+	LIMIT(DAEMON, "pause-lagging-seconds", pause_lagging_seconds, 0, 604800,
+	      "before a pod of TiCDC's new architecture stops, pause each changefeed whose sink "
+	      "lags by more than this, or does not catch up within 30 s, and resume it after the "
+	      "restart; DrainRequests and rollouts wait instead; 30 if not set, at least 10, and 0 "
+	      "switches this off"),
 	LIMIT(DAEMON, "max-batch-size", max_batch_size, 0, TD_OPTION_BATCH_SIZE_MAX,
 	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "
 	      "off, and tables that TiCDC will not move still go ten at a time; setting any other "

@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "core/lag.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -170,6 +171,19 @@ static enum td_error_code check_pairs(const struct td_config *config, struct td_
 			  "ticdc.basicAuth.secretName", err);
 }
 
+/* A lower limit would pause healthy changefeeds. */
+static enum td_error_code check_lag_limit(const struct td_config *config, struct td_error *err)
+{
+	int64_t limit_ms = td_config_lag_limit_ms(config);
+
+	if (!limit_ms || limit_ms >= TD_LAG_MS)
+		return TD_OK;
+	return td_error_set(err, TD_ERR_INVALID,
+			    "--pause-lagging-seconds must be at least %d, or 0 to switch the pause "
+			    "off, not %lld",
+			    TD_LAG_MS / 1000, (long long)limit_ms / 1000);
+}
+
 enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err)
 {
 	if (check_names(config, err) != TD_OK)
@@ -179,6 +193,8 @@ enum td_error_code td_config_validate(const struct td_config *config, struct td_
 	if (check_address("ticdc-server-name", config->ticdc_server_name, err) != TD_OK)
 		return err->code;
 	if (check_pairs(config, err) != TD_OK)
+		return err->code;
+	if (check_lag_limit(config, err) != TD_OK)
 		return err->code;
 	return check_drain_api(config, err);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define HUNG_COMMIT_MS SECONDS(120)
+#define CLIENT_PATIENCE_MS SECONDS(3)
 #define RESIGNATION_MS SECONDS(2)
 /* The maintainer that a repeated stop message creates can outlast the pause by this much (NewMaintainerForRemove). */
 #define REMOVER_MS 2500
@@ -33,15 +34,13 @@ bool is_coordinator_resigning(void)
 /* Each handler of api/v2/changefeed.go begins with this check (isInitialized). */
 bool is_coordinator_starting(void)
 {
-	if (!world.traits.models_pauses || world.ticdc.arch == CLASSIC)
+	if (world.ticdc.arch == CLASSIC)
 		return false;
 	return sim_now_ms() < world.ticdc.ready_ms && !is_coordinator_resigning();
 }
 
 bool is_listed_as_running(int feed)
 {
-	if (!world.traits.models_pauses)
-		return !is_paused(feed);
 	return !changefeeds[feed].is_removed && !changefeeds[feed].is_shown_stopped;
 }
 
@@ -137,8 +136,14 @@ static void begin_closing(int feed)
 	world.ticdc.feeds[feed].is_paused = true;
 }
 
+static void record_intervention(int feed, int64_t end_ms)
+{
+	if (world.ticdc.arch != CLASSIC && world.ticdc.coordinator != NOBODY)
+		changefeeds[feed].intervention_ms[world.ticdc.coordinator] = end_ms;
+}
+
 /* PauseChangefeed accepts any state, and writes to etcd without checking that it still leads. */
-int64_t changefeed_pause(int feed)
+static int64_t store_pause(int feed)
 {
 	struct changefeed *changefeed = &changefeeds[feed];
 
@@ -157,6 +162,17 @@ int64_t changefeed_pause(int feed)
 	return later(changefeed->healthy_close_ms, has_hung_table(feed) ? changefeed->hung_close_ms : 0) - sim_now_ms();
 }
 
+int64_t changefeed_pause(int feed)
+{
+	bool is_second_pause = changefeeds[feed].is_shown_stopped;
+	int64_t wait_ms = store_pause(feed);
+
+	/* A request whose client has left is recorded as failed. This model takes that for any slow pause. */
+	if (is_second_pause && wait_ms < CLIENT_PATIENCE_MS)
+		record_intervention(feed, sim_now_ms() + wait_ms);
+	return wait_ms;
+}
+
 void changefeed_resume(int feed)
 {
 	struct changefeed *changefeed = &changefeeds[feed];
@@ -164,6 +180,7 @@ void changefeed_resume(int feed)
 	changefeed->has_second_maintainer |= has_running_maintainer(feed) && !is_paused(feed);
 	changefeed->is_stored_stopped = changefeed->is_shown_stopped = false;
 	changefeed->is_paused_by_user = false;
+	record_intervention(feed, sim_now_ms());
 	replays_note_resume(feed);
 	sim_trace("TiCDC", "* %s is resumed", changefeed_names[feed]);
 }

@@ -1,7 +1,7 @@
 /* Pauses and resumes in TiCDC's new architecture, with the faults of docs/internals/upstream.md#pauses-and-resumes. The
  * faults that depend on chance are far more frequent here than in TiCDC.
  *
- * A pause changes no epoch and stores no author, so a second pause cannot be told from the first. A paused changefeed
+ * A pause changes no epoch and stores no author, so only a metric shows a second pause. A paused changefeed
  * holds garbage collection (NeedBlockGC in pkg/config/changefeed.go).
  *
  * A pause that works clears maintainer_addr at once. If its write comes just before an election, the new coordinator
@@ -38,6 +38,9 @@ struct changefeed {
 	int64_t paused_ms;
 	int64_t healthy_close_ms, hung_close_ms; /* its parts close then */
 	int64_t finished_ms;			 /* NEVER while it is unfinished, and 0 before the first pause */
+
+	/* When each capture last served a resume or a second pause, as its metric of operations shows, or 0. */
+	int64_t intervention_ms[CAPTURES_MAX];
 
 	bool has_remover; /* its maintainer only closes it, and has the checkpoint 1 (NewMaintainerForRemove) */
 	bool has_lost_checkpoint;

@@ -17,11 +17,6 @@
 
 /* ---- the supervisor ---- */
 
-bool has_pause_value(void)
-{
-	return world.traits.pause_lagging_s && !world.is_pause_value_unset;
-}
-
 static void load_options(const struct pod *pod, struct td_config *ret)
 {
 	const char *all_at_once = world.traits.has_all_at_once ? "true" : world.traits.has_waves_off ? "false" : "";
@@ -38,8 +33,7 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 			td_asprintf("--all-at-once=%s", all_at_once),
 			world.traits.has_drain_limit ? td_asprintf("--max-drain-seconds=%d", world.traits.drain_limit_s)
 						     : td_strdup("--max-drain-seconds="),
-			has_pause_value() ? td_asprintf("--pause-lagging-seconds=%d", world.traits.pause_lagging_s)
-					  : td_strdup("--pause-lagging-seconds="),
+			td_asprintf("--pause-lagging-seconds=%s", world.traits.has_pause_off ? "0" : ""),
 			td_asprintf("--on-timeout=%s", world.traits.holds_on_timeout ? "Hold" : "Release"),
 			td_asprintf("--preflight=%s", is_controller(pod) ? "true" : "false")};
 	const int argc = sizeof(argv) / sizeof(argv[0]);

@@ -58,7 +58,7 @@ struct td_ticdc_call {
 	const char *ddl_changefeeds[FEEDS];
 	const char *manager_changefeeds[FEEDS];
 	struct td_move_count moves[FEEDS];
-	struct td_resolved_time resolved_times[FEEDS];
+	struct td_changefeed_time resolved_times[FEEDS], interventions[FEEDS];
 };
 
 struct td_ticdc_call *send_request(struct td_ticdc_client *client, const struct td_ticdc_endpoint *peer,

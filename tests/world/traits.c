@@ -107,7 +107,7 @@ void traits_trace(void)
 	TRACE_TRAIT(frozen_resolved_ms);
 	TRACE_TRAIT(holds_on_timeout);
 	TRACE_TRAIT(has_drain_limit);
-	TRACE_TRAIT(pause_lagging_s);
+	TRACE_TRAIT(has_pause_off);
 	TRACE_TRAIT(forbids_deletions);
 	TRACE_TRAIT(has_budget);
 	TRACE_TRAIT(has_exact_quota);

@@ -72,9 +72,9 @@ static bool runs(int feed)
 
 static bool may_be_taken_by_pause(int feed)
 {
-	int64_t limit_ms = SECONDS(world.traits.pause_lagging_s) - SLOW_TICK_MS;
+	int64_t limit_ms = SECONDS(PAUSE_VALUE_S) - SLOW_TICK_MS;
 
-	return has_pause_value() && !has_jumped(feed) && !is_recent(world.checkpoint_ms[feed], limit_ms);
+	return !world.traits.has_pause_off && !has_jumped(feed) && !is_recent(world.checkpoint_ms[feed], limit_ms);
 }
 
 static bool has_reason_to_suspect_hold(int feed)

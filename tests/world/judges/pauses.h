@@ -43,6 +43,9 @@ const json_t *open_pause_in(const json_t *report, int feed);
 bool has_open_pause_with(int feed, const char *key, const char *value);
 bool has_open_pause(int feed);
 
+/* True if the terminating pod may still wait for a sink, or for a pause. */
+bool may_wait_for_pauses(const struct pod *pod);
+
 void judge_changefeed_request(const struct daemon *caller);
 void judge_pause_sent(const struct daemon *caller, int feed);
 void judge_pause_served(const struct daemon *caller, int feed);

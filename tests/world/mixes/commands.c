@@ -270,7 +270,7 @@ static void be_user(void *userdata)
 
 static void draw_traits(void)
 {
-	world.traits.pause_lagging_s = sim_chance(600) ? PAUSE_VALUE_S : 0;
+	world.traits.has_pause_off = !sim_chance(600);
 	world.traits.has_one_downstream = sim_chance(300);
 	world.traits.has_idle_controller = sim_chance(300);
 	world.traits.has_kafka = sim_chance(150);
@@ -280,7 +280,6 @@ static void draw_traits(void)
 static void live(void)
 {
 	world.traits = (struct traits){.arch = NATIVE,
-				       .models_pauses = true,
 				       .models_replays = true,
 				       .first_version = {FIRST_VERSION, FIRST_VERSION},
 				       .has_merged_sidecars = true,
@@ -293,7 +292,7 @@ static void live(void)
 		story = story_at(sim_seed() / 2 % count_stories());
 	if (story) {
 		sim_follow_script(story->name);
-		world.traits.pause_lagging_s = story->pauses_automatically ? PAUSE_VALUE_S : 0;
+		world.traits.has_pause_off = !story->pauses_automatically;
 	} else {
 		draw_traits();
 	}

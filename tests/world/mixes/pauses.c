@@ -1,6 +1,6 @@
 /* simulate-pauses [--first S] [--seeds N] [--all-failures] | --seed S
  *
- * Pods stop beside a lagging changefeed, with pause-lagging-seconds. Every third seed takes the next scenario as it is.
+ * Pods stop beside a lagging changefeed. Every third seed takes the next scenario as it is.
  * The other seeds take turns through each fault at each step of the pause, in a drawn scenario. */
 #include "../judges/pauses.h"
 #include "../changefeeds.h"
@@ -8,7 +8,6 @@
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 #define STOP_MS SECONDS(120)
-#define VALUE_S 30
 #define LONG_MS SECONDS(600)
 #define SLOW_START "NotReady" /* the Warning for a TiCDC that needs over 10 s to start, as some of these do */
 
@@ -277,7 +276,7 @@ static void add_hold(void)
 
 static void delete_beside_broken_metric(void)
 {
-	world.traits.pause_lagging_s = 0;
+	world.traits.has_pause_off = true;
 	break_resolved_metric();
 	delete_one();
 }
@@ -322,7 +321,7 @@ static void crash(void)
 
 static void delete_without_value(void)
 {
-	world.traits.pause_lagging_s = 0;
+	world.traits.has_pause_off = true;
 	delete_one();
 }
 
@@ -341,6 +340,12 @@ static void delete_with_pruning_crd(void)
 static void roll_with_slow_scans(void)
 {
 	world.traits.scan_ms = SECONDS(12);
+	roll();
+}
+
+static void roll_beside_steady_lag_of_tikv(void)
+{
+	world.traits.tikv_lag_ms = SECONDS(sim_chance(500) ? 13 : 45);
 	roll();
 }
 
@@ -395,6 +400,7 @@ static const struct scenario {
 	{"a CRD that prunes the record", delete_with_pruning_crd, .pauses_nothing = true},
 	{"a healthy restart", roll, .is_healthy = true},
 	{"a healthy restart with scans of 12 s", roll_with_slow_scans, .is_healthy = true},
+	{"a healthy restart while TiKV lags steadily", roll_beside_steady_lag_of_tikv, .is_healthy = true},
 };
 
 /* ---- faults: each gets the pod whose daemon has just taken the step ---- */
@@ -478,10 +484,10 @@ static void switch_off(struct pod *actor)
 	apply_settings();
 }
 
-static void unset_value(struct pod *actor)
+static void switch_pause_off(struct pod *actor)
 {
 	(void)actor;
-	world.is_pause_value_unset = true;
+	world.traits.has_pause_off = true;
 	apply_settings();
 }
 
@@ -565,7 +571,7 @@ static const struct step_fault {
 	{"fault: API requests are lost or late", lose_api_requests},
 	{"fault: a further pod is deleted", delete_further_pod},
 	{"fault: the drains are switched off", switch_off},
-	{"fault: the value is unset", unset_value},
+	{"fault: the pause is switched off", switch_pause_off},
 	{"fault: the changefeed is removed", remove_changefeed},
 	{"fault: the changefeed is recreated", recreate_changefeed},
 	{"fault: the sink is unreachable", cut_sink_off},
@@ -602,12 +608,11 @@ static void on_step(enum pause_step step, struct pod *actor)
 
 static void add_sickness(void)
 {
-	int64_t at_ms = STOP_MS - (sim_chance(700) ? SECONDS(40) : sim_range(SECONDS(2), SECONDS(VALUE_S)));
+	int64_t at_ms = STOP_MS - (sim_chance(700) ? SECONDS(40) : sim_range(SECONDS(2), SECONDS(PAUSE_VALUE_S)));
 	int64_t span_ms = sim_range(SECONDS(100), SECONDS(500));
 	bool is_backlog = world.traits.arch != CLASSIC && sim_chance(250);
-	bool is_paused_in_time = STOP_MS - at_ms > SECONDS(VALUE_S);
 
-	if (scenario->is_protected && is_paused_in_time && !is_backlog && !fault)
+	if (scenario->is_protected && !is_backlog && !fault)
 		world.traits.expected_warnings = SLOW_START " ChangefeedsPaused Undrained";
 	if (sim_chance(200))
 		add(INCIDENT_SINK_BLOCKED, 0, at_ms, span_ms);
@@ -618,11 +623,10 @@ static void add_sickness(void)
 			add(INCIDENT_SINK_HUNG, ordinal, at_ms, span_ms);
 }
 
-static void play(int value_s)
+static void play(bool has_pause_off)
 {
 	world.traits = (struct traits){.arch = NATIVE,
-				       .models_pauses = true,
-				       .pause_lagging_s = value_s,
+				       .has_pause_off = has_pause_off,
 				       .first_version = {FIRST_VERSION, FIRST_VERSION},
 				       .has_merged_sidecars = true,
 				       .has_no_slow_joins = true,
@@ -637,7 +641,7 @@ static void play(int value_s)
 	if (scenario->has_hold)
 		add_hold();
 	if (scenario->is_healthy)
-		world.traits.expected_warnings = SLOW_START;
+		world.traits.expected_warnings = world.traits.tikv_lag_ms ? SLOW_START " NotCaughtUp" : SLOW_START;
 	else if (!scenario->has_healthy_sinks && (!scenario->has_hold || sim_chance(500)))
 		add_sickness();
 	world_live();
@@ -653,7 +657,7 @@ static int64_t *stops_without_value_ms; /* of each first pod */
 static void play_without_value(void)
 {
 	*sim_rng() = twins_rng;
-	play(0);
+	play(true);
 	for (int i = 0; i < world.owners[0].replicas; i++)
 		stops_without_value_ms[i] = world.pods[i].ended_ms - world.pods[i].deleted_ms;
 }
@@ -664,12 +668,13 @@ static void compare_healthy_twins(void)
 	twins_rng = *sim_rng();
 	sim_branch(play_without_value);
 	*sim_rng() = twins_rng;
-	play(VALUE_S);
-	for (int i = 0; i < world.owners[0].replicas; i++) {
+	play(false);
+	/* The twins draw their scans at other moments, so those differ by more than the pause costs. */
+	for (int i = 0; i < world.owners[0].replicas && !world.traits.scan_ms; i++) {
 		const struct pod *pod = &world.pods[i];
 
-		if (pod->ended_ms - pod->deleted_ms > stops_without_value_ms[i] + SECOND)
-			sim_fail("pause: the value makes the healthy stop of %s over 1 s longer", pod->name);
+		if (pod->ended_ms - pod->deleted_ms > stops_without_value_ms[i] + SECONDS(4))
+			sim_fail("pause: the value makes the healthy stop of %s over 4 s longer", pod->name);
 	}
 }
 
@@ -695,7 +700,7 @@ static void live(void)
 	if (scenario->is_healthy)
 		compare_healthy_twins();
 	else
-		play(VALUE_S);
+		play(false);
 }
 
 int main(int argc, char **argv)

@@ -20,7 +20,6 @@
 
 /* A story begins at this time, so that a replay can go back by minutes. */
 #define STORY_MS SECONDS(150)
-#define PAUSE_VALUE_S 30
 #define TAKEN_OVER "no longer ends by itself"
 #define LONG_MS SECONDS(300)
 
@@ -28,7 +27,7 @@
 struct story {
 	const char *name;
 	void (*play)(void);
-	bool pauses_automatically; /* the sidecars have pause-lagging-seconds */
+	bool pauses_automatically; /* otherwise the sidecars have the pause off */
 };
 
 /* Each list ends with an entry without a name. */
