@@ -48,7 +48,7 @@ def assert_is_reported(stop, entry):
     assert_is_warned_of(stop, entry)
     wait_for("the report has the list", lambda: stop.status().get("laggingChangefeeds"), 10)
     report = final_report(stop)
-    assert report["laggingChangefeeds"] == [{**entry, "atRisk": True}], report
+    assert report["laggingChangefeeds"] == [{**entry, "atRisk": True, "reason": "SeemedHung"}], report
     assert "laggingChangefeedsOmitted" not in report and "garbage collection" in report["message"], report
     for pod in set(stop.cluster.pods) - {stop.pod}:
         wait_for("the metric shows the risk",
@@ -102,7 +102,7 @@ def scenario_rows_at_risk_outlast_the_sidecar():
     """The sidecar breaks in the drain, and the hang ends. A helper closes the report."""
     with cluster_of("N1", sim_args=("--move-ms", "3000"), **SMALL) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
-        entry = {**hang_in(sick), "atRisk": True}
+        entry = {**hang_in(sick), "atRisk": True, "reason": "SeemedHung"}
         healthy.delete()
         wait_for("the report has the verdict", lambda: entry in healthy.status().get("laggingChangefeeds", []), 10)
         cluster.break_sidecar(healthy.pod)
