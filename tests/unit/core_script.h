@@ -18,7 +18,7 @@
 /* Members of a struct td_capture_health, for a changefeed whose checkpoint is still or stalled. */
 #define OWN_STILL(name) .subjects[TD_RULE_OWN_STILL] = name
 #define OWN_STALL(name) OWN_STILL(name), .subjects[TD_RULE_OWN_STALL] = name
-#define STILL(name) .subjects[TD_RULE_STILL] = name, .subjects[TD_RULE_DOUBT] = name
+#define STILL(name) .subjects[TD_RULE_STILL] = name
 #define STALL(name) STILL(name), .subjects[TD_RULE_STALL] = name
 
 /* Makes the changefeed the subject of the rule. With "", the rule has none. */

@@ -9,6 +9,8 @@
 static const struct td_capture_health healthy;
 static const struct td_capture_health moving = {.subjects[TD_RULE_MOVES] = ORDERS};
 static const struct td_capture_health in_ddl = {.subjects[TD_RULE_DDL] = ORDERS};
+static const struct td_capture_health behind = {.subjects[TD_RULE_BEHIND] = ORDERS};
+static const struct td_capture_health backlog = {.subjects[TD_RULE_BEHIND] = ORDERS, .subjects[TD_RULE_LAG] = ORDERS};
 static const struct td_capture_health still_here = {OWN_STILL(ORDERS)};
 static const struct td_capture_health still_elsewhere = {STILL(ORDERS)};
 static const struct td_capture_health stalled_elsewhere = {STALL(ORDERS)};
@@ -319,9 +321,6 @@ static void a_standstill_withholds_a_request_but_not_the_only_terminating_pod(vo
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 		assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_GUARD);
 		script_delete(&s);
-		/* A checkpoint that may merely lag first gets its time to advance. */
-		if (standstills[i] == &still_elsewhere)
-			script_pass(&s, 2000);
 		script_until(&s, TD_STATE_MOVING, 1000);
 	}
 }
@@ -349,7 +348,7 @@ static void standstills_and_ddls_hold_a_terminating_pod_for_70_s_but_moves_alone
 	script_delete(&s);
 	script_pass(&s, 40000);
 	s.health = in_ddl;
-	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 40000), 30000, 30100);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 40000), 30000, 30200);
 	assert_int_equal(s.core.ending, TD_ENDING_TABLES_STALLED);
 	assert_null(td_core_stall(&s.core));
 
@@ -425,16 +424,16 @@ static void a_dry_run_gives_its_verdict_before_its_own_timeout(void **state)
 	assert_true(td_core_is_guarded(&s.core));
 }
 
-static void only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit(void **state)
+static void only_a_request_that_has_not_begun_waits_for_a_slow_sink(void **state)
 {
-	enum { WAITS, IS_EMPTY, AT_LIMIT, NO_LIMIT, CLASSIC, HAS_BEGUN, TERMINATES, CASES };
+	enum { WAITS, IS_EMPTY, KEEPS_UP, NO_LIMIT, CLASSIC, HAS_BEGUN, TERMINATES, CASES };
 	struct script s;
 
 	(void)state;
 	for (int i = 0; i < CASES; i++) {
 		begin(&s, &healthy);
-		s.health.worst_lag = (struct td_worst_lag){ORDERS, i == AT_LIMIT ? 30000 : 30001};
-		set_subject(&s.health, TD_RULE_LAG, i == AT_LIMIT ? "" : ORDERS);
+		s.health.worst_lag = (struct td_worst_lag){ORDERS, 60000};
+		set_subject(&s.health, TD_RULE_LAG, i == KEEPS_UP ? "" : ORDERS);
 		s.goal.lag_limit_ms = i == NO_LIMIT ? 0 : 30000;
 		if (i == IS_EMPTY)
 			s.counts = (struct td_work_counts){0};
@@ -457,21 +456,99 @@ static void only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit(vo
 	}
 }
 
-static void a_lagging_checkpoint_gets_a_moment_to_advance_before_the_drain(void **state)
+static void begin_with_pause(struct script *s, const struct td_capture_health *health)
+{
+	begin(s, health);
+	s->goal.lag_limit_ms = 30000;
+	s->goal.deadline_ms = s->now_ms + 570000;
+}
+
+static void a_drain_begins_just_after_the_changefeeds_have_passed_its_moment(void **state)
 {
 	struct script s;
 
 	(void)state;
-	for (int advances = 0; advances <= 1; advances++) {
-		begin(&s, &still_elsewhere);
-		script_delete(&s);
-		script_pass(&s, 900);
+	for (int is_request = 0; is_request <= 1; is_request++) {
+		begin_with_pause(&s, &behind);
+		if (is_request)
+			request(&s);
+		else
+			script_delete(&s);
+		script_pass(&s, 6500);
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-		if (advances)
-			s.health = healthy;
-		script_pass(&s, advances ? 500 : 2000);
+		assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
+		s.health = healthy;
+		script_pass(&s, 600);
 		assert_true(s.asked[TD_REQUEST_DRAIN]);
 	}
+}
+
+static void a_terminating_pod_waits_30_s_for_a_sink_and_reads_the_cause_of_its_lag(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with_pause(&s, &backlog);
+	script_delete(&s);
+	script_pass(&s, 29900);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+	assert_in_range(s.asked[TD_REQUEST_INVENTORY], 13, 16);
+	script_pass(&s, 1200);
+	assert_true(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void a_request_that_waits_long_for_a_sink_reads_all_metrics_only_twice_a_minute(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with_pause(&s, &backlog);
+	request(&s);
+	script_pass(&s, 30000);
+	assert_in_range(s.asked[TD_REQUEST_INVENTORY], 13, 16);
+	s.asked[TD_REQUEST_INVENTORY] = 0;
+	script_pass(&s, 300000);
+	assert_in_range(s.asked[TD_REQUEST_INVENTORY], 9, 11);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+}
+
+static void a_request_does_not_wait_for_its_moment_while_the_lists_fail(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with_pause(&s, &behind);
+	request(&s);
+	script_pass(&s, 1000);
+	s.fails[TD_REQUEST_CHECKPOINTS] = "500";
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 10000, 13000);
+}
+
+/* A jump would withhold the pause. */
+static void a_pod_looks_for_jumps_while_it_waits_for_its_pauses(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with_pause(&s, &healthy);
+	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_PAUSES;
+	script_delete(&s);
+	script_pass(&s, 10000);
+	assert_in_range(s.asked[TD_REQUEST_INVENTORY], 4, 6);
+}
+
+static void a_short_wait_for_the_sinks_is_no_reason_to_report(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with_pause(&s, &behind);
+	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_SINKS;
+	script_delete(&s);
+	script_pass(&s, 2000);
+	assert_int_not_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_PAUSE);
+	script_pass(&s, 20000);
+	assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_PAUSE);
 }
 
 int main(void)
@@ -498,8 +575,13 @@ int main(void)
 		cmocka_unit_test(a_withheld_pod_stays_for_20_s_after_another_pods_drain),
 		cmocka_unit_test(a_terminating_pod_whose_capture_has_left_ticdc_withholds_no_drain),
 		cmocka_unit_test(a_dry_run_gives_its_verdict_before_its_own_timeout),
-		cmocka_unit_test(only_a_request_that_has_not_begun_waits_for_a_lag_above_the_limit),
-		cmocka_unit_test(a_lagging_checkpoint_gets_a_moment_to_advance_before_the_drain),
+		cmocka_unit_test(only_a_request_that_has_not_begun_waits_for_a_slow_sink),
+		cmocka_unit_test(a_drain_begins_just_after_the_changefeeds_have_passed_its_moment),
+		cmocka_unit_test(a_terminating_pod_waits_30_s_for_a_sink_and_reads_the_cause_of_its_lag),
+		cmocka_unit_test(a_request_that_waits_long_for_a_sink_reads_all_metrics_only_twice_a_minute),
+		cmocka_unit_test(a_request_does_not_wait_for_its_moment_while_the_lists_fail),
+		cmocka_unit_test(a_pod_looks_for_jumps_while_it_waits_for_its_pauses),
+		cmocka_unit_test(a_short_wait_for_the_sinks_is_no_reason_to_report),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

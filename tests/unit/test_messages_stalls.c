@@ -49,8 +49,12 @@ static const char *expect(const char *words)
 /* Writes the report, and reads it as another daemon does. */
 static struct td_drainrequest read_report(const struct script *s)
 {
-	const struct td_drainrequest_status_input input = {
-		.pod = LONG_POD, .pod_uid = "u", .selector = "app=ticdc", .core = &s->core, .status = &status};
+	const struct td_drainrequest_status_input input = {.pod = LONG_POD,
+							   .pod_uid = "u",
+							   .namespace_ = "ns",
+							   .selector = "app=ticdc",
+							   .core = &s->core,
+							   .status = &status};
 	json_t *patch = td_drainrequest_status_patch(&input);
 	struct td_drainrequest report = {0};
 
