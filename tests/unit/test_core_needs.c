@@ -31,7 +31,7 @@ static void begin(int64_t lag_ms, int64_t still_ms)
 	test.core.clock.now_ms = NOW_MS;
 	test.core.desired = (struct td_desired){
 		.pod_terminating = true, .since_ms = NOW_MS, .deadline_ms = NOW_MS + 570000, .lag_limit_ms = LIMIT_MS};
-	test.drain = (struct td_known_drain){.lag_limit_ms = LIMIT_MS, .has_load = true};
+	test.drain = (struct td_known_drain){.lag_limit_ms = LIMIT_MS, .moment_wall_ms = NOW_MS, .has_load = true};
 	test.changefeed = (struct td_known_changefeed){.name = (char *)"default/orders",
 						       .is_listed = true,
 						       .listed = checkpoint(lag_ms, still_ms),
@@ -144,6 +144,242 @@ static void the_look_before_a_stop_ends_even_if_no_inventory_does(void **state)
 	assert_false(needs(TD_NEEDS_LOOK_BEFORE_STOP));
 }
 
+/* ---- the wait for the sinks ---- */
+
+/* Moves the deletion or the request this far into the past. */
+static void set_age_of_moment(int64_t age_ms)
+{
+	test.core.desired.since_ms = NOW_MS - age_ms;
+	test.core.desired.deadline_ms -= age_ms;
+	test.drain.moment_wall_ms = NOW_MS - age_ms;
+}
+
+static void turn_into_request(void)
+{
+	test.core.desired.pod_terminating = false;
+	test.core.desired.requested = true;
+}
+
+static void assert_needs_nothing(void)
+{
+	assert_false(needs(TD_NEEDS_WAIT_FOR_SINK));
+	assert_false(needs(TD_NEEDS_WAIT_FOR_SAFETY));
+	assert_false(needs(TD_NEEDS_PAUSE));
+}
+
+static void assert_needs_only_wait_for_sink(void)
+{
+	assert_true(needs(TD_NEEDS_WAIT_FOR_SINK));
+	assert_false(needs(TD_NEEDS_PAUSE));
+}
+
+static void a_healthy_changefeed_needs_a_wait_until_it_has_passed_the_moment(void **state)
+{
+	(void)state;
+	begin(1500, 0);
+	set_age_of_moment(1499);
+	assert_needs_only_wait_for_sink();
+	set_age_of_moment(1500);
+	assert_needs_nothing();
+}
+
+static void a_young_hang_needs_a_wait_and_after_30_s_a_pause(void **state)
+{
+	(void)state;
+	begin(3000, 0);
+	assert_needs_only_wait_for_sink();
+	begin(LIMIT_MS, 29000);
+	set_age_of_moment(29999);
+	assert_needs_only_wait_for_sink();
+	set_age_of_moment(30000);
+	test.drain.moment_wall_ms++;
+	assert_false(needs(TD_NEEDS_WAIT_FOR_SINK));
+	assert_true(needs(TD_NEEDS_PAUSE));
+}
+
+static void a_backlog_below_the_limit_needs_the_same_although_it_has_passed_the_moment(void **state)
+{
+	(void)state;
+	begin(10000, 0);
+	set_age_of_moment(29999);
+	assert_needs_only_wait_for_sink();
+	set_age_of_moment(30000);
+	assert_true(needs(TD_NEEDS_PAUSE));
+	test.changefeed.listed = checkpoint(9999, 0);
+	assert_needs_nothing();
+}
+
+static void no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judged(void **state)
+{
+	bool *const reasons[] = {&test.changefeed.is_stopped, &test.changefeed.is_chosen_for_pause,
+				 &test.drain.has_judged_lags};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(reasons); i++) {
+		begin(20000, 0);
+		*reasons[i] = true;
+		assert_needs_nothing();
+	}
+}
+
+/* The resolved time lags steadily by this much, and the checkpoint has advanced by 5 s since the moment. */
+static void begin_beside_lag_of_tikv(int64_t tikv_lag_ms, int64_t sink_lag_ms)
+{
+	begin(tikv_lag_ms + sink_lag_ms, 0);
+	set_age_of_moment(5000);
+	test.changefeed.hold.stage = TD_HOLD_NONE;
+	test.changefeed.resolved_lag_ms = tikv_lag_ms;
+	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms - 5000;
+}
+
+/* A clock that is ahead looks the same. */
+static void a_steady_lag_of_tikv_needs_nothing_however_large_it_is(void **state)
+{
+	static const int64_t lags_ms[] = {13000, 45000, 140000, 86400000};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(lags_ms); i++) {
+		begin_beside_lag_of_tikv(lags_ms[i], 1000);
+		assert_needs_nothing();
+		set_age_of_moment(30000);
+		assert_needs_nothing();
+		turn_into_request();
+		assert_needs_nothing();
+	}
+}
+
+static void a_lag_of_tikv_hides_neither_a_backlog_nor_a_young_hang(void **state)
+{
+	(void)state;
+	begin_beside_lag_of_tikv(140000, LIMIT_MS + 1);
+	assert_true(needs(TD_NEEDS_PAUSE));
+	begin_beside_lag_of_tikv(140000, LIMIT_MS);
+	assert_needs_only_wait_for_sink();
+	begin_beside_lag_of_tikv(140000, 6000);
+	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms;
+	assert_needs_only_wait_for_sink();
+}
+
+/* This node's clock is five minutes behind, and the checkpoint has advanced by this much since the moment. */
+static void begin_with_slow_clock(int64_t sink_lag_ms, int64_t advance_ms)
+{
+	begin(sink_lag_ms - 300000, 0);
+	test.drain.is_clock_behind = true;
+	test.changefeed.resolved_lag_ms = -300000;
+	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms - advance_ms;
+}
+
+static void a_clock_that_is_behind_hides_neither_a_backlog_nor_a_young_hang(void **state)
+{
+	(void)state;
+	begin_with_slow_clock(1000, 5000);
+	assert_needs_nothing();
+	begin_with_slow_clock(1000, 0);
+	assert_needs_only_wait_for_sink();
+	begin_with_slow_clock(LIMIT_MS + 1, 5000);
+	assert_true(needs(TD_NEEDS_PAUSE));
+}
+
+static void a_short_grace_period_ends_the_wait_after_a_quarter_and_pauses_no_healthy_changefeed(void **state)
+{
+	(void)state;
+	begin(3000, 0);
+	test.core.desired.deadline_ms = NOW_MS + 8000;
+	test.core.clock.now_ms = NOW_MS + 1999;
+	assert_needs_only_wait_for_sink();
+	test.core.clock.now_ms++;
+	assert_needs_nothing();
+	test.changefeed.listed = checkpoint(10000, 0);
+	assert_true(needs(TD_NEEDS_PAUSE));
+}
+
+/* The resolved time was last read when its lag was larger. */
+static void a_still_checkpoint_before_the_moment_needs_a_pause_even_if_its_lag_seems_explained(void **state)
+{
+	(void)state;
+	begin_beside_lag_of_tikv(140000, 1000);
+	set_age_of_moment(30000);
+	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms;
+	assert_needs_nothing();
+	test.changefeed.listed = checkpoint(141000, 10000);
+	assert_true(needs(TD_NEEDS_PAUSE));
+}
+
+static void no_sink_is_awaited_or_paused_if_the_pause_is_off_or_ticdc_is_classic(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		begin(90000, 0);
+		if (i % 2)
+			turn_into_request();
+		if (i / 2)
+			test.core.family = TD_FAMILY_CLASSIC;
+		else
+			test.core.desired.lag_limit_ms = test.drain.lag_limit_ms = 0;
+		assert_needs_nothing();
+	}
+}
+
+static void a_request_waits_for_a_slow_sink_without_a_bound_and_pauses_nothing(void **state)
+{
+	(void)state;
+	begin(10000, 0);
+	turn_into_request();
+	set_age_of_moment(900000);
+	assert_needs_only_wait_for_sink();
+	assert_true(needs(TD_NEEDS_WAIT_FOR_SAFETY));
+	test.changefeed.listed = checkpoint(9999, 0);
+	assert_needs_nothing();
+}
+
+static void a_request_waits_for_its_moment_only_until_the_lists_have_failed_for_10_s(void **state)
+{
+	struct td_poll *lists = &test.core.polls[TD_REQUEST_CHECKPOINTS];
+
+	(void)state;
+	begin(2000, 0);
+	turn_into_request();
+	lists->failed_ms = NOW_MS;
+	lists->failing_ms = NOW_MS - 9999;
+	assert_needs_only_wait_for_sink();
+	lists->failing_ms--;
+	assert_needs_nothing();
+}
+
+/* ---- DDLs, and pauses that have missed ---- */
+
+static void a_ddl_puts_off_the_pause_only_in_a_pod_that_is_known_to_have_no_part_in_it(void **state)
+{
+	enum { NO_PART, HAS_MAINTAINER, EXECUTES_DDL, IS_UNREAD, LACKS_METRIC, CASES };
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		begin(90000, 90000);
+		test.changefeed.runs_any_ddl = true;
+		test.changefeed.has_maintainer_here = i == HAS_MAINTAINER;
+		test.changefeed.executes_ddl_here = i == EXECUTES_DDL;
+		test.drain.has_load = i != IS_UNREAD;
+		test.drain.missing_metrics = i == LACKS_METRIC ? TD_METRICS_OF_RISKS : 0;
+		assert_int_equal(needs(TD_NEEDS_TO_BE_LEFT_ALONE), i == NO_PART);
+		assert_int_equal(needs(TD_NEEDS_PAUSE), i != NO_PART);
+	}
+}
+
+static void a_stopped_changefeed_with_its_maintainer_here_may_have_missed_an_open_pause(void **state)
+{
+	bool *const conditions[] = {&test.changefeed.is_stopped, &test.changefeed.has_maintainer_here,
+				    &test.drain.has_open_pause};
+
+	(void)state;
+	for (size_t lacking = 0; lacking <= COUNT(conditions); lacking++) {
+		begin(0, 0);
+		test.drain.has_judged_lags = true;
+		for (size_t i = 0; i < COUNT(conditions); i++)
+			*conditions[i] = i != lacking;
+		assert_int_equal(needs(TD_NEEDS_PAUSE), lacking == COUNT(conditions));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -155,6 +391,20 @@ int main(void)
 		cmocka_unit_test(stalled_tables_here_are_the_first_reason_to_wait),
 		cmocka_unit_test(an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possible_jump),
 		cmocka_unit_test(the_look_before_a_stop_ends_even_if_no_inventory_does),
+		cmocka_unit_test(a_healthy_changefeed_needs_a_wait_until_it_has_passed_the_moment),
+		cmocka_unit_test(a_young_hang_needs_a_wait_and_after_30_s_a_pause),
+		cmocka_unit_test(a_backlog_below_the_limit_needs_the_same_although_it_has_passed_the_moment),
+		cmocka_unit_test(no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judged),
+		cmocka_unit_test(a_steady_lag_of_tikv_needs_nothing_however_large_it_is),
+		cmocka_unit_test(a_lag_of_tikv_hides_neither_a_backlog_nor_a_young_hang),
+		cmocka_unit_test(a_clock_that_is_behind_hides_neither_a_backlog_nor_a_young_hang),
+		cmocka_unit_test(a_short_grace_period_ends_the_wait_after_a_quarter_and_pauses_no_healthy_changefeed),
+		cmocka_unit_test(a_still_checkpoint_before_the_moment_needs_a_pause_even_if_its_lag_seems_explained),
+		cmocka_unit_test(no_sink_is_awaited_or_paused_if_the_pause_is_off_or_ticdc_is_classic),
+		cmocka_unit_test(a_request_waits_for_a_slow_sink_without_a_bound_and_pauses_nothing),
+		cmocka_unit_test(a_request_waits_for_its_moment_only_until_the_lists_have_failed_for_10_s),
+		cmocka_unit_test(a_ddl_puts_off_the_pause_only_in_a_pod_that_is_known_to_have_no_part_in_it),
+		cmocka_unit_test(a_stopped_changefeed_with_its_maintainer_here_may_have_missed_an_open_pause),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,90 @@
+/* Which part of a lag is the sink's, and whether a changefeed has replicated past the drain's moment. */
+#include "core/sinks.h"
+
+#include "base_test.h"
+
+#define NOW_MS INT64_C(1800000000000)
+#define MOMENT_MS (NOW_MS - 5000)
+
+static struct td_checkpoint checkpoint(int64_t lag_ms)
+{
+	return (struct td_checkpoint){.value_wall_ms = NOW_MS - lag_ms, .listed_wall_ms = NOW_MS};
+}
+
+static void only_a_resolved_time_that_advances_explains_a_lag(void **state)
+{
+	static const struct {
+		const char *claim;
+		enum td_hold_stage stage;
+		int64_t lag_ms, resolved_lag_ms, sink_lag_ms;
+	} cases[] = {
+		{"a backlog", TD_HOLD_NONE, 21000, 1000, 20000},
+		{"TiKV lags, or this clock is ahead", TD_HOLD_NONE, 3601000, 3600000, 1000},
+		{"no resolved time is usable", TD_HOLD_NONE, 45000, 0, 45000},
+		{"the read is older than the lag", TD_HOLD_UNKNOWN, 45000, 44000, 45000},
+		{"a hold", TD_HOLD_LASTS, 45000, 44000, 45000},
+		{"a hold has just ended", TD_HOLD_ENDED, 45000, 44000, 45000},
+		{"the lag is over", TD_HOLD_NO_LAG, 2000, 44000, 2000},
+		{"this clock is behind", TD_HOLD_NO_LAG, -299000, -300000, 1000},
+		{"a backlog behind such a clock", TD_HOLD_NO_LAG, -280000, -300000, 20000},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_known_changefeed changefeed = {.listed = checkpoint(cases[i].lag_ms),
+							       .hold.stage = cases[i].stage,
+							       .resolved_lag_ms = cases[i].resolved_lag_ms};
+		const struct td_changefeed_facts facts = {&changefeed, &(struct td_known_drain){0}};
+
+		if (td_sink_lag_ms(facts) != cases[i].sink_lag_ms)
+			fail_msg("%s: %lld ms", cases[i].claim, (long long)td_sink_lag_ms(facts));
+	}
+}
+
+static void an_advance_stands_in_for_the_moment_only_beside_a_lag_or_a_wrong_clock(void **state)
+{
+	static const struct {
+		const char *claim;
+		int64_t lag_ms, advance_ms;
+		bool is_clock_behind, has_passed;
+	} cases[] = {
+		{"at the moment", NOW_MS - MOMENT_MS, 0, false, true},
+		{"just before it", NOW_MS - MOMENT_MS + 1, 0, false, false},
+		{"a small lag must reach it", 10000, 5000, false, false},
+		{"a larger lag need only advance", 10001, 3000, false, true},
+		{"a hung sink can still advance so far", 10001, 2999, false, false},
+		{"a checkpoint in the future proves nothing", -300000, 2999, true, false},
+		{"its advance does", -300000, 3000, true, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_known_drain drain = {.moment_wall_ms = MOMENT_MS,
+						     .is_clock_behind = cases[i].is_clock_behind};
+		struct td_known_changefeed changefeed = {.listed = checkpoint(cases[i].lag_ms)};
+
+		changefeed.at_moment_wall_ms = changefeed.listed.value_wall_ms - cases[i].advance_ms;
+		if (td_sink_has_passed_moment((struct td_changefeed_facts){&changefeed, &drain}) != cases[i].has_passed)
+			fail_msg("%s", cases[i].claim);
+	}
+}
+
+static void a_list_from_before_the_moment_shows_no_advance(void **state)
+{
+	const struct td_known_drain drain = {.moment_wall_ms = MOMENT_MS};
+	const struct td_known_changefeed changefeed = {.listed = checkpoint(45000)};
+
+	(void)state;
+	assert_false(td_sink_has_passed_moment((struct td_changefeed_facts){&changefeed, &drain}));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_a_resolved_time_that_advances_explains_a_lag),
+		cmocka_unit_test(an_advance_stands_in_for_the_moment_only_beside_a_lag_or_a_wrong_clock),
+		cmocka_unit_test(a_list_from_before_the_moment_shows_no_advance),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
