@@ -93,12 +93,39 @@ static void a_checkpoint_that_is_no_longer_updated_is_no_jump(void **state)
 	}
 }
 
+static void an_election_is_allowed_only_without_a_drain_or_a_closing_maintainer(void **state)
+{
+	static const struct {
+		const char *maintainer;
+		bool has_list, is_marked, is_allowed;
+	} cases[] = {
+		{ORDERS, true, false, true},	       {ORDERS, true, true, false},
+		{ORDERS, false, false, false},	       {"default/paused", true, false, false},
+		{"other/unlisted", true, false, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_inventory_capture capture = {.is_marked = cases[i].is_marked};
+		const struct td_inventory inventory = {.has_list = cases[i].has_list,
+						       .listed = json_pack("{s:i}", ORDERS, 1),
+						       .captures = &capture,
+						       .count = 1};
+
+		td_strv_add(&capture.maintainers, &cases[i].maintainer, 1);
+		assert_int_equal(td_inventory_allows_election(&inventory), cases[i].is_allowed);
+		td_strv_done(&capture.maintainers);
+		json_decref(inventory.listed);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_jump_is_an_old_checkpoint_below_the_listed_checkpoint),
 		cmocka_unit_test(a_checkpoint_that_is_no_longer_updated_is_no_jump),
 		cmocka_unit_test(an_incomplete_inventory_shows_the_jumps_that_it_has_read_and_rules_none_out),
+		cmocka_unit_test(an_election_is_allowed_only_without_a_drain_or_a_closing_maintainer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

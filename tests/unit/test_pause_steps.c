@@ -380,6 +380,97 @@ static void a_resumer_repeats_a_pause_that_has_missed(void **state)
 	assert_false(pause.is_repeated);
 }
 
+static void a_changefeed_that_has_missed_another_pods_pause_is_paused(void **state)
+{
+	struct td_pause pause = {.state = TD_PAUSE_CHOSEN};
+
+	(void)state;
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(0, .changefeed = &missed)), TD_SEND_NOTHING);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(4, .changefeed = &missed)), TD_SEND_PAUSE);
+}
+
+#define AT(seconds) (START_MS + (seconds)*INT64_C(1000))
+
+static void a_users_later_pause_is_not_undone(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+
+	(void)state;
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(60, .changefeed = &stopped, .pod_stopped_wall_ms = AT(20),
+							      .intervention_wall_ms = AT(30))),
+			 TD_SEND_NOTHING);
+	assert_int_equal(pause.state, TD_PAUSE_ENDED);
+	assert_int_equal(pause.reason, TD_PAUSE_TAKEN_OVER);
+}
+
+static void a_users_resume_is_no_pause(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+
+	(void)state;
+	(void)td_pause_step_to_resume(&pause, VIEW(200, .error = "500", .intervention_wall_ms = AT(190)));
+	assert_true(td_pause_is_open(&pause));
+	(void)td_pause_step_to_resume(&pause, VIEW(200, .changefeed = &running, .intervention_wall_ms = AT(190)));
+	assert_int_equal(pause.reason, TD_PAUSE_RUNNING);
+}
+
+static void an_intervention_is_a_users_only_3_s_after_our_last_request_can_have_ended(void **state)
+{
+	static const struct {
+		const char *claim;
+		enum td_pause_state state;
+		int64_t pod_stopped_wall_ms, attempt_wall_ms, end_wall_ms;
+	} cases[] = {
+		{"the sidecar repeats its pause until its pod stops", TD_PAUSE_PAUSED, AT(20), 0, AT(20)},
+		{"or until its time is over", TD_PAUSE_PAUSED, AT(500), 0, AT(95)},
+		{"also if its report is unfinished", TD_PAUSE_PAUSING, 0, 0, AT(95)},
+		{"a resumer's request has ended", TD_PAUSE_PAUSED, AT(20), AT(200), AT(200)},
+		{"a resumer has died with its claim", TD_PAUSE_RESUMING, AT(20), AT(200), AT(265)},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < 2 * COUNT(cases); i++) {
+		struct td_pause pause = pause_in(cases[i / 2].state);
+		bool is_users = i % 2;
+		const struct td_pause_view *view =
+			VIEW(600, .changefeed = &stopped, .pod_stopped_wall_ms = cases[i / 2].pod_stopped_wall_ms,
+			     .intervention_wall_ms = cases[i / 2].end_wall_ms + 3000 + is_users);
+
+		pause.attempt_wall_ms = cases[i / 2].attempt_wall_ms;
+		if (td_pause_step_to_resume(&pause, view) != (is_users ? TD_SEND_NOTHING : TD_SEND_RESUME))
+			fail_msg("%s: reason %d", cases[i / 2].claim, pause.reason);
+	}
+}
+
+/* TiCDC records each of these requests when it responds, 20 s after its beginning. */
+static void no_cure_of_ours_counts_as_a_users_pause(void **state)
+{
+	const struct {
+		enum td_pause_reason reason;
+		const struct td_pause_view *view;
+	} cures[] = {
+		{TD_PAUSE_NO_REASON, VIEW(200, .changefeed = &missed)},
+		{TD_PAUSE_NO_REASON, VIEW(200, .changefeed = &stopped, .maintainer_pod = "a")},
+		{TD_PAUSE_NO_REASON, VIEW(200, .changefeed = &stopped, .manager_pod = "a")},
+		{TD_PAUSE_RESUME_CUT_OFF, VIEW(200, .changefeed = &stopped)},
+		{TD_PAUSE_MANAGER_STAYS, VIEW(200, .changefeed = &running)},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cures); i++) {
+		struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+		enum td_pause_request request;
+
+		pause.reason = cures[i].reason;
+		request = td_pause_step_to_resume(&pause, cures[i].view);
+		assert_int_not_equal(request, TD_SEND_NOTHING);
+		td_pause_handle_response(&pause, request, &success, AT(220));
+		request = td_pause_step_to_resume(&pause, VIEW(300, .changefeed = &stopped, .pod_stopped_wall_ms = AT(20),
+							       .intervention_wall_ms = AT(220)));
+		assert_int_equal(request, TD_SEND_RESUME);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -400,6 +491,11 @@ int main(void)
 		cmocka_unit_test(a_denial_does_not_end_a_pause_that_was_requested),
 		cmocka_unit_test(no_step_pauses_a_changefeed_whose_checkpoint_has_jumped),
 		cmocka_unit_test(a_pause_is_a_risk_only_if_a_jump_may_be_hidden),
+		cmocka_unit_test(a_changefeed_that_has_missed_another_pods_pause_is_paused),
+		cmocka_unit_test(a_users_later_pause_is_not_undone),
+		cmocka_unit_test(a_users_resume_is_no_pause),
+		cmocka_unit_test(an_intervention_is_a_users_only_3_s_after_our_last_request_can_have_ended),
+		cmocka_unit_test(no_cure_of_ours_counts_as_a_users_pause),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -304,6 +304,49 @@ static void a_read_ends_early_only_far_behind_all_needed_metrics(void **state)
 	}
 }
 
+#define OPERATION(details, operation, result, value)                                                                        \
+	"ticdc_owner_changefeed_operation_time{changefeed=\"bench-0\",details=\"" details "\",error=\"\",event_id=\"4\","   \
+	"namespace=\"default\",operation=\"" operation "\",result=\"" result "\",username=\"anonymous\"} " value "\n"
+#define RESUME_DETAILS "overwrite_checkpoint_ts=false new_checkpoint_ts=471653566767300608"
+
+static void only_a_resume_or_a_second_pause_that_has_succeeded_is_an_intervention(void **state)
+{
+	static const struct {
+		const char *line;
+		size_t count;
+	} cases[] = {
+		{OPERATION("previous_state=stopped", "pause", "success", "1.799215575702e+12"), 1},
+		{OPERATION(RESUME_DETAILS, "resume", "success", "1.799215575702e+12"), 1},
+		{OPERATION("previous_state=normal", "pause", "success", "1.799215575702e+12"), 0},
+		{OPERATION("previous_state=stopped", "delete", "success", "1.799215575702e+12"), 0},
+		{OPERATION("previous_state=stopped", "pause", "failed", "1.799215575702e+12"), 0},
+		{OPERATION(RESUME_DETAILS, "resume", "failed", "1.799215575702e+12"), 0},
+		{OPERATION(RESUME_DETAILS, "resume", "success", "0"), 0},
+		{OPERATION(RESUME_DETAILS, "resume", "success", "NaN"), 0},
+		{OPERATION(RESUME_DETAILS, "resume", "success", "1e+300"), 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct td_changefeed_time *times;
+		struct td_ticdc_metrics metrics;
+		struct td_work_counts counts;
+
+		td_ticdc_metrics_init(&metrics);
+		td_ticdc_metrics_feed(&metrics, cases[i].line, strlen(cases[i].line));
+		td_ticdc_metrics_feed(&metrics, scrape, strlen(scrape));
+		assert_null(td_ticdc_metrics_finish(&metrics, false, &counts));
+		times = (const void *)metrics.interventions.data;
+		if (metrics.interventions.len != cases[i].count * sizeof(*times))
+			fail_msg("%s", cases[i].line);
+		if (cases[i].count) {
+			assert_string_equal(times[0].changefeed, "default/bench-0");
+			assert_int_equal(times[0].wall_ms, 1799215575702);
+		}
+		td_ticdc_metrics_done(&metrics);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -316,6 +359,7 @@ int main(void)
 		cmocka_unit_test(metrics_need_bounded_memory),
 		cmocka_unit_test(only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape),
 		cmocka_unit_test(a_split_counts_as_a_move_but_a_removal_does_not),
+		cmocka_unit_test(only_a_resume_or_a_second_pause_that_has_succeeded_is_an_intervention),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
