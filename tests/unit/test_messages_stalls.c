@@ -104,6 +104,7 @@ static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(v
 		struct td_capture_health health;
 		const char *says;
 	} cases[] = {
+		/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): LONG_NAME joins its parts on purpose. */
 		{{OWN_STALL(LONG_NAME)}, LONG_NAME " has stalled in this pod"},
 		{{.subjects[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)}, LONG_NAME " has stalled, so a drain"},
 		{{.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true}, LONG_NAME " grew by 70 s"},
