@@ -49,8 +49,12 @@ static const char *expect(const char *words)
 /* Writes the report, and reads it as another daemon does. */
 static struct td_drainrequest read_report(const struct script *s)
 {
-	const struct td_drainrequest_status_input input = {
-		.pod = LONG_POD, .pod_uid = "u", .selector = "app=ticdc", .core = &s->core, .status = &status};
+	const struct td_drainrequest_status_input input = {.pod = LONG_POD,
+							   .pod_uid = "u",
+							   .namespace_ = "ns",
+							   .selector = "app=ticdc",
+							   .core = &s->core,
+							   .status = &status};
 	json_t *patch = td_drainrequest_status_patch(&input);
 	struct td_drainrequest report = {0};
 
@@ -100,6 +104,7 @@ static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(v
 		struct td_capture_health health;
 		const char *says;
 	} cases[] = {
+		/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): LONG_NAME joins its parts on purpose. */
 		{{OWN_STALL(LONG_NAME)}, LONG_NAME " has stalled in this pod"},
 		{{.subjects[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)}, LONG_NAME " has stalled, so a drain"},
 		{{.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true}, LONG_NAME " grew by 70 s"},
