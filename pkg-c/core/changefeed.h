@@ -128,8 +128,10 @@ struct td_known_changefeed {
 	/* ---- from the metrics of all captures ---- */
 
 	struct td_tikv_hold hold;
-	/* The age of the resolved time in the last read, or 0 if that had no usable time. */
+	/* The age of the resolved time in the last read that had a usable one, and when that began.
+	 */
 	int64_t resolved_lag_ms;
+	int64_t resolved_read_ms;
 	struct td_jump jump;
 	/* True if the last read has compared the checkpoints of all its tables. */
 	bool is_compared;

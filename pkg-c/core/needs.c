@@ -101,7 +101,7 @@ static bool may_have_missed_pause(struct td_changefeed_facts facts)
 }
 
 /* True if another capture executes a DDL of the changefeed, and this one is known to have neither
- * that DDL nor the maintainer. */
+ * that DDL nor the maintainer. A checkpoint that advances shows that the DDL is no long one. */
 static bool runs_ddl_elsewhere(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
@@ -109,7 +109,9 @@ static bool runs_ddl_elsewhere(struct td_changefeed_facts facts)
 
 	if (!is_running(facts) || !changefeed->runs_any_ddl || !knows_own_part)
 		return false;
-	return !changefeed->has_maintainer_here && !changefeed->executes_ddl_here;
+	if (changefeed->has_maintainer_here || changefeed->executes_ddl_here)
+		return false;
+	return td_checkpoint_may_be_still(&changefeed->listed);
 }
 
 static bool has_jumped(struct td_changefeed_facts facts)
@@ -305,16 +307,24 @@ static bool have_sinks_had_time(const struct td_core *core)
 	return td_elapsed(core, desired->since_ms, td_min_ms(SINKS_WAIT_MS, quarter_ms));
 }
 
+/* With less time than this, no pause could follow the wait, and a wait alone only gives TiCDC's
+ * balancers their chance. */
+static bool may_pause_late(const struct td_core *core)
+{
+	return may_pause(core) &&
+	       core->desired.deadline_ms - core->desired.since_ms >= SINKS_WAIT_MS;
+}
+
 static bool may_pause_after_wait(const struct td_core *core)
 {
-	return may_pause(core) && have_sinks_had_time(core);
+	return may_pause_late(core) && have_sinks_had_time(core);
 }
 
 /* A request needs no bound, but it does not wait for a list that keeps failing. */
 static bool may_wait_for_sinks(const struct td_core *core)
 {
 	if (core->desired.pod_terminating)
-		return may_pause(core) && !have_sinks_had_time(core);
+		return may_pause_late(core) && !have_sinks_had_time(core);
 	return td_core_heeds_lag(core) &&
 	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS);
 }

@@ -163,9 +163,9 @@ static bool was_never_seen_running(struct risk_facts facts)
 	return !has_run(facts.changefeed);
 }
 
-static bool has_recovered_from_hold(struct risk_facts facts)
+static bool has_recovered(struct risk_facts facts)
 {
-	return facts.history->waited_ms && !shows_lag(facts);
+	return (facts.history->waited_ms || facts.history->recovered_ms) && !shows_lag(facts);
 }
 
 static bool has_kept_up(struct risk_facts facts)
@@ -281,8 +281,8 @@ static const struct risk_rule rules[] = {
 	{was_never_here,           UNREPORTED, TD_RISK_NONE,            never},
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */
 	{was_never_seen_running,   UNREPORTED, TD_RISK_NONE,            never},
-	/* It has caught up after the wait for TiKV, during which the report has listed it. */
-	{has_recovered_from_hold,  REPORTED,   TD_RISK_NONE,            never},
+	/* It has caught up in the wait for TiKV or for its sink, during which the report has listed it. */
+	{has_recovered,            REPORTED,   TD_RISK_NONE,            never},
 	{has_kept_up,              UNREPORTED, TD_RISK_NONE,            never},
 	/* It was paused before the drain began. */
 	{was_paused_first,         REPORTED,   TD_RISK_NONE,            never},

@@ -1,9 +1,13 @@
 /* Implements sinks.h. */
 #include "core/sinks.h"
 
+#include "core/timing.h"
+
 /* A checkpoint can advance by this much after its sink has stopped, because the captures and the
  * maintainer each pass it on once a second. */
 #define LATE_ADVANCE_MS 3000
+/* A read explains a lag only for this long, because TiKV can catch up before the sink does. */
+#define EXPLANATION_MS (SINKS_WAIT_MS + STATUS_POLL_MS)
 
 int64_t td_sink_lag_ms(struct td_changefeed_facts facts)
 {
@@ -12,9 +16,11 @@ int64_t td_sink_lag_ms(struct td_changefeed_facts facts)
 	/* If this node's clock is behind, no hold is followed, and the resolved time seems ahead.
 	 */
 	bool is_explained = stage == TD_HOLD_NONE || changefeed->resolved_lag_ms < 0;
+	bool is_recent =
+		changefeed->listed.listed_ms - changefeed->resolved_read_ms < EXPLANATION_MS;
 	int64_t lag_ms = td_checkpoint_lag_ms(&changefeed->listed);
 
-	return is_explained ? lag_ms - changefeed->resolved_lag_ms : lag_ms;
+	return is_explained && is_recent ? lag_ms - changefeed->resolved_lag_ms : lag_ms;
 }
 
 /* If TiKV lags or a clock is wrong, the checkpoint cannot be compared with the moment. An advance

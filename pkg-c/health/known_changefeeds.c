@@ -167,6 +167,9 @@ void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool i
 
 		begin_history(&known->at[i].history, is_draining);
 		known->at[i].at_moment_wall_ms = 0;
+		/* What explained a lag during a request may no longer do so for the deletion. */
+		if (known->at[i].hold.stage == TD_HOLD_NONE)
+			known->at[i].hold = (struct td_tikv_hold){.stage = TD_HOLD_UNKNOWN};
 		/* The time that replication has lost during a request does not count against a
 		 * deletion. The next list adds all the time since the last, so this is below 0. */
 		listed->added_lag_ms = listed->listed_ms - now_ms;

@@ -155,7 +155,10 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 		reading = read_hold(facts, inventory, are_captures_alive);
 		if (may_lag_unseen(facts, inventory))
 			td_tikv_hold_follow_if_held(&changefeed->hold, &reading);
-		changefeed->resolved_lag_ms = td_hold_reading_resolved_lag_ms(&reading);
+		if (td_hold_reading_is_usable(&reading)) {
+			changefeed->resolved_lag_ms = reading.wall_ms - reading.resolved_wall_ms;
+			changefeed->resolved_read_ms = reading.began_ms;
+		}
 		shows_hold |= td_tikv_hold_observe(&changefeed->hold, &reading);
 	}
 	return shows_hold;

@@ -192,7 +192,8 @@ static void follow_table(int feed, int number)
 	if (hold->is_passed && (has_changed_place || !capture_runs(table->at)))
 		lose_passed_rows(feed, number);
 	if (!is_table_held(feed, number)) {
-		hold->delivered_ms = fresh_resolved_ms();
+		/* A table that has no capture will start at the changefeed's checkpoint, perhaps with a hung puller. */
+		hold->delivered_ms = table->at == NOBODY ? world.checkpoint_ms[feed] : fresh_resolved_ms();
 		hold->is_passed &= table_checkpoint_ms(feed, number) < world.checkpoint_ms[feed];
 		table->awaits_start = false;
 	} else if (has_moved) {
