@@ -48,6 +48,7 @@ spec:
             - --cluster=ticdc # the name of the Lease in rbac.yaml ends with this
             - --pod-selector=app.kubernetes.io/component=ticdc
             - --ticdc-address=127.0.0.1:8300
+            # --pause-lagging-seconds is 30 unless you set it, and 0 switches the pause off: docs/drains.md#pause-lagging-changefeeds
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}

@@ -345,5 +345,5 @@ tests:
               runbook: docs/operations.md#ticdcmovesstuck
               summary: "A lagging changefeed has table moves that do not finish, so TiCDC could lose rows. Labels: changefeed=orders namespace=db"
               description: >-
-                The changefeed orders can lose rows if you stop a TiCDC pod or repair anything.
+                The changefeed orders can lose rows if you repair its sink, or force a TiCDC pod to stop.
                 First run kubectl ticdc-drain pause --lagging in TiCDC's namespace, and then follow all steps of docs/operations.md#the-safe-order

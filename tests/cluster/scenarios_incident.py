@@ -28,7 +28,8 @@ class Secured(World):
     """TiCDC demands a client certificate and a password, and its certificate has only the pods' DNS names."""
 
     def __init__(self, name):
-        values = {"ticdc.tls.secretName": "tls", "ticdc.basicAuth.secretName": "user"}
+        values = {"ticdc.tls.secretName": "tls", "ticdc.basicAuth.secretName": "user",
+                  "pauseLaggingSeconds": 0}  # so that the stop puts rows at risk
         super().__init__(name, changefeeds=3, tables=18, grace=120, values=values, start=False)
         self.peers = f"ticdc-peer.{name}.svc"
         self.pod_spec["volumes"] = [{"name": "tls", "secret": {"secretName": "tls"}}]
