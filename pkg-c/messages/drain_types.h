@@ -23,9 +23,9 @@
  * discards rows. */
 #define TD_UNLESS_JUMPED "unless the command changefeeds shows a jumped checkpoint"
 
-/* What must come before any advice that stops a pod past the guard (core/guard.h). */
+/* What must come before any advice that stops a pod whose hook will pause nothing. */
 #define TD_SAFE_ORDER                                                                              \
-	"To lose no rows, first pause any lagging changefeed "                                     \
+	"To lose no rows, first pause any lagging changefeed that has not jumped "                 \
 	"(docs/operations.md#the-safe-order)"
 
 /* The way out for a terminating pod whose TiCDC may outlive SIGTERM. A kubelet that has begun to

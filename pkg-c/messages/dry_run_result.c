@@ -3,6 +3,7 @@
 
 #include "core/facts.h"
 #include "core/guard.h"
+#include "core/needs.h"
 #include "core/status.h"
 #include "core/wait_reason.h"
 #include "messages/advice.h"
@@ -50,14 +51,17 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 	const struct td_worst_lag *lag = &drain.health->worst_lag;
 	bool has_high_lag = td_core_can_lose_rows(core) &&
 			    td_lag_deserves_warning(lag, drain.desired->lag_limit_ms);
+	/* A dry run sees only the checkpoint, which does not tell whose lag it is. */
+	bool may_be_explained = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_SAFETY) == TD_RULE_LAG;
 
 	if (has_high_lag)
 		set_message(ret, "%s. Changefeed %s lags by %lld s", ret->message, lag->changefeed,
 			    (long long)lag->lag_ms / 1000);
 	if (td_core_is_guarded(core)) {
-		set_message(ret, "%s. A request or a rollout would have to wait", ret->message);
+		set_message(ret, "%s. A request or a rollout would have to wait%s", ret->message,
+			    may_be_explained ? ", unless TiKV or a clock explains the lag" : "");
 		td_drain_append_guard(core, ret);
-	} else if (has_high_lag) {
+	} else if (has_high_lag && !drain.desired->lag_limit_ms) {
 		set_message(ret, "%s. " TD_SAFE_ORDER, ret->message);
 	}
 }

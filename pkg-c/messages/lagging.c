@@ -196,9 +196,8 @@ void td_lagging_list_describe_risks(const struct td_lagging_list *risks, const c
 				 risks->count + risks->omitted - named);
 	td_snprintf_utf8(
 		into, TD_MESSAGE_MAX,
-		"%s%s. Before another pod stops, pause a changefeed that keeps lagging, "
-		"unless its checkpoint has jumped. Before TiDB's garbage collection passes "
-		"a checkpoint, see docs/operations.md#find-and-repair-lost-rows",
+		"%s%s. Before you stop another pod or repair a sink, and before TiDB's garbage "
+		"collection passes a checkpoint, see docs/operations.md#find-and-repair-lost-rows",
 		td_buf_str(&text), more);
 	td_buf_done(&text);
 }
