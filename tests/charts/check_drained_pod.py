@@ -122,6 +122,16 @@ class DrainedPod(Managed):
             self.assertRegex(done.stdout,
                              f"ticdc-1 has a stuck maintainer, .* orders .*#the-safe-order.* To restart it: {DELETION}")
 
+    def test_a_pause_by_hand_is_advised_only_if_the_hook_will_not_pause(self):
+        self.request(**STUCK)
+        data = self.api.objects["configmaps"][0].setdefault("data", {})
+        for settings, is_advised in (("pause-lagging-seconds: 30", False), ("pause-lagging-seconds: 0", True),
+                                     ("max-drain-seconds: 0", True)):
+            data["settings.yaml"] = f"{settings}\n"
+            said = self.run_plugin("status").stdout
+            self.assertRegex(said, f"has a stuck maintainer.* To restart it: {DELETION}")
+            self.assertEqual("#the-safe-order" in said, is_advised, said)
+
     def test_the_controller_has_a_minute_to_restart_a_stuck_pod(self):
         self.use_real_clock()
         restart = {"spec": {"restartAfterSeconds": 0}, "message": CANNOT_CANCEL, **STUCK}

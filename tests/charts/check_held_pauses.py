@@ -80,6 +80,14 @@ class HeldPauses(AtOneMoment):
         self.api.forbidden.add("leases")
         self.assertIn("default/orders was taken over", self.call("status"))
 
+    def test_a_pause_through_the_api_is_shown_beside_a_lease(self):
+        add_report(self.api, entry("Ended", reason="TakenOver"))
+        self.add_lease()
+        report = self.api.objects["drainrequests"][-1]["metadata"]["name"]
+        self.api.add("events", "left", reason="ChangefeedsPaused", involvedObject={"name": report},
+                     message="ticdc-drain leaves the changefeed default/orders paused, because TiCDC shows that")
+        self.assertRegex(self.call("status"), "(?s)default/orders was paused by a user.*resume NAME")
+
     def test_unreadable_leases_are_noted_and_fail_nothing(self):
         for forbidden, broken in ({"leases"}, None), (set(), "/leases"):
             self.api.forbidden, self.api.broken = forbidden, broken

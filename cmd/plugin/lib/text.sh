@@ -2,8 +2,8 @@
 #
 # Sets these shared variables: AWAIT_SCAN, BREAK, PAUSE_FIRST, SAFE_ORDER.
 
-# SAFE_ORDER precedes all advice that could restart a maintainer whose table cannot close. It says
-# "running", because the command pause would take an automatic pause over, which then never ends.
+# SAFE_ORDER precedes all advice to stop a pod whose hook will pause nothing. It says "running",
+# because the command pause would take an automatic pause over, which then never ends.
 PAUSE_FIRST="If a running changefeed lags, and the command changefeeds shows no jumped checkpoint, \
 pause it before you stop a pod or repair anything, or TiCDC's new architecture can lose rows \
 (docs/operations.md#the-safe-order)."
