@@ -40,7 +40,8 @@ def waiting_pods(world):
 @runs(on=("1.34",), seconds=240)
 def scenario_scale_out_beside_a_backlog(name):
     """The StatefulSet creates its third pod only when the second is Ready. A late replacement still waits."""
-    with OrderedWorld(name, changefeeds=len(CHANGEFEEDS), tables=36) as world:
+    values = {"pauseLaggingSeconds": 0}  # a replacement does not wait for a paused changefeed
+    with OrderedWorld(name, changefeeds=len(CHANGEFEEDS), tables=36, values=values) as world:
         removed = [world.pod("ticdc-2"), world.pod("ticdc-1")]
         scale(world, 1)
         for pod in removed:
