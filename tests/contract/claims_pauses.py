@@ -1,5 +1,7 @@
 """Claims about the pause in the new architecture. Each docstring names the decision that rests on the claim."""
 
+import time
+
 from capture import total
 from registry import holds_for
 from targets import MANAGED, NATIVE, TABLES, UNDRAINABLE
@@ -8,6 +10,7 @@ from waiting import expect, settles_at, until
 
 NEW_ARCHITECTURE = (NATIVE, UNDRAINABLE, MANAGED)
 MANAGER_GAUGES = ("ticdc_dispatchermanagermanager_event_dispatcher_manager_count",)
+OPERATIONS = "ticdc_owner_changefeed_operation_time"
 TABLE_COUNT = 6
 
 
@@ -57,6 +60,26 @@ def claim_a_second_pause_succeeds_and_a_second_resume_is_refused(ticdc):
         capture.call("POST", path(action), {})
     refusal = capture.request("POST", path("/resume"), {}).refusal()
     expect("the second resume", refusal, (400, "CDC:ErrChangefeedUpdateRefused"))
+
+
+def operation_times(capture, *labels):
+    """Returns the times of the successful requests about the changefeed that have these labels, in unix seconds."""
+    wanted = (f"{OPERATIONS}{{", f'changefeed="{CHANGEFEED}"', 'result="success"', *labels)
+    return [float(line.rpartition(" ")[2]) / 1000 for line in capture.metrics().splitlines()
+            if all(text in line for text in wanted)]
+
+
+@holds_for(NATIVE)
+def claim_the_coordinator_records_each_pause_and_resume(ticdc):
+    """A resumer leaves a changefeed paused if any capture's record shows a resume or a second pause by someone else."""
+    captures = ticdc.begin(TABLE_COUNT)
+    began = time.time()
+    for action in ("/pause", "/pause", "/resume"):
+        captures[-1].call("POST", path(action), {})
+    ticdc.elect_another()
+    for labels in (('operation="pause"', 'details="previous_state=stopped"'), ('operation="resume"',)):
+        times = [at for capture in captures for at in operation_times(capture, *labels)]
+        assert len(times) == 1 and began <= times[0] <= time.time(), f"since {began}, {labels} has the times {times}"
 
 
 @holds_for(*NEW_ARCHITECTURE)

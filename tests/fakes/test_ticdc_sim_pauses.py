@@ -7,7 +7,7 @@ import re
 import unittest
 
 import test_ticdc_sim
-from ticdc_sim import pauses
+from ticdc_sim import pauses, routes
 
 HEALTHY, NAME = "changefeed-000", "changefeed-001"
 REFUSED = (400, "CDC:ErrChangefeedUpdateRefused")
@@ -46,6 +46,12 @@ class Sim(test_ticdc_sim.Sim):
 
     def managers(self):
         return list(self.series("ticdc_dispatchermanager_checkpoint_ts_lag"))
+
+    def operations(self, address):
+        """Returns the labels of the entries in this process' record, with their values as unix_ms."""
+        lines = re.findall(r"^ticdc_owner_changefeed_operation_time\{(.*)\} (\S+)$", self.get(address, "/metrics").text,
+                           re.MULTILINE)
+        return [{**dict(re.findall(r'(\w+)="([^"]*)"', labels)), "unix_ms": float(value)} for labels, value in lines]
 
     def catches_up(self):
         self.sleep(15)
@@ -188,6 +194,57 @@ class Faults(unittest.TestCase):
         self.assertEqual((sim.catches_up(), sim.shown()), (False, "normal"))
         sim.pause_and_resume()
         self.assertTrue(sim.catches_up())
+
+
+class Operations(unittest.TestCase):
+    def setUp(self):
+        self.sim = Sim()
+        self.coordinator = self.sim.owner()
+
+    def recorded(self, *labels):
+        return [tuple(entry[label] for label in labels) for entry in self.sim.operations(self.coordinator)]
+
+    def test_an_entry_has_the_time_at_which_its_request_ended(self):
+        self.sim.post("pause")
+        (entry,) = self.sim.operations(self.coordinator)
+        self.assertAlmostEqual(entry.pop("unix_ms") / 1000, self.sim.unix_seconds(), delta=0.1)
+        self.assertEqual(entry, {"changefeed": NAME, "details": "previous_state=normal", "error": "", "event_id": "1",
+                                 "namespace": "default", "operation": "pause", "result": "success",
+                                 "username": "anonymous"})
+
+    def test_details_and_results(self):
+        for action in ("pause", "pause"):
+            self.sim.post(action)
+        resumed = f"overwrite_checkpoint_ts=false new_checkpoint_ts={self.sim.detail(NAME)['checkpoint_ts']}"
+        for action in ("resume", "resume"):
+            self.sim.post(action)
+        self.assertEqual(self.recorded("details")[1:3], [("previous_state=stopped",), (resumed,)])
+        self.assertEqual(self.recorded("operation", "result"),
+                         [("pause", "success"), ("pause", "success"), ("resume", "success"), ("resume", "failed")])
+
+    def test_only_the_coordinator_records_and_it_keeps_that_after_its_resignation(self):
+        self.sim.post("pause")
+        self.sim.call(self.coordinator, "POST", "/api/v2/owner/resign")
+        self.sim.sleep(5)
+        self.assertNotEqual(self.sim.owner(), self.coordinator)
+        self.assertEqual([address for address in self.sim.addresses if self.sim.operations(address)],
+                         [self.coordinator])
+
+    def test_only_the_last_100_stay(self):
+        for _ in range(102):
+            self.sim.post("resume")
+        self.assertEqual(self.recorded("event_id"), [(str(number),) for number in range(3, 103)])
+
+    def test_a_pause_whose_client_has_left_takes_effect_and_counts_as_failed(self):
+        path = f"/api/v2/changefeeds/{NAME}/pause"
+        request = routes.Request("POST", path, path, {}, {}, has_client_left=lambda: True)
+        routes.serve(self.sim.cluster, self.sim.cluster.by_address(self.sim.third), request)
+        self.assertEqual((self.sim.shown(), self.recorded("result")), ("stopped", [("failed",)]))
+
+    def test_older_versions_have_no_record(self):
+        sim = test_ticdc_sim.Sim("N0", (6, 6), redo=False)
+        self.assertEqual(sim.call(sim.owner(), "POST", f"/api/v2/changefeeds/{NAME}/pause").status, 200)
+        self.assertNotIn("operation_time", sim.get(sim.owner(), "/metrics").text)
 
 
 if __name__ == "__main__":

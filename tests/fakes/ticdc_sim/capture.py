@@ -6,6 +6,8 @@ with its dispatcher, or later (issue #6316). Does not simulate the data path of 
 
 import uuid
 
+from . import operations
+
 
 class Capture:
     def __init__(self, address, rng, unix_ms, kill, disconnect):
@@ -33,6 +35,7 @@ class Capture:
         self.coordinator = None
         self.owner_until_ms = 0.0  # /status may say is_owner a moment longer than it is true
         self.ownership_minutes = 0
+        self.operations = operations.Record()
         self.liveness = 0
         self.liveness_seen = 0  # what the last heartbeat told the coordinator
         self.heartbeat_ms = float("-inf")

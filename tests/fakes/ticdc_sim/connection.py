@@ -68,7 +68,14 @@ class _Handler(BaseHTTPRequestHandler):
         length = int(self.headers.get("Content-Length", 0))
         headers = {name.lower(): value for name, value in self.headers.items()}
         return routes.Request(self.command, self.path, parts.path, dict(parse_qsl(parts.query, keep_blank_values=True)), headers,
-                              self.rfile.read(length))
+                              self.rfile.read(length), self._has_client_left)
+
+    def _has_client_left(self):
+        try:
+            readable, _, _ = select.select([self.connection], [], [], 0)
+            return bool(readable) and not self.connection.recv(1, socket.MSG_PEEK)
+        except OSError:
+            return True
 
     def _send(self, response):
         truncated = response.action == "truncate"

@@ -7,7 +7,7 @@ import json
 import re
 from dataclasses import dataclass
 
-from . import closing, errors, metrics, pauses, tidb, views
+from . import closing, errors, metrics, operations, pauses, tidb, views
 from .errors import ApiError
 
 _NAME = re.compile(r"[a-zA-Z0-9]+(-[a-zA-Z0-9]+)*")
@@ -131,26 +131,34 @@ def changefeed_status(cluster, capture, request, changefeed_id):
 
 def pause(cluster, capture, request, changefeed_id):
     """claim_a_pause_responds_when_the_changefeed_has_closed"""
-    authenticate(cluster, capture, request)
-    with cluster.lock:
-        _initialized(capture)
-        found = find_changefeed(cluster, request, changefeed_id)
-        pauses.pause(cluster, found)
-    while True:
-        cluster.clock.sleep(_PAUSE_POLL_SECONDS)
+    with operations.recorded(cluster, capture, request, "pause", changefeed_id) as labels:
+        authenticate(cluster, capture, request)
         with cluster.lock:
-            if not capture.serving() or not pauses.is_closing(cluster, found):
-                return answer({})
+            _initialized(capture)
+            found = find_changefeed(cluster, request, changefeed_id)
+            labels["details"] = operations.pause_details(pauses.shown_state(found))
+            pauses.pause(cluster, found)
+        while not request.has_client_left():
+            cluster.clock.sleep(_PAUSE_POLL_SECONDS)
+            with cluster.lock:
+                if not capture.serving() or not pauses.is_closing(cluster, found):
+                    return answer({})
+        raise ApiError("", operations.CLIENT_LEFT)
 
 
 def resume(cluster, capture, request, changefeed_id):
-    authenticate(cluster, capture, request)
-    start_tso = overwritten_checkpoint(request.body)
-    with cluster.lock:
-        _initialized(capture)
-        found = find_changefeed(cluster, request, changefeed_id)
-        pauses.resume(cluster, found, start_tso)
-        return Response(action="reset") if found.pause.is_cut_off else answer({})
+    with operations.recorded(cluster, capture, request, "resume", changefeed_id) as labels:
+        authenticate(cluster, capture, request)
+        start_tso = overwritten_checkpoint(request.body)
+        with cluster.lock:
+            _initialized(capture)
+            found = find_changefeed(cluster, request, changefeed_id)
+            labels["details"] = operations.resume_details(start_tso, views.checkpoint_tso(found))
+            pauses.resume(cluster, found, start_tso)
+            if found.pause.is_cut_off:
+                labels["error"] = operations.CLIENT_LEFT
+                return Response(action="reset")
+            return answer({})
 
 
 def overwritten_checkpoint(body):

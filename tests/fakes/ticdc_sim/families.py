@@ -16,6 +16,7 @@ class Family:
     balances: bool
     exit_code: int  # after SIGTERM
     classic: bool = False
+    records_operations: bool = False  # see operations.py
     maintainer_balance_ms: int = 60000  # up to v8.5.7; later, debug.scheduler.check-balance-interval
     maintainer_balance_batch: int = 10000  # up to v8.5.7; later, debug.scheduler.max-task-concurrency
 
@@ -24,8 +25,9 @@ FAMILIES = {
     "C": Family("C", "v8.5.0", native_drain=False, moves_maintainers=False, balances=False, exit_code=0, classic=True),
     "N0": Family("N0", "v8.5.6", native_drain=False, moves_maintainers=False, balances=True, exit_code=1),
     "N1": Family("N1", "v8.5.8", native_drain=True, moves_maintainers=False, balances=True, exit_code=0,
-                 maintainer_balance_ms=15000, maintainer_balance_batch=10),
-    "M": Family("M", "v8.5.7-12-g3f1c2ab", native_drain=False, moves_maintainers=True, balances=False, exit_code=0),
+                 maintainer_balance_ms=15000, maintainer_balance_batch=10, records_operations=True),
+    "M": Family("M", "v8.5.7-12-g3f1c2ab", native_drain=False, moves_maintainers=True, balances=False, exit_code=0,
+                records_operations=True),
 }
 
 

@@ -29,6 +29,7 @@ def render(cluster, capture):
         families += _coordinator(cluster)
     if capture is cluster.log_coordinator.capture:
         families += _log_coordinator(cluster.log_coordinator)
+    families += _operations(capture)
     families += _noise(cluster, capture)
     if cluster.faults.find("metrics_noise", capture):
         families += _flood(cluster.faults.find("metrics_noise", capture))
@@ -62,9 +63,13 @@ def _family(name, kind, help_text, samples):
         return ""
     lines = [f"# HELP {name} {help_text}", f"# TYPE {name} {kind}"]
     for suffix, labels, value in samples:
-        shown = ",".join(f'{key}="{text}"' for key, text in labels.items())
+        shown = ",".join(f'{key}="{_escaped(text)}"' for key, text in labels.items())
         lines.append(f"{name}{suffix}{{{shown}}} {_number(value)}" if labels else f"{name}{suffix} {_number(value)}")
     return "\n".join(lines) + "\n"
+
+
+def _escaped(text):
+    return str(text).replace("\\", "\\\\").replace('"', '\\"')
 
 
 def _number(value):
@@ -201,6 +206,11 @@ def _log_coordinator(office):
     yield "ticdc_owner_resolved_ts", "gauge", "resolved ts of changefeeds", [("", labels(name), ms) for name, ms in resolved]
     yield ("ticdc_owner_resolved_ts_lag", "gauge", "resolved ts lag of changefeeds in seconds",
            [("", labels(name), (office.exported_ms - ms) / 1000) for name, ms in resolved])
+
+
+def _operations(capture):
+    yield ("ticdc_owner_changefeed_operation_time", "gauge", "The time of recent changefeed operations, in unix milliseconds",
+           [("", names, unix_ms) for names, unix_ms in capture.operations.entries])
 
 
 def _flood(fault):

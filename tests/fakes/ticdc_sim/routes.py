@@ -6,6 +6,7 @@ by the process itself ("self"), by the coordinator ("owner") or by the maintaine
 
 import json
 import re
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from . import administration, classic_endpoints, endpoints, errors
@@ -26,6 +27,7 @@ class Request:
     query: dict
     headers: dict  # lower-case names
     body: bytes = b""
+    has_client_left: Callable[[], bool] = lambda: False
 
     @property
     def forwards(self):
