@@ -67,6 +67,19 @@ class Holds(unittest.TestCase):
         sim.sleep(4)
         self.assertLess(max(sim.lag(NAME), sim.resolved_lag()), REPORT_S)
 
+    def test_a_steady_lag_advances_and_lets_tables_move(self):
+        sim = self.sim
+        sim.fault("tikv_lags", changefeeds=[NAME], ms=45000)
+        for _ in range(2):
+            for lag in (sim.lag(NAME), sim.resolved_lag(), *map(sim.own_lag, (sim.sick, sim.origin))):
+                self.assertTrue(44.9 <= lag < 45 + REPORT_S, lag)
+            self.assertLess(max(sim.lag(HEALTHY), sim.resolved_lag(HEALTHY)), REPORT_S)
+            sim.sleep(20)
+        sim.drain_until_zero(sim.sick)
+        sim.fault("tikv_lags", enabled=False)
+        sim.sleep(10)
+        self.assertLess(max(sim.lag(NAME), sim.resolved_lag()), REPORT_S)
+
     def test_the_default_is_all_tables_of_all_changefeeds(self):
         sim = self.sim
         sim.fault("tikv_holds")

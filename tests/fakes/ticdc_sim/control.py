@@ -71,9 +71,11 @@ def _begin(cluster, fault):
     incidents.unsettle_changefeeds(cluster, cluster.now())
     if fault["name"] in holds.FAULTS:
         cluster.holds.begin(fault)
+    elif fault["name"] == "tikv_lags":
+        cluster.holds.begin_lag()
     elif fault.get("ago_ms"):
         stalls.backdate(cluster, fault)
-    if fault.get("ago_ms"):
+    if fault.get("ago_ms") or fault["name"] == "tikv_lags":
         cluster.log_coordinator.catch_up()
 
 

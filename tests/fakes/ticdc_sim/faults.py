@@ -46,7 +46,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "balance_together": {"ms"},  # at once as well: all maintainers balance within so many ms from now, as if they had started together
     "backoff": {"changefeeds", "ms"},  # they wait for a retry while this is on; their dispatchers close within ms, default 1000
     "sink_hangs": {"changefeeds", "ago_ms"},  # it takes nothing, and says no error: their checkpoints stand still, but their tables can close
-    "tikv_holds": {"changefeeds", "tables", "ago_ms", "jumps", "start_ms"},  # this and the next: see holds.py
+    "tikv_holds": {"changefeeds", "tables", "ago_ms", "jumps", "start_ms"},  # this and the next two: see holds.py
+    "tikv_lags": {"changefeeds", "ms"},
     "puller_hangs": {"changefeeds", "tables", "ago_ms"},
     "resolved_ts_sticks": {"changefeeds", "unix_ms"},  # see log_coordinator.py
     "connection_hangs": {"changefeeds", "ago_ms", "rate"},  # this and the next three: see stalls.py
@@ -101,6 +102,8 @@ class Faults:
             raise ValueError(f"tidb needs a state out of {', '.join(tidb.STATES)}")
         if fault["name"] == "puller_hangs" and "capture" not in fault:
             raise ValueError("puller_hangs needs a capture")
+        if fault["name"] == "tikv_lags" and "ms" not in fault:
+            raise ValueError("tikv_lags needs ms")
         self._faults.append({**fault, "since_ms": self._now(), "acted": 0})
         return self._faults[-1]
 

@@ -8,6 +8,9 @@
 With `ago_ms`, the hold began that much earlier. The checkpoint waits for a held table, and the other tables replicate.
 Holds are independent of the faults of sinks, so a hung sink can hide behind a hold.
 
+The fault tikv_lags is no hold. TiKV delivers the rows of `changefeeds`, by default of all, `ms` late, and has always
+done so. Their resolved times and checkpoints are that old, but they advance, and their tables can move.
+
 In the new architecture, a held table leaves its process at once, because its sink is empty. The destination creates
 its dispatcher, but the move lasts until the hold ends.
 
@@ -64,7 +67,21 @@ class Holds:
                 changefeed = self._cluster.changefeeds[name]
                 changefeed.checkpoint_ms = min(changefeed.checkpoint_ms, fault["resolved_ms"])
 
+    def begin_lag(self):
+        """Sets the checkpoints back to what TiKV has delivered."""
+        for name, changefeed in self._cluster.changefeeds.items():
+            changefeed.checkpoint_ms = min(changefeed.checkpoint_ms, self.delivered_ms(name))
+
     # ---- questions
+
+    def lag_ms(self, name):
+        """Returns the changefeed's steady lag in TiKV."""
+        return max((fault["ms"] for fault in self._cluster.faults.list()
+                    if fault["name"] == "tikv_lags" and name in fault.get("changefeeds", [name])), default=0)
+
+    def delivered_ms(self, name):
+        """Returns how far TiKV has delivered the rows of the changefeed's tables that are not held."""
+        return self._cluster.unix_ms() - self.lag_ms(name)
 
     def _resolved_ms(self, key, capture):
         """Returns infinity if the table is not held in this process."""

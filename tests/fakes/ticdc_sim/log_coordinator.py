@@ -81,7 +81,7 @@ class LogCoordinator:
     def _report_of(self, capture, now):
         cluster = self._cluster
         names = {key[0] for key in capture.dispatchers | capture.triggers}
-        report = dict.fromkeys(names, cluster.unix_ms() - LAG_MS)
+        report = {name: cluster.holds.delivered_ms(name) - LAG_MS for name in names}
         positions = cluster.holds.held_in(capture)
         for key, operator in cluster.span_operators.items():
             if operator.destination == capture.id and key in capture.dispatchers and operator.is_scanning(now):

@@ -73,10 +73,11 @@ def step(cluster, waiting, advancing, upstream_ms):
     for name, changefeed in cluster.changefeeds.items():
         if name not in sick:
             changefeed.jumped_from_ms = 0
-        is_current = upstream_ms - stalls.local_checkpoint_ms(cluster, changefeed) <= _CURRENT_MS
+        newest_ms = upstream_ms - cluster.holds.lag_ms(name)
+        is_current = newest_ms - stalls.local_checkpoint_ms(cluster, changefeed) <= _CURRENT_MS
         runs_ahead = name in waiting and (is_current or name in sick)
         catches_up = name in advancing and changefeed.ahead_ms
         if runs_ahead or catches_up:
-            changefeed.ahead_ms = min(upstream_ms, changefeed.redo.position_ms()) if changefeed.redo else upstream_ms
+            changefeed.ahead_ms = min(newest_ms, changefeed.redo.position_ms()) if changefeed.redo else newest_ms
         if changefeed.checkpoint_ms >= changefeed.ahead_ms:
             changefeed.ahead_ms = 0

@@ -128,13 +128,13 @@ def _moving_tables(cluster):
 def _advance_checkpoints(cluster, changefeeds, most_ms, operators=()):
     """That of a changefeed stands still while any part of it runs nowhere, does not pass the last report of a moving table,
     a held table or the redo log, and never goes back."""
-    known_ms = dict.fromkeys(cluster.changefeeds, cluster.unix_ms())
+    known_ms = {name: cluster.holds.delivered_ms(name) for name in cluster.changefeeds}
     for operator in operators:
         known_ms[operator.changefeed.id] = min(known_ms[operator.changefeed.id], operator.reported_ms)
     for name, limit_ms in cluster.holds.limits().items():
         known_ms[name] = min(known_ms[name], limit_ms + LAG_MS)
     for changefeed in map(cluster.changefeeds.get, changefeeds):
-        changefeed.held_ms = 0 if changefeed.redo else cluster.unix_ms() - known_ms[changefeed.id]
+        changefeed.held_ms = 0 if changefeed.redo else cluster.holds.delivered_ms(changefeed.id) - known_ms[changefeed.id]
         if changefeed.redo and cluster.placed:
             known_ms[changefeed.id] = min(known_ms[changefeed.id], changefeed.redo.position_ms())
         changefeed.checkpoint_ms = max(changefeed.checkpoint_ms, min(known_ms[changefeed.id] - LAG_MS, changefeed.checkpoint_ms + most_ms))

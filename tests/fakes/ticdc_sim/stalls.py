@@ -61,7 +61,8 @@ def backlog_rates(cluster):
 
 def local_checkpoint_ms(cluster, changefeed):
     """Returns how far the tables that stay in healthy processes have replicated."""
-    return min(cluster.unix_ms(), max(changefeed.ahead_ms, changefeed.checkpoint_ms + changefeed.held_ms))
+    reached_ms = max(changefeed.ahead_ms, changefeed.checkpoint_ms + changefeed.held_ms)
+    return min(cluster.holds.delivered_ms(changefeed.id), reached_ms)
 
 
 def backdate(cluster, fault):
