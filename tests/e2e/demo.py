@@ -19,7 +19,7 @@ import time
 import alarms
 from claims import Stop, assert_no_false_alarm, cluster_of, followers, holds
 from harness import FINAL, PODS, ROOT, wait_for
-from scenarios_autopause import FIRST, LAG_MS, LIMIT_S, PAUSE_ON, accepted, assert_are_resumed, let_lag
+from scenarios_autopause import FIRST, LAG_MS, LIMIT_S, accepted, assert_are_resumed, let_lag
 
 COLUMN = re.compile(r"- {name: (\w+), type: (\w+), jsonPath: ([^,}]+)(.*)}")
 BATCHES_SHOWN = 4
@@ -217,7 +217,7 @@ def lagging_changefeed(cluster):
     stop = Stop(cluster, busiest_follower(cluster))
     begin_scene("A pod stops while a changefeed is stuck",
                 f"The sink of {FIRST} has hung for {LAG_MS // 1000} s. In this architecture, a restart can then lose "
-                f"rows. With the optional setting pauseLaggingSeconds={LIMIT_S}, the sidecar pauses that changefeed.",
+                f"rows. So the sidecar pauses each changefeed whose sink lags by more than {LIMIT_S} s.",
                 f"kubectl delete pod {stop.pod}")
     let_lag(cluster, FIRST)
     follow(stop.delete())
@@ -249,8 +249,7 @@ DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drai
 def play(family, scenes):
     print(f"\n#### {TITLES[family]}: 3 pods, {CHANGEFEEDS} changefeeds, {TABLES} tables")
     new_cluster = cluster_of(family, early_allowed=family == UNDRAINABLE, changefeeds=CHANGEFEEDS, tables=TABLES,
-                             grace=GRACE_S, sim_args=("--move-ms", "250"),
-                             sidecar_args=PAUSE_ON if lagging_changefeed in scenes else ())
+                             grace=GRACE_S, sim_args=("--move-ms", "250"))
     # A scene's Warnings stay in the cluster, so they are expected until its end.
     with contextlib.ExitStack() as expectations, new_cluster as cluster:
         for scene in scenes:

@@ -79,7 +79,7 @@ def scenario_dry_run_names_a_stalled_changefeed_after_the_rollout():
 
 @alarms.expect("NoSidecar")
 def scenario_dry_run_of_a_look_names_a_backlog_for_which_the_rollout_then_waits():
-    with rollout_of(changefeeds=4, tables=24, sidecar_args=("--pause-lagging-seconds", "30")) as cluster:
+    with rollout_of(changefeeds=4, tables=24) as cluster:
         def await_message(words):
             wait_for(words, lambda: words in cluster.template().get("status", {}).get("message", ""), 60)
         cluster.fault("connection_hangs", changefeeds=["changefeed-000"], ago_ms=120000, rate=1)

@@ -6,7 +6,7 @@ The tests in virtual time have the timings. These scenarios add ticdc_owner_reso
 import time
 
 import alarms
-from claims import Stop, cluster_of, followers
+from claims import PAUSE_OFF, Stop, cluster_of, followers
 from harness import call, wait_for
 from scenarios_autopause import FIRST, UNPROTECTED_STOP, accepted, pausing_cluster
 from scenarios_drain_limit import final_report
@@ -15,7 +15,6 @@ from scenarios_jumps import reasons_of
 RESOLVED = "ticdc_owner_resolved_ts"
 WAITS = "waits for TiKV"
 THREE_PODS = {"pods": 3, "changefeeds": 3, "tables": 18, "grace": 600}
-PAUSING = {**THREE_PODS, "sidecar_args": ("--pause-lagging-seconds", "30")}
 # These ages of a hold are below the limit of the pause, above it, and above the 120 s for which a pod waits.
 YOUNG_MS = 20000
 LAGGING_MS = 35000
@@ -64,14 +63,14 @@ def assert_drains_only_after_the_hold(stop, watch_s=WATCH_S):
 
 def scenario_hold_of_all_tables_causes_no_pause_and_no_alarm():
     """TiKV restarts in the same node upgrade."""
-    with cluster_of("N1", **PAUSING) as cluster:
+    with cluster_of("N1", **THREE_PODS) as cluster:
         cluster.configure("tikv_holds", ago_ms=LAGGING_MS)
         assert_drains_only_after_the_hold(Stop(cluster).delete())
 
 
 def scenario_hold_that_is_too_young_for_a_pause_meets_no_drain():
     """The move of the held table would make the checkpoint jump past it, and the next stop would lose its rows."""
-    with cluster_of("N1", **PAUSING) as cluster:
+    with cluster_of("N1", **THREE_PODS) as cluster:
         stop = Stop(cluster)
         hold_one_table(stop, YOUNG_MS)
         assert_drains_only_after_the_hold(stop.delete())
@@ -79,7 +78,7 @@ def scenario_hold_that_is_too_young_for_a_pause_meets_no_drain():
 
 def scenario_hold_is_awaited_without_the_automatic_pause():
     """The metric comes from the former coordinator's process, which is still the log coordinator."""
-    with cluster_of("N1", **THREE_PODS) as cluster:
+    with cluster_of("N1", sidecar_args=PAUSE_OFF, **THREE_PODS) as cluster:
         former = cluster.ticdc_owner_pod()
         cluster.configure("coordinator_failover")
         cluster.wait_for_ticdc()
@@ -89,7 +88,7 @@ def scenario_hold_is_awaited_without_the_automatic_pause():
 
 
 def scenario_hold_hides_a_hung_sink_that_is_paused_before_any_move():
-    with pausing_cluster(**PAUSING) as cluster:
+    with pausing_cluster(**THREE_PODS) as cluster:
         stop = Stop(cluster)
         hold_one_table(stop, LAGGING_MS)
         cluster.fault("connection_hangs", changefeeds=[FIRST])
@@ -100,7 +99,7 @@ def scenario_hold_hides_a_hung_sink_that_is_paused_before_any_move():
 
 
 def scenario_hold_that_is_old_does_not_delay_the_cure_of_a_hung_puller():
-    with pausing_cluster(**PAUSING) as cluster:
+    with pausing_cluster(**THREE_PODS) as cluster:
         stop = Stop(cluster)
         cluster.fault("puller_hangs", capture=stop.id, changefeeds=[FIRST], ago_ms=OLD_MS)
         stop.delete().drained(45)
@@ -108,7 +107,7 @@ def scenario_hold_that_is_old_does_not_delay_the_cure_of_a_hung_puller():
 
 
 def scenario_hold_is_paused_if_its_metric_is_renamed():
-    with pausing_cluster(**PAUSING) as cluster:
+    with pausing_cluster(**THREE_PODS) as cluster:
         stop = Stop(cluster)
         cluster.fault("metrics_absent_series", names=[RESOLVED, f"{RESOLVED}_lag"])
         hold_one_table(stop, LAGGING_MS)
