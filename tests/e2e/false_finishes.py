@@ -21,7 +21,7 @@ The sidecar prevents each kind of false finish in this way:
 
 from dataclasses import dataclass
 
-from claims import ALL, WORK, Stop, cluster_of
+from claims import ALL, PAUSE_OFF, WORK, Stop, cluster_of
 from harness import wait_for
 
 SLOW = ("--move-ms", "200")
@@ -62,7 +62,8 @@ ROWS = {
     "broker_gauge_drifts": Row("its other gauge says 0 meanwhile", (("negative_broker_gauge", {"capture": "mine", "value": 0}),
                                                                     ("broker_linger", {"capture": "mine", "ms": 9000})), kinds=ALL, seconds=6,
                                   sim=SHARED),
-    "backoff_at_the_start": Row("not counted while they close", (("backoff", {"changefeeds": 3, "ms": 20000}),), says_zero=True),
+    "backoff_at_the_start": Row("not counted while they close", (("backoff", {"changefeeds": 3, "ms": 20000}),), says_zero=True,
+                                sidecar=PAUSE_OFF),
     "backoff_in_the_middle": Row("the same", (("backoff", {"changefeeds": 3, "ms": 20000}),), sim=("--move-ms", "3000"), from_the_start=False),
     "not_bootstrapped": Row("maintainers list table 0 alone", (("unbootstrapped", {"changefeeds": 3}),), says_zero=True),
     "placed_nowhere": Row("listed under node ''", (("spans_nowhere", {"capture": "mine"}), ("freeze", {"work": "dispatchers"}))),

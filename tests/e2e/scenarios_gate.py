@@ -137,6 +137,7 @@ def scenario_account_is_gone_and_the_container_restarts():
         wait_for("it is ready", lambda: cluster.is_ready(other.pod), 60)
 
 
+@alarms.expect("ChangefeedsPaused")  # These moves keep the checkpoints still for longer than the limit of the pause.
 def scenario_restored_into_another_namespace():
     """A backup tool makes the pods anew with all that they had: their hooks still name the old ones. It takes longer than curl would ask again."""
     with cluster_of("N1", grace=240, sim_args=("--move-ms", "45000"), changefeeds=9, tables=30, hook_args=("--header", "Pod: before/ticdc-9")) as cluster:

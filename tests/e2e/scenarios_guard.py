@@ -4,7 +4,7 @@ tests/world/mixes has the rules. These scenarios add TiCDC's metrics and lists a
 """
 
 import alarms
-from claims import Stop, cluster_of, followers
+from claims import PAUSE_OFF, Stop, cluster_of, followers
 from harness import call, wait_for
 from lost_rows import unsafe_restarts
 from scenarios_outages import SMALL, changefeed_of, lag_seconds
@@ -39,11 +39,10 @@ def scenario_guard_holds_a_request_until_the_changefeed_is_paused():
         begin_stuck_move(sick, changefeed)
         cluster.apply("maintenance", podName=healthy.pod)
 
-        def advises_a_pause():
+        def names_the_changefeed():
             assert not healthy.answers(), "a drain was requested"
-            message = cluster.status("maintenance").get("message", "")
-            return changefeed in message and "paus" in message.lower()
-        wait_for("the request advises a pause", advises_a_pause, 40)
+            return changefeed in cluster.status("maintenance").get("message", "")
+        wait_for("the request names the changefeed", names_the_changefeed, 40)
         cluster.sim("POST", f"/sim/changefeed/{changefeed}/pause")
         cluster.wait_phase("maintenance", "Drained")
 
@@ -85,7 +84,7 @@ def scenario_guard_holds_a_remote_drain():
 @alarms.expect_risk()  # Both pods stop beside a hung sink and a move that cannot end.
 def scenario_guard_lets_the_sick_pod_stop_first():
     """The healthy pod has the earlier deadline. The sick pod's hook waits, because its sidecar is down."""
-    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
+    with cluster_of("N1", early_allowed=True, sidecar_args=PAUSE_OFF, **SMALL) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         changefeed = changefeed_of(healthy)
         hang(sick, changefeed)
@@ -101,7 +100,7 @@ def scenario_guard_lets_the_sick_pod_stop_first():
 @alarms.expect(*alarms.RISK)
 def scenario_guard_lets_a_rolling_restart_reach_the_sick_pod():
     """A second changefeed stalls when the healthy pod stops, as if its tables had landed in the sick pod."""
-    with cluster_of("N1", **SMALL) as cluster:
+    with cluster_of("N1", sidecar_args=PAUSE_OFF, **SMALL) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         second = changefeed_of(healthy)
         hang(sick, changefeed_of(sick))

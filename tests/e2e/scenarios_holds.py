@@ -117,7 +117,7 @@ def scenario_hold_is_paused_if_its_metric_is_renamed():
 
 
 def scenario_hold_is_awaited_although_its_metric_is_absent():
-    with cluster_of("N1", **THREE_PODS) as cluster:
+    with cluster_of("N1", sidecar_args=PAUSE_OFF, **THREE_PODS) as cluster:
         stop = Stop(cluster)
         cluster.configure("metrics_absent_series", names=[RESOLVED, f"{RESOLVED}_lag"])
         hold_one_table(stop, YOUNG_MS)
@@ -125,7 +125,7 @@ def scenario_hold_is_awaited_although_its_metric_is_absent():
 
 
 def scenario_hold_is_awaited_although_its_metric_is_stuck():
-    with cluster_of("N1", **THREE_PODS) as cluster:
+    with cluster_of("N1", sidecar_args=PAUSE_OFF, **THREE_PODS) as cluster:
         stop = Stop(cluster)
         cluster.configure("resolved_ts_sticks", unix_ms=int(time.time() * 1000) - OLD_MS)
         hold_one_table(stop, YOUNG_MS)
@@ -135,7 +135,7 @@ def scenario_hold_is_awaited_although_its_metric_is_stuck():
 @alarms.expect(*alarms.RISK)
 def scenario_hold_is_awaited_by_a_pod_that_is_empty_before_the_jump():
     """The held table is in another pod. The jump is the checkpoint's only advance after the last table has left."""
-    with cluster_of("N1", **{**THREE_PODS, "changefeeds": 1}) as cluster:
+    with cluster_of("N1", sidecar_args=PAUSE_OFF, **{**THREE_PODS, "changefeeds": 1}) as cluster:
         stop, other = (Stop(cluster, pod) for pod in followers(cluster))
         hold_one_table(other, UNSEEN_MS, start_ms=LATE_START_MS)
         stop.delete()

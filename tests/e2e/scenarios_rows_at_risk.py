@@ -6,7 +6,7 @@ The unit tests have the rules. These scenarios follow a TSO from TiCDC's list to
 import json
 
 import alarms
-from claims import Stop, cluster_of, followers
+from claims import PAUSE_OFF, Stop, cluster_of, followers
 from harness import call, wait_for
 from rollout import condition
 from scenarios_drain_limit import final_report, held_seconds
@@ -14,6 +14,7 @@ from scenarios_guard import hang
 from scenarios_outages import changefeed_of, warning_about
 
 SMALL = {"changefeeds": 3, "tables": 18, "grace": 600}
+UNPAUSED = {**SMALL, "sidecar_args": PAUSE_OFF}
 DRAINS_OFF = ("--max-drain-seconds", "0")
 # With the drains off, a hook that has taken longer than this has waited for something.
 AT_ONCE_S = 3
@@ -63,7 +64,7 @@ def status_writes(cluster):
 @alarms.expect(*alarms.RISK)
 def scenario_rows_at_risk_beside_a_drained_pod():
     """The hang is in another pod."""
-    with cluster_of("N1", **SMALL) as cluster:
+    with cluster_of("N1", **UNPAUSED) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         entry = hang_in(sick)
         healthy.delete().drained(40)
@@ -73,7 +74,7 @@ def scenario_rows_at_risk_beside_a_drained_pod():
 @alarms.expect_risk()  # The pod stops with a hung sink.
 def scenario_rows_at_risk_in_an_undrained_pod():
     """The sick pod is drained of all but its hung tables. Its end cures the hang, and the report keeps the old TSO."""
-    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
+    with cluster_of("N1", early_allowed=True, **UNPAUSED) as cluster:
         sick = Stop(cluster)
         entry = hang_in(sick)
         sick.delete().undrained("Undrainable", entry["changefeed"], timeout=40)
@@ -100,7 +101,7 @@ def scenario_rows_at_risk_with_the_drains_off():
 @alarms.expect(*alarms.RISK)
 def scenario_rows_at_risk_outlast_the_sidecar():
     """The sidecar breaks in the drain, and the hang ends. A helper closes the report."""
-    with cluster_of("N1", sim_args=("--move-ms", "3000"), **SMALL) as cluster:
+    with cluster_of("N1", sim_args=("--move-ms", "3000"), **UNPAUSED) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         entry = {**hang_in(sick), "atRisk": True, "reason": "SeemedHung"}
         healthy.delete()
@@ -130,7 +131,7 @@ def scenario_rows_at_risk_beside_failing_events():
 @alarms.expect(*alarms.RISK)
 def scenario_rows_at_risk_with_a_crd_that_prunes_the_list():
     """A user of the sidecar alone can forget to upgrade the CRD. The sidecar must not keep writing the list."""
-    with cluster_of("N1", **SMALL) as cluster:
+    with cluster_of("N1", **UNPAUSED) as cluster:
         cluster.kube_sim("POST", "/sim/prune", {"status": ["laggingChangefeeds", "laggingChangefeedsOmitted"]})
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         entry = hang_in(sick)
