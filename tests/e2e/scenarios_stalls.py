@@ -4,7 +4,7 @@ tests/world/mixes has the rules. These scenarios add TiCDC's metrics as text, an
 """
 
 import alarms
-from claims import Stop, cluster_of
+from claims import PAUSE_OFF, Stop, cluster_of
 from harness import wait_for
 from scenarios_outages import SMALL, changefeed_of, fault_once_draining, lag_seconds
 
@@ -27,7 +27,7 @@ def is_let_go(stop, cause, timeout):
 
 @alarms.expect_risk()  # The pod stops with tables of a changefeed that a sink's hang has stalled.
 def scenario_stall_behind_a_blocked_queue():
-    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
+    with cluster_of("N1", early_allowed=True, sidecar_args=PAUSE_OFF, **SMALL) as cluster:
         stop = Stop(cluster)
         changefeed = changefeed_of(stop)
         cluster.fault("queue_blocks", capture=stop.id, changefeeds=[changefeed])
@@ -35,8 +35,8 @@ def scenario_stall_behind_a_blocked_queue():
 
 
 def scenario_stall_in_a_ddl_is_named():
-    """Without Hold, the clock would interrupt the DDL."""
-    with cluster_of("N1", sidecar_args=("--on-timeout", "Hold"), **SMALL) as cluster:
+    """Without Hold, the clock would interrupt the DDL, and so would the automatic pause."""
+    with cluster_of("N1", sidecar_args=("--on-timeout", "Hold", *PAUSE_OFF), **SMALL) as cluster:
         stop = Stop(cluster)
         changefeed = changefeed_of(stop)
         with fault_once_draining(stop, "long_ddl", changefeeds=[changefeed]):

@@ -101,12 +101,13 @@ def scenario_wave_with_tls_stays_within_the_budget():
     with cluster_of("N1", changefeeds=1, tables=3 * 450, grace=600, tls=True, sidecar_args=ALL_AT_ONCE) as cluster:
         cluster.fault("freeze", work="dispatchers")  # on a busy machine, TiCDC's own drain would take the wave's tables
         peer = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
-        earlier_reads = metric_reads(cluster, peer)
+        # Each terminating pod reads the metrics of all captures once, to look for jumps.
+        other_reads = metric_reads(cluster, peer) + 1
         stop = plain_stop(cluster).delete()
         wait_for("the wave spends its budget", lambda: most_connections(cluster, peer) > BUDGET * 3 // 4, 60, 1)
         stop.hold(5)
         assert metric_reads(cluster, stop.address), "the simulator counts no reads, so this proves nothing"
-        assert metric_reads(cluster, peer) == earlier_reads, "the wave has counted its unfinished moves"
+        assert metric_reads(cluster, peer) <= other_reads, "the wave has counted its unfinished moves"
         cluster.sim("DELETE", "/sim/fault")
         stop.drained()
         requests = len(move_requests(cluster))
