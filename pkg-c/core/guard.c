@@ -85,7 +85,9 @@ static void watch_sinks(struct td_core *core)
 	}
 	td_poll_every(core, TD_REQUEST_CHECKPOINTS,
 		      is_long_wait ? CHECKPOINTS_POLL_MS : POLL_SLOW_MS);
-	td_poll_every(core, TD_REQUEST_INVENTORY, is_long_wait ? SINKS_WAIT_MS : RETRY_MS);
+	/* The pauser takes its own inventories, which give a silent capture more time. */
+	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_FOR_PAUSES)
+		td_poll_every(core, TD_REQUEST_INVENTORY, is_long_wait ? SINKS_WAIT_MS : RETRY_MS);
 }
 
 /* Schedules the reads that a drain's beginning rests on. */
@@ -311,9 +313,6 @@ static void watch_holds(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_INVENTORY, RETRY_MS);
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_SLOW_MS);
 		td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
-	} else if (has_time && td_core_pause_wait(core) == TD_PAUSE_WAIT_FOR_PAUSES) {
-		/* A jump would withhold the pause, and the pod must then wait for the hold. */
-		td_poll_every(core, TD_REQUEST_INVENTORY, RETRY_MS);
 	} else if (has_time && core->health.may_any_be_still) {
 		td_poll_every(core, TD_REQUEST_INVENTORY, REMIND_MS);
 	}

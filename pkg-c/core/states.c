@@ -218,8 +218,12 @@ static void free_the_slot(struct td_core *core)
  * already, there may be no capture to take its work, or an earlier drain may be in the way. */
 static void diagnose_wait(struct td_core *core)
 {
+	/* A capture that only a pause has emptied gets work again with the resume. */
+	bool awaits_changefeeds = td_core_waits_for_lag(core) ||
+				  td_core_pause_wait(core) == TD_PAUSE_WAIT_FOR_RESUMES;
+
 	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
-	if (td_proof_by_duration(core) && !td_core_waits_for_lag(core)) {
+	if (td_proof_by_duration(core) && !awaits_changefeeds) {
 		td_core_become(core, TD_STATE_PROVING);
 		return;
 	}

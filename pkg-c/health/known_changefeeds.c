@@ -437,8 +437,11 @@ void td_known_note_waits(struct td_known_changefeeds *known, const struct td_cor
 void td_known_note_progress(struct td_known_changefeeds *known, const struct td_core *core,
 			    int64_t now_ms)
 {
-	known->drain.history.has_begun |= td_core_has_begun_drain(core);
-	if (!td_core_status(core).desired->pod_terminating)
+	const struct td_desired *desired = td_core_status(core).desired;
+
+	/* The end of the process moves its work, too, and so explains a lag that begins with it. */
+	known->drain.history.has_begun |= td_core_has_begun_drain(core) || desired->has_ended;
+	if (!desired->pod_terminating)
 		return;
 	for (size_t i = 0; i < known->count; i++)
 		if (td_changefeed_shows_hang(td_known_facts(known, &known->at[i])))

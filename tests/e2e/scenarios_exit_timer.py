@@ -42,16 +42,16 @@ def assert_is_drained_without_timer(stop):
     assert "exit-within" not in stop.event("prestop-end")["output"], stop.event("prestop-end")
 
 
-@alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
+@alarms.expect("TiCDCStillRunning", "Undrained", "ChangefeedsPaused", "PauseSkipped", *alarms.RISK)
 def scenario_exit_timer_ends_a_deadlocked_ticdc():
     with cluster_of("N1", kind=Timed, **SMALL) as cluster:
         stop = with_raised_grace(Stop(cluster))
         cluster.fault("deadlock", capture=stop.id)
-        stop.delete().end(100)
+        stop.delete().end(160)
         assert stop.event("prestop-end")["output"].endswith(f"exit-within={FORMER_GRACE_S}\n")
         warning_about(stop, "TiCDCStillRunning")
         wait_for("the timer ends TiCDC", lambda: stop.event("exit-timer"), 30)
-        wait_for("all changefeeds have caught up", lambda: lag_seconds(cluster) < 5, 90, 0.5)
+        wait_for("all changefeeds have caught up", lambda: lag_seconds(cluster) < 5, 120, 0.5)
 
 
 def scenario_exit_timer_needs_a_deletion():

@@ -13,6 +13,13 @@ static const struct named_cells named[] = {
 	 .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The sink blocks just after the first drain has begun. The pods wait for the stall, and then exit slowly in turn. */
 	{"classic,*,delete-all,kafka-blocked,0,2", {95, 3}, .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
+	/* The changefeeds stay paused while pod follows pod, also after the sick pod's restart. */
+	{"new,@(3-parallel,node-drains|5-parallel,@(node-drains|rolling-1s)),puller-hung,*,-20",
+	 {210, 2},
+	 .cause = "an-automatic-pause"},
+	/* The sick pod's hook first pauses its changefeed, whose resume then waits for the replacement. */
+	{"new,*,request,@(sink-hung|queue-blocked),*", {110, 3}, .cause = "an-automatic-pause"},
+	{"new,5-parallel,request,puller-hung,*,-150", {110, 3}, .cause = "an-automatic-pause"},
 	/* A hung puller looks like a hold, so its cure waits until it is 120 s old. */
 	{"new,*,puller-hung,*,-20", {150, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
 	/* All pods stop when the hold has ended. Without a hook, the hold hides the time in which no pod runs. */

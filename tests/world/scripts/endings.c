@@ -84,7 +84,7 @@ const struct life scripts_endings[] = {
 	{
 		.name = "a request that times out just after TiCDC has begun its drain names its pod",
 		.shows = "event: a drained pod that stays was named",
-		.traits = {.has_merged_sidecars = true, .latency_ms = 100},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true, .latency_ms = 100},
 		.replicas = 4,
 		.incidents = {{INCIDENT_REQUEST, 2, AT(42), .has_timeout = true}},
 	},

@@ -165,7 +165,10 @@ const struct life scripts_requests[] = {
 	{
 		.name = "a half-drained sick pod does not hold a terminating pod behind a budget",
 		.shows = "judge: a sick pod was evicted for a terminating pod",
-		.traits = {.has_budget = true, .has_one_downstream = true, .first_version = {FIRST_VERSION, FIRST_VERSION}},
+		.traits = {.has_pause_off = true,
+			   .has_budget = true,
+			   .has_one_downstream = true,
+			   .first_version = {FIRST_VERSION, FIRST_VERSION}},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
@@ -175,7 +178,8 @@ const struct life scripts_requests[] = {
 	{
 		.name = "a half-drained sick pod that hangs does not hold a terminating pod",
 		.shows = "judge: a sick pod was evicted for a terminating pod",
-		.traits = {.has_budget = true,
+		.traits = {.has_pause_off = true,
+			   .has_budget = true,
 			   .has_one_downstream = true,
 			   .has_no_slow_joins = true,
 			   .first_version = {FIRST_VERSION, FIRST_VERSION}},
@@ -189,7 +193,8 @@ const struct life scripts_requests[] = {
 	{
 		.name = "a sick pod that completes no handshake stops first",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.hangs_stop_handshakes = true,
+		.traits = {.has_pause_off = true,
+			   .hangs_stop_handshakes = true,
 			   .has_one_downstream = true,
 			   .first_version = {FIRST_VERSION, FIRST_VERSION}},
 		.replicas = 4,

@@ -5,7 +5,7 @@ const struct life scripts_rolling_restarts[] = {
 	{
 		.name = "a rolling restart gets through an outage",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_BLOCKED, 0, AT(43), .span_ms = SECONDS(400)},
 			      {INCIDENT_ROLLING_RESTART, 0, AT(45)}},
@@ -13,7 +13,7 @@ const struct life scripts_rolling_restarts[] = {
 	{
 		.name = "a rolling restart reaches the sick pod, which is the last",
 		.shows = "gate: opened beside a stall in another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, 0, AT(43), .span_ms = SECONDS(400)},
 			      {INCIDENT_MOVE_CALLS, 0, AT(44)},
@@ -38,7 +38,7 @@ const struct life scripts_rolling_restarts[] = {
 	{
 		.name = "a stall in another pod bounds a slow drain",
 		.shows = "gate: opened because a changefeed fell behind",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.faults = {{FAULT_MOVES_STUCK, FOR(200), .delay_ms = SECONDS(59)}},
 		.incidents = {{INCIDENT_DELETION, THE_THIRD_POD, AT(60)},

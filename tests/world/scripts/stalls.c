@@ -22,7 +22,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a pod whose sink has long hung is let go",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(30), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(100)}},
@@ -38,7 +38,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a coordinator of two pods whose sink has just hung is let go",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 2,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_COORDINATOR, AT(30), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_COORDINATOR, AT(40)}},
@@ -46,7 +46,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a sink that hangs during the drain does not hold the pod",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.faults = {{FAULT_MOVES_STUCK, FOR(20), .delay_ms = SECONDS(39)}},
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(40)},
@@ -55,7 +55,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a hung sink with a redo log does not hold the pod",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.feeds[SICK_FEED].has_redo = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .feeds[SICK_FEED].has_redo = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(30), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(100)}},
@@ -90,7 +90,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a pod with only stalled work waits for a new pod",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 2,
 		.faults = {{FAULT_NO_ROOM, FOR(170), .delay_ms = SECONDS(29)}},
 		.incidents = {{INCIDENT_DELETION, 0, AT(30)},
@@ -108,7 +108,8 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "throttled scans with a redo log count as stalled work",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.feeds = {{.has_redo = true}, {.has_redo = true}, {.has_redo = true}, {.has_redo = true}},
+		.traits = {.has_pause_off = true,
+			   .feeds = {{.has_redo = true}, {.has_redo = true}, {.has_redo = true}, {.has_redo = true}},
 			   .has_merged_sidecars = true},
 		.replicas = 2,
 		.incidents = {{INCIDENT_SCANS_THROTTLED, 0, AT(80), .span_ms = SECONDS(120)},
@@ -157,7 +158,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a long DDL counts as a stall",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_LONG_DDL, THE_NEXT_POD, AT(30), .span_ms = SECONDS(150)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(40)}},
@@ -165,7 +166,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "onTimeout=Hold keeps a pod with stalled work",
 		.shows = "stall: a standstill showed its way out",
-		.traits = {.holds_on_timeout = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .holds_on_timeout = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(30), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(100)}},
@@ -181,7 +182,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a maintainer behind a blocked control queue does not hold the pod",
 		.shows = "gate: opened because only stalled work was left",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 2,
 		.incidents = {{INCIDENT_QUEUE_BLOCKED, THE_QUEUED_MAINTAINER, AT(30), .span_ms = SECONDS(200)},
 			      {INCIDENT_DELETION, THE_QUEUED_MAINTAINER, AT(32)}},
@@ -189,7 +190,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a request behind a blocked control queue shows a standstill",
 		.shows = "stall: a standstill showed its way out",
-		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION}},
+		.traits = {.has_pause_off = true, .first_version = {FIRST_VERSION, FIRST_VERSION}},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_QUEUE_BLOCKED, THE_QUEUED_MAINTAINER, AT(30), .span_ms = SECONDS(250)},
@@ -208,7 +209,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a sink that hangs during a request does not hold the coordinator's pod",
 		.shows = "judge: a sick pod was evicted for a terminating pod",
-		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION}},
+		.traits = {.has_pause_off = true, .first_version = {FIRST_VERSION, FIRST_VERSION}},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
@@ -228,7 +229,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a rollout shows a sink that has blocked just before its drain",
 		.shows = "stall: a standstill showed its way out",
-		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
+		.traits = {.has_pause_off = true, .first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
 		.replicas = 2,
 		.mode = MODE_NEW_PODS,
 		.all_pods_ms = SECONDS(100),
@@ -237,7 +238,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a pod with a hung sink is let go beside a rollout and a budget",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_budget = true, .first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
+		.traits = {.has_pause_off = true, .has_budget = true, .first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
 		.replicas = 3,
 		.mode = MODE_NEW_PODS,
 		.all_pods_ms = SECONDS(100),

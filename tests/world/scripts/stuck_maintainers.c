@@ -44,7 +44,7 @@ const struct life scripts_stuck_maintainers[] = {
 	{
 		.name = "a blocked sink is no stuck maintainer",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_BLOCKED, 0, AT(30), .span_ms = SECONDS(150)}, {INCIDENT_DELETION, 1, AT(40)}},
 	},

@@ -24,7 +24,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a maintainer's pod outlasts the sick pod that was deleted before it",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(68)},
@@ -34,7 +34,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a maintainer's pod outlasts the sick pod that was deleted after it",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(68)},
@@ -44,7 +44,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a maintainer's pod outlasts a sick pod that is deleted as its own clock runs out",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(61)},
@@ -54,7 +54,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a maintainer's pod outlasts a drain that began just after the hang",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(62)},
@@ -63,7 +63,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a forced deletion beside a sick pod's hook meets no stuck move",
 		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(80)},
@@ -81,7 +81,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a maintainer's pod stops undrained if the sick pod stays",
 		.shows = "gate: opened beside a stall in another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(68)},
@@ -90,7 +90,9 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a request for a sick pod leaves no stuck move for the next deletion",
 		.shows = "rows: a terminating pod's drain began beside a standstill",
-		.traits = {.has_one_downstream = true, .first_version = {FIRST_VERSION, FIRST_VERSION}},
+		.traits = {.has_pause_off = true,
+			   .has_one_downstream = true,
+			   .first_version = {FIRST_VERSION, FIRST_VERSION}},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
@@ -134,7 +136,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a coordinator that is short of time does not resign beside an unfinished drain",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.grace_s = 80, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .grace_s = 80, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(61)},
@@ -143,7 +145,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a second pod that is short of time begins no drain beside stuck moves",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.grace_s = 80, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .grace_s = 80, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(61)},
@@ -172,7 +174,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a restarted daemon still outlasts the sick pod",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(62)},
@@ -206,7 +208,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "onTimeout=Hold begins no drain beside stuck moves",
 		.shows = "rows: a drain waited beside a stuck move",
-		.traits = {.holds_on_timeout = true, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .holds_on_timeout = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(200)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(68)},
@@ -215,7 +217,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "two sick pods do not wait for each other",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 4,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_SINK_HUNG, THE_THIRD_POD, AT(60), .span_ms = SECONDS(300)},
@@ -228,7 +230,7 @@ const struct life scripts_stuck_moves[] = {
 		.name = "two pods whose sinks have hung a minute apart do not wait for each other",
 		.shows = "gate: opened because the pod's own tables had stalled",
 		.stall_limit_s = 120,
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 4,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(120), .span_ms = SECONDS(300)},
 			      {INCIDENT_SINK_HUNG, THE_THIRD_POD, AT(60), .span_ms = SECONDS(300)},
