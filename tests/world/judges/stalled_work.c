@@ -422,6 +422,9 @@ static void judge_standstill(const struct pod *pod)
 	/* A request that repeats a failed drain measures its own standstill. */
 	if (!message || (pod->owner && is_recent(record_of(pod)->requested_ms, WAY_OUT_MS)))
 		return;
+	/* Beside a jump, the way out is to stop no pod. */
+	if (strstr(message, "#a-checkpoint-has-jumped"))
+		return;
 	if (!advises_deletion(pod, message))
 		sim_object("the drain of %s stands still, and shows no way out: %s", pod->name, message);
 	if (is_stalled && !pod_is_terminating(pod) && !state_of(pod)->has_warning)

@@ -664,18 +664,18 @@ static void play_without_value(void)
 
 static void compare_healthy_twins(void)
 {
+	int64_t added_ms = 0;
+
 	stops_without_value_ms = sim_shared_memory(ORDINALS_MAX * sizeof(int64_t));
 	twins_rng = *sim_rng();
 	sim_branch(play_without_value);
 	*sim_rng() = twins_rng;
 	play(false);
-	/* The twins draw their scans at other moments, so those differ by more than the pause costs. */
-	for (int i = 0; i < world.owners[0].replicas && !world.traits.scan_ms; i++) {
-		const struct pod *pod = &world.pods[i];
-
-		if (pod->ended_ms - pod->deleted_ms > stops_without_value_ms[i] + SECONDS(4))
-			sim_fail("pause: the value makes the healthy stop of %s over 4 s longer", pod->name);
-	}
+	for (int i = 0; i < world.owners[0].replicas; i++)
+		added_ms += world.pods[i].ended_ms - world.pods[i].deleted_ms - stops_without_value_ms[i];
+	/* The twins draw their moves at other moments, so single stops differ, and slow scans hide what the pause costs. */
+	if (!world.traits.scan_ms && added_ms > SECONDS(4) * world.owners[0].replicas)
+		sim_fail("pause: it makes healthy stops over 4 s longer on average");
 }
 
 static void choose_fault(uint64_t turn)
