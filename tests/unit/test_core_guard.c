@@ -524,17 +524,17 @@ static void a_request_does_not_wait_for_its_moment_while_the_lists_fail(void **s
 	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 10000, 13000);
 }
 
-/* A jump would withhold the pause. */
-static void a_pod_looks_for_jumps_while_it_waits_for_its_pauses(void **state)
+/* Those give a silent capture more time. */
+static void a_pod_leaves_the_inventories_to_its_pauser_while_that_is_busy(void **state)
 {
 	struct script s;
 
 	(void)state;
-	begin_with_pause(&s, &healthy);
+	begin_with_pause(&s, &backlog);
 	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_PAUSES;
 	script_delete(&s);
 	script_pass(&s, 10000);
-	assert_in_range(s.asked[TD_REQUEST_INVENTORY], 4, 6);
+	assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
 }
 
 static void a_short_wait_for_the_sinks_is_no_reason_to_report(void **state)
@@ -580,7 +580,7 @@ int main(void)
 		cmocka_unit_test(a_terminating_pod_waits_30_s_for_a_sink_and_reads_the_cause_of_its_lag),
 		cmocka_unit_test(a_request_that_waits_long_for_a_sink_reads_all_metrics_only_twice_a_minute),
 		cmocka_unit_test(a_request_does_not_wait_for_its_moment_while_the_lists_fail),
-		cmocka_unit_test(a_pod_looks_for_jumps_while_it_waits_for_its_pauses),
+		cmocka_unit_test(a_pod_leaves_the_inventories_to_its_pauser_while_that_is_busy),
 		cmocka_unit_test(a_short_wait_for_the_sinks_is_no_reason_to_report),
 	};
 

@@ -229,6 +229,7 @@ static void begin_beside_lag_of_tikv(int64_t tikv_lag_ms, int64_t sink_lag_ms)
 	set_age_of_moment(5000);
 	test.changefeed.hold.stage = TD_HOLD_NONE;
 	test.changefeed.resolved_lag_ms = tikv_lag_ms;
+	test.changefeed.resolved_read_ms = NOW_MS;
 	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms - 5000;
 }
 
@@ -266,6 +267,7 @@ static void begin_with_slow_clock(int64_t sink_lag_ms, int64_t advance_ms)
 	begin(sink_lag_ms - 300000, 0);
 	test.drain.is_clock_behind = true;
 	test.changefeed.resolved_lag_ms = -300000;
+	test.changefeed.resolved_read_ms = NOW_MS;
 	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms - advance_ms;
 }
 
@@ -284,12 +286,41 @@ static void a_short_grace_period_ends_the_wait_after_a_quarter_and_pauses_no_hea
 {
 	(void)state;
 	begin(3000, 0);
-	test.core.desired.deadline_ms = NOW_MS + 8000;
-	test.core.clock.now_ms = NOW_MS + 1999;
+	test.core.desired.deadline_ms = NOW_MS + 30000;
+	test.core.clock.now_ms = NOW_MS + 7499;
 	assert_needs_only_wait_for_sink();
 	test.core.clock.now_ms++;
 	assert_needs_nothing();
 	test.changefeed.listed = checkpoint(10000, 0);
+	assert_true(needs(TD_NEEDS_PAUSE));
+}
+
+static void a_grace_period_too_short_for_a_late_pause_has_no_wait(void **state)
+{
+	(void)state;
+	begin(20000, 0);
+	test.core.desired.deadline_ms = NOW_MS + 29999;
+	assert_needs_nothing();
+	test.core.clock.now_ms = NOW_MS + 10000;
+	assert_needs_nothing();
+}
+
+/* TiKV may have caught up meanwhile, and the sink not. */
+static void an_old_read_of_the_resolved_time_explains_no_lag(void **state)
+{
+	(void)state;
+	begin_beside_lag_of_tikv(140000, 1000);
+	turn_into_request();
+	test.changefeed.resolved_read_ms = NOW_MS - 35000;
+	assert_true(needs(TD_NEEDS_WAIT_FOR_SAFETY));
+}
+
+/* A single read can meet a quick DDL in any backlog. */
+static void a_ddl_elsewhere_spares_no_changefeed_that_advances(void **state)
+{
+	(void)state;
+	begin(LIMIT_MS + 1, 0);
+	test.changefeed.runs_any_ddl = true;
 	assert_true(needs(TD_NEEDS_PAUSE));
 }
 
@@ -395,6 +426,9 @@ int main(void)
 		cmocka_unit_test(a_young_hang_needs_a_wait_and_after_30_s_a_pause),
 		cmocka_unit_test(a_backlog_below_the_limit_needs_the_same_although_it_has_passed_the_moment),
 		cmocka_unit_test(no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judged),
+		cmocka_unit_test(a_grace_period_too_short_for_a_late_pause_has_no_wait),
+		cmocka_unit_test(an_old_read_of_the_resolved_time_explains_no_lag),
+		cmocka_unit_test(a_ddl_elsewhere_spares_no_changefeed_that_advances),
 		cmocka_unit_test(a_steady_lag_of_tikv_needs_nothing_however_large_it_is),
 		cmocka_unit_test(a_lag_of_tikv_hides_neither_a_backlog_nor_a_young_hang),
 		cmocka_unit_test(a_clock_that_is_behind_hides_neither_a_backlog_nor_a_young_hang),

@@ -424,7 +424,7 @@ static void an_intervention_is_a_users_only_3_s_after_our_last_request_can_have_
 		{"the sidecar repeats its pause until its pod stops", TD_PAUSE_PAUSED, AT(20), 0, AT(20)},
 		{"or until its time is over", TD_PAUSE_PAUSED, AT(500), 0, AT(95)},
 		{"also if its report is unfinished", TD_PAUSE_PAUSING, 0, 0, AT(95)},
-		{"a resumer's request has ended", TD_PAUSE_PAUSED, AT(20), AT(200), AT(200)},
+		{"a cure may be recorded by a clock that is ahead", TD_PAUSE_PAUSED, AT(20), AT(200), AT(265)},
 		{"a resumer has died with its claim", TD_PAUSE_RESUMING, AT(20), AT(200), AT(265)},
 	};
 
@@ -440,6 +440,31 @@ static void an_intervention_is_a_users_only_3_s_after_our_last_request_can_have_
 		if (td_pause_step_to_resume(&pause, view) != (is_users ? TD_SEND_NOTHING : TD_SEND_RESUME))
 			fail_msg("%s: reason %d", cases[i / 2].claim, pause.reason);
 	}
+}
+
+static void a_users_pause_between_failing_resumes_is_seen(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+
+	(void)state;
+	pause.reason = TD_PAUSE_RESUME_FAILED;
+	pause.attempts = 4;
+	pause.attempt_wall_ms = AT(200);
+	(void)td_pause_step_to_resume(&pause, VIEW(210, .changefeed = &stopped, .intervention_wall_ms = AT(205)));
+	assert_int_equal(pause.reason, TD_PAUSE_TAKEN_OVER);
+}
+
+static void the_late_response_to_a_repeated_pause_is_not_a_users(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSING);
+
+	(void)state;
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(1, .changefeed = &running)), TD_SEND_PAUSE);
+	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(5, .changefeed = &missed)), TD_SEND_PAUSE);
+	(void)td_pause_step_to_pause(&pause, VIEW(9, .changefeed = &stopped));
+	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(90, .changefeed = &stopped, .pod_stopped_wall_ms = AT(20),
+							      .intervention_wall_ms = AT(60))),
+			 TD_SEND_RESUME);
 }
 
 /* TiCDC records each of these requests when it responds, 20 s after its beginning. */
@@ -494,6 +519,8 @@ int main(void)
 		cmocka_unit_test(a_changefeed_that_has_missed_another_pods_pause_is_paused),
 		cmocka_unit_test(a_users_later_pause_is_not_undone),
 		cmocka_unit_test(a_users_resume_is_no_pause),
+		cmocka_unit_test(a_users_pause_between_failing_resumes_is_seen),
+		cmocka_unit_test(the_late_response_to_a_repeated_pause_is_not_a_users),
 		cmocka_unit_test(an_intervention_is_a_users_only_3_s_after_our_last_request_can_have_ended),
 		cmocka_unit_test(no_cure_of_ours_counts_as_a_users_pause),
 	};
