@@ -8,7 +8,8 @@
  *     pods then stop in the wrong order.
  *  3. A pod that is not draining causes no election beside an unfinished drain. The next
  *     coordinator would forget that drain, and begin a second.
- *  4. A drain, a stop and an election wait for the automatic pause, as desired.pause_wait says.
+ *  4. A drain, a stop and an election wait for the sinks and for the automatic pause, as
+ *     desired.pause_wait says.
  *  5. A terminating pod begins no drain, causes no election and does not stop while a changefeed
  *     needs a wait for TiKV. */
 #ifndef TD_CORE_GUARD_H

@@ -400,9 +400,9 @@ static const struct need_rule rules[] = {
 	/* The restart that follows a request would have to pause the changefeed. The request waits
 	 * without a bound. */
 	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_SAFETY},
-	/* Unless the pause is off, a drain or a stop begins only when each changefeed has replicated
-	 * past its moment, with a sink that is under 10 s behind. A lag that TiKV or a clock explains
-	 * does not count (sinks.h). */
+	/* Unless the pause is off, a drain or a stop begins only when each changefeed has
+	 * replicated past its moment, with a sink that is under 10 s behind. A lag that TiKV or a
+	 * clock explains does not count (sinks.h). */
 	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK},
 
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */

@@ -281,7 +281,7 @@ static const struct risk_rule rules[] = {
 	{was_never_here,           UNREPORTED, TD_RISK_NONE,            never},
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */
 	{was_never_seen_running,   UNREPORTED, TD_RISK_NONE,            never},
-	/* It has caught up in the wait for TiKV or for its sink, during which the report has listed it. */
+	/* It has caught up in a wait before the drain, during which the report has listed it. */
 	{has_recovered,            REPORTED,   TD_RISK_NONE,            never},
 	{has_kept_up,              UNREPORTED, TD_RISK_NONE,            never},
 	/* It was paused before the drain began. */

@@ -154,12 +154,23 @@ int64_t td_turn_waited_until_ms(const struct td_core *core)
 								     : core->turn.peer_draining_ms;
 }
 
+/* True if no other pod has been marked for a while. Another drain can begin and end between two
+ * lists, so the last must have just arrived, unless the lists fail. */
+static bool is_slot_unused(const struct td_core *core)
+{
+	int64_t listed_ms = core->polls[TD_REQUEST_CAPTURES].received_ms;
+
+	if (!td_unseen_for(core, TD_REQUEST_CAPTURES, core->turn.peer_marked_ms, SLOT_FREE_MS))
+		return false;
+	return !td_elapsed(core, listed_ms, POLL_MEDIUM_MS) ||
+	       td_core_is_failing(core, TD_REQUEST_CAPTURES);
+}
+
 bool td_turn_may_resign(const struct td_core *core)
 {
 	if (td_core_request_waits(core))
 		return false;
-	return !core->peers.has_terminating || leads_full_stop(core) ||
-	       td_unseen_for(core, TD_REQUEST_CAPTURES, core->turn.peer_marked_ms, SLOT_FREE_MS) ||
+	return !core->peers.has_terminating || leads_full_stop(core) || is_slot_unused(core) ||
 	       is_short_of_time(core);
 }
 

@@ -5,11 +5,13 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "core/lag.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+
+/* A lower --pause-lagging-seconds would pause healthy changefeeds. */
+#define LAG_LIMIT_MIN_S 10
 
 static bool is_host_character(char c, bool is_ipv6)
 {
@@ -171,17 +173,16 @@ static enum td_error_code check_pairs(const struct td_config *config, struct td_
 			  "ticdc.basicAuth.secretName", err);
 }
 
-/* A lower limit would pause healthy changefeeds. */
 static enum td_error_code check_lag_limit(const struct td_config *config, struct td_error *err)
 {
 	int64_t limit_ms = td_config_lag_limit_ms(config);
 
-	if (!limit_ms || limit_ms >= TD_LAG_MS)
+	if (!limit_ms || limit_ms >= (int64_t)LAG_LIMIT_MIN_S * 1000)
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID,
 			    "--pause-lagging-seconds must be at least %d, or 0 to switch the pause "
 			    "off, not %lld",
-			    TD_LAG_MS / 1000, (long long)limit_ms / 1000);
+			    LAG_LIMIT_MIN_S, (long long)limit_ms / 1000);
 }
 
 enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err)

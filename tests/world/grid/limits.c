@@ -20,6 +20,8 @@ static const struct named_cells named[] = {
 	/* The sick pod's hook first pauses its changefeed, whose resume then waits for the replacement. */
 	{"new,*,request,@(sink-hung|queue-blocked),*", {110, 3}, .cause = "an-automatic-pause"},
 	{"new,5-parallel,request,puller-hung,*,-150", {110, 3}, .cause = "an-automatic-pause"},
+	/* A young hang gets 30 s to end before that pause. */
+	{"new,*,delete-coordinator,sink-hung,*,-5", {110, 3}, .cause = "an-automatic-pause"},
 	/* A hung puller looks like a hold, so its cure waits until it is 120 s old. */
 	{"new,*,puller-hung,*,-20", {150, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
 	/* All pods stop when the hold has ended. Without a hook, the hold hides the time in which no pod runs. */
