@@ -208,7 +208,10 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "onTimeout=Hold begins no drain beside stuck moves",
 		.shows = "rows: a drain waited beside a stuck move",
-		.traits = {.has_pause_off = true, .holds_on_timeout = true, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true,
+			   .holds_on_timeout = true,
+			   .has_one_downstream = true,
+			   .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(200)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(68)},
