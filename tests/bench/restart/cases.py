@@ -14,7 +14,7 @@ Compared with no hook:
     sync-points            Each pod is deleted when a sync point of 6 s begins. Sync points need a TiDB as DOWNSTREAM.
     bursts-sync-points     The same beside bursts-slow, with sync points of 3 s.
 
-Compared with no-pause, which is ticdc-drain without pauseLaggingSeconds:
+Compared with no-pause, which is ticdc-drain with pauseLaggingSeconds=0:
 
     hangs-gap-1s           Nine of twelve changefeeds have a sick table, and so much time passes between pods. Also
                            with backlogs, and with 20s or 150s.
@@ -32,7 +32,8 @@ import dataclasses
 from faults import Backlog, Fault, Hang, LongDdl, SlowFlush, Slowness
 
 NO_HOOK, CURL_LOOP, TICDC_DRAIN, NO_PAUSE = SIDES = ("no-hook", "curl-loop", "ticdc-drain", "no-pause")
-WITH_SIDECARS = (TICDC_DRAIN, NO_PAUSE)  # the latter has none of the case's settings
+WITH_SIDECARS = (TICDC_DRAIN, NO_PAUSE)
+SETTINGS = {NO_PAUSE: ("--pause-lagging-seconds=0",)}  # in which a side's sidecars differ from the defaults
 
 FIRST, MIDDLE, LAST = PLACES = range(3)  # the pods, in the order in which they stop
 IN_TURN = ((FIRST,), (MIDDLE,), (LAST,))
@@ -94,7 +95,6 @@ class Case:
     in_bursts: bool = False  # the tables are created just after each deletion, instead of all the time
     slowness: Slowness | None = None
     awaits_return: bool = False  # in the new architecture, the tail begins when all pods have their tables again
-    settings: tuple[str, ...] = ("--pause-lagging-seconds=30",)  # of the sidecars, as in recommended.yaml
     sides: tuple[str, ...] = (NO_HOOK, TICDC_DRAIN)
 
     @property

@@ -10,7 +10,7 @@ import shutil
 from typing import Any
 
 from capture import MAINTAINER_GAUGES, TABLE_GAUGES, Capture, request, total
-from cases import CURL_LOOP, PLACES, TICDC_DRAIN, WITH_SIDECARS, Case
+from cases import CURL_LOOP, PLACES, SETTINGS, WITH_SIDECARS, Case
 from drains import METRICS_HOOK
 from harness import FINAL, NAMESPACE
 from replication import BenchTicdc
@@ -53,7 +53,7 @@ class Pods(Rollout):
         super().__init__(ticdc.target.family, pods=len(PLACES), grace=GRACE_S, mode="release",
                          first={"rollout": "AllPods"} if self._has_sidecars else None,
                          own_hook=list(_CURL_LOOP) if side == CURL_LOOP else None,
-                         sidecar_args=(*_DEFAULTS, *(case.settings if side == TICDC_DRAIN else ())))
+                         sidecar_args=(*_DEFAULTS, *SETTINGS.get(side, ())))
         self._delay_file.write_text(str(case.replacement_s))
 
     # ---- what differs from the end-to-end tests
