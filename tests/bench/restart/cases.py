@@ -19,6 +19,8 @@ Compared with no-pause, which is ticdc-drain with pauseLaggingSeconds=0:
     hangs-gap-1s           Nine of twelve changefeeds have a sick table, and so much time passes between pods. Also
                            with backlogs, and with 20s or 150s.
     hangs-two-pods         Beside those faults, two pods are deleted together. Also with backlogs.
+    hangs-3s-gap-1s        Those hangs are 40 s old at the first stop, and those backlogs 60 s. These are younger than
+                           the pause's limit. Also with hangs-22s or backlogs-20s, and with gap-150s or two-pods.
     late-replacement       Beside those hangs, a pod's replacement is 300 s late.
     crash                  Beside those hangs and new tables, a TiCDC is killed. A minute later, another pod is deleted.
     new-tables             Two tables a second are created during a healthy restart.
@@ -123,11 +125,15 @@ def _pause_cases() -> dict[str, Case]:
     """These cases show whether the new architecture loses rows, with the automatic pause and without it."""
     hang = Case(MOST_SICK, Hang(), age_s=40, tail_s=30, sides=(NO_PAUSE, TICDC_DRAIN))
     faults = {"hangs": hang, "backlogs": dataclasses.replace(hang, fault=Backlog(), age_s=60)}
+    young = {f"{name}-{age}s": dataclasses.replace(faults[name], age_s=age)
+             for name, age in (("hangs", 3), ("hangs", 22), ("backlogs", 20))}
     return {
         **{f"{name}-gap-{gap}s": dataclasses.replace(case, gap_s=gap)
            for name, case in faults.items() for gap in (1, 20, 150)},
+        **{f"{name}-gap-{gap}s": dataclasses.replace(case, gap_s=gap)
+           for name, case in young.items() for gap in (1, 150)},
         **{f"{name}-two-pods": dataclasses.replace(case, stops=((FIRST, MIDDLE), (LAST,)))
-           for name, case in faults.items()},
+           for name, case in (faults | young).items()},
         "late-replacement": dataclasses.replace(hang, stops=((FIRST,),), replacement_s=300),
         "crash": dataclasses.replace(hang, age_s=75, crash_s=60, stops=((FIRST,),), creates_tables=True),
         "new-tables": Case(MANY_TABLES, creates_tables=True, sides=hang.sides),
