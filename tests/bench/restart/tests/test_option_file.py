@@ -40,6 +40,11 @@ def test_quotes_comments_and_escapes_are_read_as_the_client_does(folder):
         expect(written, read(folder, f"{GOOD}password = {written}\n").password, meant)
 
 
+def test_names_are_read_in_any_case_and_values_keep_theirs(folder):
+    login = read(folder, "[Client]\nHOST=TiDB\nPort=4001\nUser=Me\npassword=old\nPassword=New\nSSL_CA=/CA.pem\n")
+    expect("the login", login, Login("UPSTREAM", "TiDB", 4001, "Me", "New", ('ssl-ca="/CA.pem"',)))
+
+
 def test_utf16_that_was_cut_is_still_read(folder):
     (folder / "up.cnf").write_bytes(GOOD.encode("utf-16") + b"#")
     expect("the login", read_login("UPSTREAM", str(folder / "up.cnf")), LOGIN)
