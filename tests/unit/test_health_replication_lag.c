@@ -209,6 +209,42 @@ static void a_classic_pod_waits_for_a_young_rest_and_for_a_backlog_that_advances
 		assert_false(is_over(now_s, now_s - 1, now_s / 2 - 20));
 }
 
+static void read_resolved_time_of_orders(int64_t now_s, int64_t resolved_s)
+{
+	json_t *resolved = json_pack("{s:I}", "default/orders", (json_int_t)(WALL_S + resolved_s) * 1000);
+
+	td_replication_lag_set_resolved(&test.catch_up, resolved, now_s * 1000);
+	json_decref(resolved);
+}
+
+static void a_lag_of_tikv_is_not_waited_for_once_the_checkpoint_has_passed_the_resolved_time(void **state)
+{
+	(void)state;
+	begin();
+	assert_false(is_over(5, -9, 4));
+	assert_true(td_replication_lag_needs_resolved(&test.catch_up, 5000));
+	read_resolved_time_of_orders(5, -8);
+	assert_false(td_replication_lag_needs_resolved(&test.catch_up, 5000));
+	assert_false(is_over(8, -6, 7));
+	assert_true(is_over(9, -5, 8));
+	assert_string_equal(test.text, "");
+}
+
+static void a_backlog_is_waited_for_whether_the_resolved_time_is_fresh_or_frozen(void **state)
+{
+	static const int64_t resolved_s[] = {4, -60};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(resolved_s); i++) {
+		begin();
+		read_resolved_time_of_orders(5, resolved_s[i]);
+		assert_false(is_over(9, -5, 8));
+	}
+	begin();
+	read_resolved_time_of_orders(5, 4);
+	assert_false(is_over(20, 8, 19));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -218,6 +254,8 @@ int main(void)
 		cmocka_unit_test(who_catches_up_is_waited_for_until_it_is_near),
 		cmocka_unit_test(who_follows_at_a_distance_is_waited_for_twice_that_long),
 		cmocka_unit_test(a_clock_that_is_ahead_delays_nobody),
+		cmocka_unit_test(a_lag_of_tikv_is_not_waited_for_once_the_checkpoint_has_passed_the_resolved_time),
+		cmocka_unit_test(a_backlog_is_waited_for_whether_the_resolved_time_is_fresh_or_frozen),
 		cmocka_unit_test(when_the_time_is_over_it_is_said_who_is_behind),
 		cmocka_unit_test(an_error_is_no_news_unless_it_is_for_ever),
 		cmocka_unit_test(the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind),

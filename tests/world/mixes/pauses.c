@@ -641,7 +641,7 @@ static void play(bool has_pause_off)
 	if (scenario->has_hold)
 		add_hold();
 	if (scenario->is_healthy)
-		world.traits.expected_warnings = world.traits.tikv_lag_ms ? SLOW_START " NotCaughtUp" : SLOW_START;
+		world.traits.expected_warnings = SLOW_START;
 	else if (!scenario->has_healthy_sinks && (!scenario->has_hold || sim_chance(500)))
 		add_sickness();
 	world_live();
