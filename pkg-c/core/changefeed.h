@@ -29,6 +29,9 @@ struct td_tikv_hold {
 	int64_t resolved_wall_ms;
 	int64_t first_read_ms;
 	int64_t last_read_ms;
+	/* What the reads show of that time. It is unknown until a second read has another value, or
+	 * has the same for some seconds. */
+	enum { TD_RESOLVED_UNKNOWN, TD_RESOLVED_ADVANCES, TD_RESOLVED_STANDS_STILL } motion;
 	/* When a hold was first read since the changefeed began to lag. */
 	int64_t first_held_ms;
 	/* The resolved time at which the changefeed was last held, or 0. */

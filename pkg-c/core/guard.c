@@ -76,10 +76,12 @@ static void watch_sinks(struct td_core *core)
 {
 	int64_t since_ms = core->desired.since_ms;
 	bool is_long_wait = td_elapsed(core, since_ms, SINKS_WAIT_MS);
+	bool has_lag = td_health_shows(&core->health, TD_RULE_LAG) ||
+		       core->health.worst_lag.lag_ms > TD_LAG_MS;
 
 	if (!td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
 		return;
-	if (!td_health_shows(&core->health, TD_RULE_LAG)) {
+	if (!has_lag) {
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
 		return;
 	}

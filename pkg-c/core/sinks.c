@@ -9,31 +9,39 @@
 /* A read explains a lag only for this long, because TiKV can catch up before the sink does. */
 #define EXPLANATION_MS (SINKS_WAIT_MS + STATUS_POLL_MS)
 
+static bool is_lag_explained(const struct td_known_changefeed *changefeed)
+{
+	const struct td_tikv_hold *hold = &changefeed->hold;
+
+	if (changefeed->listed.listed_ms - changefeed->resolved_read_ms >= EXPLANATION_MS)
+		return false;
+	/* Behind a slow clock, the resolved time seems ahead, and no hold is followed. */
+	if (changefeed->resolved_lag_ms < 0)
+		return true;
+	return hold->stage == TD_HOLD_NONE && hold->motion != TD_RESOLVED_STANDS_STILL;
+}
+
 int64_t td_sink_lag_ms(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
-	enum td_hold_stage stage = changefeed->hold.stage;
-	/* If this node's clock is behind, no hold is followed, and the resolved time seems ahead.
-	 */
-	bool is_explained = stage == TD_HOLD_NONE || changefeed->resolved_lag_ms < 0;
-	bool is_recent =
-		changefeed->listed.listed_ms - changefeed->resolved_read_ms < EXPLANATION_MS;
 	int64_t lag_ms = td_checkpoint_lag_ms(&changefeed->listed);
 
-	return is_explained && is_recent ? lag_ms - changefeed->resolved_lag_ms : lag_ms;
+	return is_lag_explained(changefeed) ? lag_ms - changefeed->resolved_lag_ms : lag_ms;
 }
 
 /* If TiKV lags or a clock is wrong, the checkpoint cannot be compared with the moment. An advance
- * since then shows as much. */
+ * since then shows as much, unless it only nears a resolved time that TiKV holds. */
 bool td_sink_has_passed_moment(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 	int64_t checkpoint_wall_ms = changefeed->listed.value_wall_ms;
-	bool lags = td_checkpoint_lag_ms(&changefeed->listed) > TD_LAG_MS;
+	bool is_clock_behind = facts.drain->is_clock_behind;
+	bool follows_tikv = td_checkpoint_lag_ms(&changefeed->listed) > TD_LAG_MS &&
+			    changefeed->hold.motion == TD_RESOLVED_ADVANCES;
 
-	if (!facts.drain->is_clock_behind && checkpoint_wall_ms >= facts.drain->moment_wall_ms)
+	if (!is_clock_behind && checkpoint_wall_ms >= facts.drain->moment_wall_ms)
 		return true;
-	if ((!lags && !facts.drain->is_clock_behind) || !changefeed->at_moment_wall_ms)
+	if ((!follows_tikv && !is_clock_behind) || !changefeed->at_moment_wall_ms)
 		return false;
 	return checkpoint_wall_ms - changefeed->at_moment_wall_ms >= LATE_ADVANCE_MS;
 }

@@ -228,6 +228,7 @@ static void begin_beside_lag_of_tikv(int64_t tikv_lag_ms, int64_t sink_lag_ms)
 	begin(tikv_lag_ms + sink_lag_ms, 0);
 	set_age_of_moment(5000);
 	test.changefeed.hold.stage = TD_HOLD_NONE;
+	test.changefeed.hold.motion = TD_RESOLVED_ADVANCES;
 	test.changefeed.resolved_lag_ms = tikv_lag_ms;
 	test.changefeed.resolved_read_ms = NOW_MS;
 	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms - 5000;
@@ -303,6 +304,17 @@ static void a_grace_period_too_short_for_a_late_pause_has_no_wait(void **state)
 	assert_needs_nothing();
 	test.core.clock.now_ms = NOW_MS + 10000;
 	assert_needs_nothing();
+}
+
+/* A backlog can creep up to the resolved time of a hold. */
+static void a_resolved_time_explains_a_lag_only_while_it_advances(void **state)
+{
+	(void)state;
+	begin_beside_lag_of_tikv(140000, 6000);
+	test.changefeed.hold.motion = TD_RESOLVED_UNKNOWN;
+	assert_needs_only_wait_for_sink();
+	test.changefeed.hold.motion = TD_RESOLVED_STANDS_STILL;
+	assert_true(needs(TD_NEEDS_PAUSE));
 }
 
 /* TiKV may have caught up meanwhile, and the sink not. */
@@ -427,6 +439,7 @@ int main(void)
 		cmocka_unit_test(a_backlog_below_the_limit_needs_the_same_although_it_has_passed_the_moment),
 		cmocka_unit_test(no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judged),
 		cmocka_unit_test(a_grace_period_too_short_for_a_late_pause_has_no_wait),
+		cmocka_unit_test(a_resolved_time_explains_a_lag_only_while_it_advances),
 		cmocka_unit_test(an_old_read_of_the_resolved_time_explains_no_lag),
 		cmocka_unit_test(a_ddl_elsewhere_spares_no_changefeed_that_advances),
 		cmocka_unit_test(a_steady_lag_of_tikv_needs_nothing_however_large_it_is),

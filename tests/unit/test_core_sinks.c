@@ -61,12 +61,23 @@ static void an_advance_stands_in_for_the_moment_only_beside_a_lag_or_a_wrong_clo
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct td_known_drain drain = {.moment_wall_ms = MOMENT_MS,
 						     .is_clock_behind = cases[i].is_clock_behind};
-		struct td_known_changefeed changefeed = {.listed = checkpoint(cases[i].lag_ms)};
+		struct td_known_changefeed changefeed = {.listed = checkpoint(cases[i].lag_ms),
+							 .hold.motion = TD_RESOLVED_ADVANCES};
 
 		changefeed.at_moment_wall_ms = changefeed.listed.value_wall_ms - cases[i].advance_ms;
 		if (td_sink_has_passed_moment((struct td_changefeed_facts){&changefeed, &drain}) != cases[i].has_passed)
 			fail_msg("%s", cases[i].claim);
 	}
+}
+
+static void an_advance_towards_a_held_resolved_time_does_not_pass_the_moment(void **state)
+{
+	const struct td_known_drain drain = {.moment_wall_ms = MOMENT_MS};
+	struct td_known_changefeed changefeed = {.listed = checkpoint(45000), .hold.motion = TD_RESOLVED_STANDS_STILL};
+
+	(void)state;
+	changefeed.at_moment_wall_ms = changefeed.listed.value_wall_ms - 5000;
+	assert_false(td_sink_has_passed_moment((struct td_changefeed_facts){&changefeed, &drain}));
 }
 
 static void a_list_from_before_the_moment_shows_no_advance(void **state)
@@ -83,6 +94,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_a_resolved_time_that_advances_explains_a_lag),
 		cmocka_unit_test(an_advance_stands_in_for_the_moment_only_beside_a_lag_or_a_wrong_clock),
+		cmocka_unit_test(an_advance_towards_a_held_resolved_time_does_not_pass_the_moment),
 		cmocka_unit_test(a_list_from_before_the_moment_shows_no_advance),
 	};
 
