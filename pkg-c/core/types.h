@@ -316,4 +316,8 @@ static inline bool td_load_has(const struct td_capture_load *load, enum td_work_
 	return td_strv_contains(load->changefeeds[work], load->changefeed_counts[work], changefeed);
 }
 
+/* Fills *ret with the sorted names of the changefeeds whose maintainer is on the capture, and has
+ * unfinished moves. */
+void td_load_list_moving(const struct td_capture_load *load, struct td_strv *ret);
+
 #endif

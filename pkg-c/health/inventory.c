@@ -27,6 +27,7 @@ void td_inventory_done(struct td_inventory *inventory)
 		td_strv_done(&inventory->captures[i].maintainers);
 		td_strv_done(&inventory->captures[i].managers);
 		td_strv_done(&inventory->captures[i].ddls);
+		td_strv_done(&inventory->captures[i].moving);
 		json_decref(inventory->captures[i].checkpoints);
 		json_decref(inventory->captures[i].lags);
 	}
@@ -95,6 +96,7 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	add_latest_times(inventory->resolved, load->resolved_times, load->resolved_count);
 	add_latest_times(inventory->interventions, load->interventions, load->intervention_count);
 	td_strv_add(&capture.ddls, load->ddl_changefeeds, load->ddl_count);
+	td_load_list_moving(load, &capture.moving);
 	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
 		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
 	if (load->is_classic && !lacks_tables)
@@ -306,6 +308,18 @@ bool td_inventory_has_maintainer(const struct td_inventory *inventory, const cha
 	for (size_t i = 0; i < inventory->count; i++)
 		if (contains(&inventory->captures[i].maintainers, changefeed))
 			return true;
+	return false;
+}
+
+bool td_inventory_has_moves(const struct td_inventory *inventory, const char *capture_id,
+			    const char *changefeed)
+{
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_inventory_capture *capture = &inventory->captures[i];
+
+		if (strcmp(capture->id, capture_id) == 0)
+			return contains(&capture->moving, changefeed);
+	}
 	return false;
 }
 

@@ -26,6 +26,8 @@ struct td_inventory_capture {
 	struct td_strv managers;
 	/* The sorted names of the changefeeds that execute a DDL. */
 	struct td_strv ddls;
+	/* The sorted names of the changefeeds whose maintainer has unfinished moves. */
+	struct td_strv moving;
 	bool lacks_checkpoints;
 	/* True if the capture is draining or drained. */
 	bool is_marked;
@@ -111,6 +113,10 @@ int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
 
 /* True if any capture that has responded has the changefeed's maintainer. */
 bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed);
+
+/* True if this capture has responded, and its maintainer of the changefeed has unfinished moves. */
+bool td_inventory_has_moves(const struct td_inventory *inventory, const char *capture_id,
+			    const char *changefeed);
 
 /* True if any capture that has responded has tables of the changefeed. */
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed);

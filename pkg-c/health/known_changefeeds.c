@@ -187,29 +187,15 @@ static void add_names(struct td_known_changefeeds *known, const char *const *nam
 	td_known_sort(known, sorted_count);
 }
 
-/* Fills *ret with the sorted names of the changefeeds with unfinished moves, without keyspaces. */
-static void list_moves(const struct td_capture_load *load, struct td_strv *ret)
-{
-	for (size_t i = 0; i < load->move_count; i++) {
-		const char *name = load->moves[i].changefeed;
-
-		if (load->moves[i].unfinished)
-			td_strv_add(ret, &name, 1);
-	}
-	td_strv_sort(ret->at, ret->count);
-}
-
 static void observe_maintainer(struct td_known_changefeed *changefeed,
 			       const struct td_capture_load *load, const struct td_strv *moving,
 			       int64_t now_ms)
 {
-	const char *slash = strchr(changefeed->name, '/');
 	bool is_here = td_load_has(load, TD_WORK_MAINTAINERS, changefeed->name);
-	bool is_moving = slash && td_strv_contains((const char *const *)moving->at, moving->count,
-						   slash + 1);
 
 	changefeed->has_maintainer_here = is_here;
-	changefeed->has_moves = is_here && is_moving;
+	changefeed->has_moves =
+		td_strv_contains((const char *const *)moving->at, moving->count, changefeed->name);
 	changefeed->executes_ddl_here =
 		td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed->name);
 	if (is_here && changefeed->executes_ddl_here)
@@ -295,7 +281,7 @@ void td_known_add_load(struct td_known_changefeeds *known, const struct td_captu
 	observe_capture(known, load, now_ms, wall_ms);
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		add_names(known, load->changefeeds[work], load->changefeed_counts[work]);
-	list_moves(load, &moving);
+	td_load_list_moving(load, &moving);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 

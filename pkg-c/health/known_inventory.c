@@ -152,6 +152,10 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 		td_known_add_hazards(changefeed, inventory);
 		changefeed->has_any_maintainer =
 			td_inventory_has_maintainer(inventory, changefeed->name);
+		/* A move may have begun since the capture's own last read, whose successor ends
+		 * this. */
+		changefeed->has_moves |=
+			td_inventory_has_moves(inventory, known->capture, changefeed->name);
 		reading = read_hold(facts, inventory, are_captures_alive);
 		if (may_lag_unseen(facts, inventory))
 			td_tikv_hold_follow_if_held(&changefeed->hold, &reading);

@@ -209,6 +209,24 @@ static void the_resolved_time_shows_a_young_hold_if_the_lists_fail(void **state)
 	assert_int_equal(look_after_failed_lists(0), TD_HOLD_NO_LAG);
 }
 
+static bool has_moves_after_inventory(const char *moving_capture)
+{
+	char *names[] = {(char[]){ORDERS}};
+	struct td_inventory_capture capture = {.moving = {.at = names, .count = 1}};
+
+	(void)td_strlcpy_utf8(capture.id, sizeof(capture.id), moving_capture);
+	(void)td_strlcpy_utf8(test.known.capture, sizeof(test.known.capture), "own");
+	(void)td_known_add_inventory(&test.known, &(struct td_inventory){.captures = &capture, .count = 1}, true);
+	return orders()->has_moves;
+}
+
+static void an_inventory_shows_new_moves_of_the_own_capture(void **state)
+{
+	(void)state;
+	assert_false(has_moves_after_inventory("other"));
+	assert_true(has_moves_after_inventory("own"));
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
 int main(void)
@@ -222,6 +240,7 @@ int main(void)
 		TEST(no_other_entry_of_a_report_prevents_a_pause),
 		TEST(a_reported_jump_ends_when_its_report_says_so),
 		TEST(the_resolved_time_shows_a_young_hold_if_the_lists_fail),
+		TEST(an_inventory_shows_new_moves_of_the_own_capture),
 		TEST(more_jumps_than_the_cache_can_name_count_for_all_changefeeds),
 	};
 
