@@ -253,6 +253,7 @@ static void give_managers_to_new_captures(int feed)
 		if (!joins_now || !sim_chance(500))
 			continue;
 		changefeeds[feed].has_stray_manager[capture] = true;
+		world.stray_managers++;
 		note_fault(feed, STRAY_MANAGER);
 	}
 }

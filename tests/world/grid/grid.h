@@ -81,6 +81,8 @@ void cell_set_up(const struct cell *cell, bool has_ticdc_drain);
 
 /* ---- limits.c ---- */
 
+#define SLOW_SCANS_IN_TURN "new,*,delete-all,slow-scans,*"
+
 struct outcome {
 	const struct cell *cell;
 	struct side with, without;

@@ -1,11 +1,15 @@
 /* Judges a cell by the limits of its fault, or by its own if it is named here. */
 #include "grid.h"
 
+#include "pause/steps.h"
+
 /* These cells are known to cost more than their fault allows. Suspect the product before you add a row or raise a figure.
  * A row's limits are the added stall in seconds for the whole cell, and the pods that stop with work. */
 static const struct named_cells named[] = {
 	/* Each table waits for its scan, and a drain moves them one after the other. A rollout's twin restarts no pod. */
 	{"new,*,rollout,slow-scans,*", {120, 0}, .cause = "redo-logs-slow-scans-and-storage-sinks"},
+	/* A pod that waits for its turn cannot tell the lag of another pod's drain from a backlog, and may pause for it. */
+	{SLOW_SCANS_IN_TURN, {130, 0}, .cause = "an-automatic-pause"},
 	{"new,*,slow-scans,*", {70, 0}, .cause = "redo-logs-slow-scans-and-storage-sinks"},
 	/* The request's drain never begins, so the restart that would cure the hang never comes. */
 	{"new,@(2-ordered,request,ticdc-hung,1|3-parallel,request,ticdc-hung,2),*",
@@ -56,6 +60,9 @@ void limits_judge(const struct outcome *outcome)
 	struct limits limits = limits_of(outcome->cell);
 	int added_s = side_added_stall_s(&outcome->with, &outcome->without);
 
+	/* TiCDC adds this second fault by chance. The resume then waits for a dispatcher manager that never closes. */
+	if (outcome->with.stray_managers)
+		limits.added_stall_s += TD_PAUSE_CLOSING_MS / SECOND;
 	if (added_s > limits.added_stall_s)
 		sim_fail("ticdc-drain adds a stall of %d s, and the limit is %d s", added_s, limits.added_stall_s);
 	if (outcome->with.stops_with_work > limits.stops_with_work)

@@ -95,6 +95,7 @@ struct side {
 	int stops_with_work;
 	int risky_restarts; /* of a maintainer, beside a table that cannot close */
 	int held_tables_damaged;
+	int stray_managers;
 };
 
 /* Runs the life that has been set up, and measures it from CALM_MS on. */
