@@ -60,8 +60,7 @@ struct td_pod_overview {
 struct td_pod_overview td_pod_overview_take(const struct td_context *context);
 
 /* Adds up the pauses for the metrics, which cover the whole namespace. So they also show a pause
- * that no daemon serves, as when no selector matches its pods any more. The struct starts zeroed.
- */
+ * that no daemon serves, as when no selector matches its pods. The struct starts zeroed. */
 struct td_pause_tally {
 	uint64_t open;
 	/* The earliest recorded time at which a resume became due, or 0. */

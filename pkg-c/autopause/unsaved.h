@@ -8,8 +8,7 @@
 
 /* The struct starts zeroed. */
 struct td_unsaved {
-	/* By each report's name: its stored record, the unsaved one, and when a save first failed.
-	 */
+	/* By a report's name: its stored record, the unsaved one, and when a save first failed. */
 	json_t *reports;
 };
 

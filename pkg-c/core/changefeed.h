@@ -131,8 +131,7 @@ struct td_known_changefeed {
 	/* ---- from the metrics of all captures ---- */
 
 	struct td_tikv_hold hold;
-	/* The age of the resolved time in the last read that had a usable one, and when that began.
-	 */
+	/* The age of the last usable resolved time, and when its read began. */
 	int64_t resolved_lag_ms;
 	int64_t resolved_read_ms;
 	struct td_jump jump;

@@ -35,12 +35,17 @@ static bool has_advanced_lately(const struct td_checkpoint *checkpoint)
 	       td_max_ms(checkpoint->listed_ms - TD_STALL_MS, checkpoint->waited_ms);
 }
 
+bool td_checkpoint_has_long_steps(const struct td_checkpoint *checkpoint)
+{
+	return checkpoint->step_ms >= TD_STILL_MS && has_advanced_lately(checkpoint);
+}
+
 bool td_checkpoint_may_be_still(const struct td_checkpoint *checkpoint)
 {
-	bool has_long_steps = checkpoint->step_ms >= TD_STILL_MS;
-
+	if (td_checkpoint_has_long_steps(checkpoint))
+		return false;
 	if (has_advanced_lately(checkpoint))
-		return !has_long_steps && td_checkpoint_is_still_for(checkpoint, TD_STILL_MS);
+		return td_checkpoint_is_still_for(checkpoint, TD_STILL_MS);
 	return age_ms(checkpoint) >= TD_LAG_MS;
 }
 

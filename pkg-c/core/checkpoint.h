@@ -64,6 +64,9 @@ int64_t td_checkpoint_still_ms(const struct td_checkpoint *checkpoint);
 /* True if they have shown that for span_ms. */
 bool td_checkpoint_is_still_for(const struct td_checkpoint *checkpoint, int64_t span_ms);
 
+/* True if the checkpoint has advanced by TD_STILL_MS or more in one step, within TD_STALL_MS. */
+bool td_checkpoint_has_long_steps(const struct td_checkpoint *checkpoint);
+
 /* True unless the lists rule out that the checkpoint has stood still for TD_STILL_MS. So this needs
  * no wait, and is true of any checkpoint that lags in the first list. An advance by a long step
  * rules it out for TD_STALL_MS, because two sinks that write once a minute, at different times,

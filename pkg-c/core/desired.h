@@ -20,8 +20,7 @@ enum td_pause_wait {
 	/* A terminating pod neither resigns, drains nor stops until it has listed the changefeeds.
 	 */
 	TD_PAUSE_WAIT_FOR_LIST,
-	/* The same, until each changefeed has passed the test of sinks.h, or is due for its pause.
-	 */
+	/* The same, until each changefeed passes the test of sinks.h, or is due for a pause. */
 	TD_PAUSE_WAIT_FOR_SINKS,
 	/* The same, until the lagging changefeeds have the state "stopped". */
 	TD_PAUSE_WAIT_FOR_PAUSES,

@@ -60,7 +60,7 @@ static bool lags_for_unknown_cause(struct td_changefeed_facts facts)
 
 static bool has_slow_sink(struct td_changefeed_facts facts)
 {
-	return is_running(facts) && td_sink_lag_ms(facts) >= TD_LAG_MS;
+	return is_running(facts) && td_sink_is_slow(facts);
 }
 
 /* True if the changefeed has yet to pass the test of sinks.h. */

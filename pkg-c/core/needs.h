@@ -14,8 +14,7 @@ enum td_changefeed_need {
 	TD_NEEDS_WAIT_FOR_TIKV,
 	/* The pod begins no drain and no hand-off, and says why. A drain that has begun goes on. */
 	TD_NEEDS_WAIT_FOR_SAFETY,
-	/* The pod begins no drain. If it terminates, it also causes no election, and does not stop.
-	 */
+	/* The pod begins no drain. If it terminates, it neither causes an election nor stops. */
 	TD_NEEDS_WAIT_FOR_SINK,
 	/* The pod takes a few seconds for further reads before it counts as drained. */
 	TD_NEEDS_LOOK_BEFORE_STOP,

@@ -14,6 +14,11 @@
 /* Returns the sink's lag in the last list. The changefeed must be in that list. */
 int64_t td_sink_lag_ms(struct td_changefeed_facts facts);
 
+/* True if that lag is TD_LAG_MS or more, or may be because the resolved time has just stopped.
+ * A sink that flushes rarely is judged by its last flush until the next is due, because two such
+ * sinks would otherwise never pass together. */
+bool td_sink_is_slow(struct td_changefeed_facts facts);
+
 /* True if the last list shows that the changefeed has replicated past the drain's moment. */
 bool td_sink_has_passed_moment(struct td_changefeed_facts facts);
 

@@ -126,6 +126,15 @@ static bool is_blocked_by_tikv(const struct td_core *core)
 	return td_core_waits_for_tikv(core) && !td_core_is_resigning(core);
 }
 
+/* True if only the pauses, or the wait for the sinks, keep an empty pod from stopping. */
+static bool is_kept_by_pause(const struct td_core *core)
+{
+	bool is_empty = core->state == TD_STATE_PROVING || core->state == TD_STATE_EMPTY ||
+			core->state == TD_STATE_DRAINED;
+
+	return is_empty && core->desired.pod_terminating && is_blocked_by_pause(core);
+}
+
 static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
 {
 	if (td_core_is_refused(core) ||
@@ -158,6 +167,8 @@ enum td_wait_reason td_core_wait_reason(const struct td_core *core)
 		return TD_WAIT_REASON_TIKV;
 	if (waits_to_begin(core))
 		return wait_reason_of_beginning(core);
+	if (is_kept_by_pause(core))
+		return TD_WAIT_REASON_PAUSE;
 	if (core->state == TD_STATE_HANDING_OFF && td_core_is_guarded(core))
 		return TD_WAIT_REASON_GUARD;
 	if (is_moving(core) && td_core_is_blocked_by_mark(core))

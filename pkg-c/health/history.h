@@ -24,8 +24,7 @@ void td_history_add_captures(struct td_drain_history *drain, int64_t other_drain
 			     bool has_broken_drain);
 
 /* Records that a read which began then has compared all of the changefeed's tables, and shown no
- * jump. Only that proves that a changefeed which seemed to catch up before the drain has done so.
- */
+ * jump. Only that proves that a changefeed which seemed to catch up before the drain did so. */
 void td_history_add_comparison(struct td_changefeed_history *history, int64_t began_ms);
 
 #endif

@@ -92,8 +92,7 @@ bool td_inventory_is_under_way(const struct td_inventory *inventory);
 /* True if an inventory is under way, and its list of changefeeds has not failed. */
 bool td_inventory_may_yet_show_jumps(const struct td_inventory *inventory);
 
-/* True if a pause may go by the last inventory: it has just ended, and has had both of its lists.
- */
+/* True if a pause may go by the last inventory: it has just ended, and had both of its lists. */
 bool td_inventory_is_fresh(const struct td_inventory *inventory);
 
 /* Cancels the inventory, and frees its result. It can be started again. */

@@ -307,7 +307,7 @@ static void observe_listed(const struct td_known_changefeeds *known,
 
 	changefeed->listed = td_checkpoint_follow(before, sample, entry->lacks_sink);
 	if (!changefeed->at_moment_wall_ms)
-		changefeed->at_moment_wall_ms = entry->checkpoint_wall_ms;
+		changefeed->at_moment_wall_ms = changefeed->listed.value_wall_ms;
 	changefeed->is_listed = true;
 	changefeed->was_listed = true;
 	changefeed->is_stopped = entry->lacks_sink;

@@ -89,9 +89,7 @@ struct td_pause_view {
 	const char *silent_pod;
 	const char *maintainer_pod;
 	const char *manager_pod;
-	/* For a resume: true if the caller can send TD_SEND_RESIGN, and an election would do no
-	 * harm.
-	 */
+	/* For a resume: true if the caller can send TD_SEND_RESIGN, and no election can harm. */
 	bool may_resign;
 	/* For a resume: when anyone last resumed the changefeed or paused it a second time, by
 	 * TiCDC's record of operations, and when the pod that paused it stopped. Each may be 0. */

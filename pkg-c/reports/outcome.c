@@ -165,10 +165,12 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 {
 	if (td_phase_is_progressing(status->phase)) {
 		bool is_delayed = is_blocked(input->core, status);
+		enum td_wait_reason wait = td_core_wait_reason(input->core);
+		bool is_terminating = td_core_status(input->core).desired->pod_terminating;
 
 		status->phase = TD_PHASE_DRAINED;
 		status->reason = "ProvenEmpty";
-		if (td_core_wait_reason(input->core) == TD_WAIT_REASON_TIKV)
+		if (wait == TD_WAIT_REASON_TIKV || (wait == TD_WAIT_REASON_PAUSE && is_terminating))
 			return;
 		set_message(status,
 			    "%s was drained, and is checked again to confirm that it is still "

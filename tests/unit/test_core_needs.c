@@ -313,8 +313,34 @@ static void a_resolved_time_explains_a_lag_only_while_it_advances(void **state)
 	begin_beside_lag_of_tikv(140000, 6000);
 	test.changefeed.hold.motion = TD_RESOLVED_UNKNOWN;
 	assert_needs_only_wait_for_sink();
+	/* But a short transaction on top of the lag causes no pause. */
+	begin_beside_lag_of_tikv(140000, 1000);
 	test.changefeed.hold.motion = TD_RESOLVED_STANDS_STILL;
-	assert_true(needs(TD_NEEDS_PAUSE));
+	assert_needs_only_wait_for_sink();
+	/* Nor does it pass, even if its checkpoint is past the moment. */
+	begin_beside_lag_of_tikv(11000, 1000);
+	test.changefeed.hold.motion = TD_RESOLVED_STANDS_STILL;
+	set_age_of_moment(20000);
+	assert_needs_only_wait_for_sink();
+}
+
+/* Two such sinks, which flush at different times, would never pass in the same list. */
+static void a_sink_that_flushes_rarely_passes_until_its_next_flush_is_due(void **state)
+{
+	static const struct {
+		int64_t lag_ms, still_ms;
+		bool passes;
+	} cases[] = {{27000, 25000, true}, {35000, 25000, false}, {33000, 31000, false}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		begin(cases[i].lag_ms, cases[i].still_ms);
+		set_age_of_moment(100000);
+		turn_into_request();
+		test.changefeed.listed.step_ms = 30000;
+		test.changefeed.listed.advanced_after_ms = NOW_MS - cases[i].still_ms - 1000;
+		assert_int_equal(needs(TD_NEEDS_WAIT_FOR_SINK), !cases[i].passes);
+	}
 }
 
 /* TiKV may have caught up meanwhile, and the sink not. */
@@ -443,6 +469,7 @@ int main(void)
 		cmocka_unit_test(an_old_read_of_the_resolved_time_explains_no_lag),
 		cmocka_unit_test(a_ddl_elsewhere_spares_no_changefeed_that_advances),
 		cmocka_unit_test(a_steady_lag_of_tikv_needs_nothing_however_large_it_is),
+		cmocka_unit_test(a_sink_that_flushes_rarely_passes_until_its_next_flush_is_due),
 		cmocka_unit_test(a_lag_of_tikv_hides_neither_a_backlog_nor_a_young_hang),
 		cmocka_unit_test(a_clock_that_is_behind_hides_neither_a_backlog_nor_a_young_hang),
 		cmocka_unit_test(a_short_grace_period_ends_the_wait_after_a_quarter_and_pauses_no_healthy_changefeed),

@@ -505,6 +505,20 @@ static void a_sidecar_that_finds_its_capture_drained_has_just_missed_the_last_mo
 	assert_true(shows(TD_RULE_YOUNG_HOLD));
 }
 
+/* A new coordinator can show an older checkpoint for a moment. */
+static void a_fall_of_the_checkpoint_is_no_advance_since_the_moment(void **state)
+{
+	const struct td_known_changefeed *orders;
+
+	(void)state;
+	begin(45000);
+	observe(2, 0);
+	test.since_ms = test.now_ms;
+	observe(1, -4000);
+	orders = td_known_find(&test.known, ORDERS);
+	assert_int_equal(orders->at_moment_wall_ms, orders->listed.value_wall_ms);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -535,6 +549,7 @@ int main(void)
 		cmocka_unit_test(the_time_between_the_last_list_and_a_deletion_is_not_on_the_clock),
 		cmocka_unit_test(the_clock_begins_again_when_a_changefeed_resumes),
 		cmocka_unit_test(a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier),
+		cmocka_unit_test(a_fall_of_the_checkpoint_is_no_advance_since_the_moment),
 		cmocka_unit_test(the_lag_of_any_running_changefeed_counts),
 		cmocka_unit_test(a_standstill_counts_as_unfinished_moves_while_their_metric_is_missing),
 	};

@@ -353,6 +353,7 @@ static void a_lost_checkpoint_is_cured_by_at_most_five_elections(void **state)
 	(void)state;
 	pause.attempts = 4;
 	assert_int_equal(td_pause_step_to_resume(&pause, VIEW(10, .changefeed = &without_checkpoint)), TD_SEND_NOTHING);
+	assert_null(strstr(pause.message, "Make it resign"));
 	for (int seconds = 20; seconds < 600; seconds++) {
 		const struct td_pause_view *view = VIEW(seconds, .changefeed = &without_checkpoint, .may_resign = true);
 		enum td_pause_request request = td_pause_step_to_resume(&pause, view);
