@@ -272,11 +272,25 @@ static void schedule_timeouts(struct td_core *core)
 			td_core_wake_at(core, core->polls[kind].sent_ms + FIRST_TIMEOUT_MS);
 }
 
+/* True if the local TiCDC responds, and no route has led to the coordinator, as around an election.
+ * The next peer is then a guess, and may be a TiCDC that is still starting, and silent. */
+static bool is_peer_a_guess(const struct td_core *core)
+{
+	if (td_core_is_failing(core, TD_REQUEST_STATUS) ||
+	    td_elapsed(core, core->polls[TD_REQUEST_STATUS].received_ms, TD_STALE_MS))
+		return false;
+	return td_core_is_failing(core, TD_REQUEST_CAPTURES) &&
+	       !td_elapsed(core, core->polls[TD_REQUEST_CAPTURES].failed_ms, TD_STALE_MS);
+}
+
 static bool goes_via_peer(const struct td_core *core, enum td_request_kind kind)
 {
 	/* An owner resigns if the list for its look at the sinks fails. So that list must not
 	 * depend on a peer, which would only forward it to the owner. */
 	if (kind == TD_REQUEST_CHECKPOINTS && core->polls[TD_REQUEST_SINKS].in_flight)
+		return false;
+	/* The lists of captures search for a route. A lag could pass unseen during that search. */
+	if (kind == TD_REQUEST_CHECKPOINTS && is_peer_a_guess(core))
 		return false;
 	return core->via_peer && td_request_is_forwarded(kind);
 }

@@ -43,6 +43,32 @@ static void errors_that_last_are_taken_to_another_capture(void **state)
 	assert_false(s.last[TD_REQUEST_DRAIN].via_peer);
 }
 
+/* Returns true if a list of the checkpoints goes through another capture while no list of the captures succeeds. */
+static bool lists_checkpoints_by_detour(bool is_status_silent)
+{
+	struct script s;
+	bool has_taken_detour = false;
+
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.fails[TD_REQUEST_CAPTURES] = "500";
+	script_delete(&s);
+	script_pass(&s, 500);
+	s.silent[TD_REQUEST_STATUS] = is_status_silent;
+	for (int step = 0; step < 200; step++) {
+		script_pass(&s, 100);
+		has_taken_detour |= s.last[TD_REQUEST_CHECKPOINTS].via_peer;
+	}
+	assert_true(s.asked[TD_REQUEST_CHECKPOINTS] > 3);
+	return has_taken_detour;
+}
+
+static void checkpoints_take_no_untried_detour_around_a_responding_ticdc(void **state)
+{
+	(void)state;
+	assert_false(lists_checkpoints_by_detour(false));
+	assert_true(lists_checkpoints_by_detour(true));
+}
+
 /* TiCDC may need longer than 3 s, and a call that is cut off each time never gets anywhere. */
 static void through_another_capture_ticdc_has_time(void **state)
 {
@@ -555,6 +581,7 @@ int main(void)
 		cmocka_unit_test(what_one_process_said_does_not_count_for_the_next),
 		cmocka_unit_test(a_question_that_hangs_is_asked_through_another_capture),
 		cmocka_unit_test(errors_that_last_are_taken_to_another_capture),
+		cmocka_unit_test(checkpoints_take_no_untried_detour_around_a_responding_ticdc),
 		cmocka_unit_test(through_another_capture_ticdc_has_time),
 		cmocka_unit_test(nothing_is_asked_when_nothing_is_wanted),
 		cmocka_unit_test(a_drain_of_five_seconds_takes_less_than_fifty_requests),
