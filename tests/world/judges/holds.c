@@ -54,7 +54,7 @@ static bool does_exporter_fail(void)
 }
 
 /* The metric also stands still beside such a process, so it proves no hold then. */
-static bool has_silent_capture(void)
+bool has_unreadable_capture(void)
 {
 	FOR_EACH_POD (pod) {
 		bool is_listed_capture = pod->capture != NOBODY && world.ticdc.captures[pod->capture].listed;
@@ -92,7 +92,7 @@ static bool is_clear_hold(int feed)
 
 	if (!runs(feed) || checkpoint_ms < held_ms || is_recent(checkpoint_ms, STILL_MS + SLACK_MS))
 		return false;
-	if (!can_list_checkpoints() || !has_reason_to_suspect_hold(feed) || has_silent_capture())
+	if (!can_list_checkpoints() || !has_reason_to_suspect_hold(feed) || has_unreadable_capture())
 		return false;
 	return is_recent(held_ms, OLD_HOLD_MS - SLACK_MS) || has_jumped(feed);
 }
@@ -123,7 +123,7 @@ void judge_holds_step(void)
 {
 	FOR_EACH_POD (pod)
 		demand_marks_of_provoked_jumps(pod);
-	note_if(!can_list_checkpoints() || has_silent_capture(), &unreadable_ms);
+	note_if(!can_list_checkpoints() || has_unreadable_capture(), &unreadable_ms);
 	note_if(is_metric_exported(), &exported_ms);
 	for (int feed = 0; feed < FEEDS; feed++) {
 		note_if(!is_clear_hold(feed), &histories[feed].unclear_ms);

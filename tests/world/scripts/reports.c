@@ -154,5 +154,14 @@ const struct life scripts_reports[] = {
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, 0, AT(40)}, {INCIDENT_KUBELET_LOST, 0, AT(42), .span_ms = SECONDS(40)}},
 	},
+	{
+		.name = "a pause in a finished drain is marked if lost reads may have hidden a jump",
+		.shows = "report: it marked a pause beside lost reads",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
+			      {INCIDENT_SCANS_THROTTLED, 0, AT(60), .span_ms = SECONDS(90)},
+			      {INCIDENT_METRICS_LOST, THE_NEXT_POD, AT(80), .span_ms = SECONDS(40)}},
+	},
 	{0},
 };
