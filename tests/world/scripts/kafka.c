@@ -89,5 +89,17 @@ const struct life scripts_kafka[] = {
 		.all_pods_ms = SECONDS(100),
 		.incidents = {{INCIDENT_SINK_HUNG, THE_COORDINATOR, AT(30), .span_ms = SECONDS(700)}},
 	},
+	{
+		.name = "a deletion ends another client's resignation that waits for Kafka",
+		.shows = "ticdc: a resignation waited for Kafka",
+		.traits = {.arch = CLASSIC, .has_kafka = true, .first_version = {FIRST_VERSION + 1, FIRST_VERSION}},
+		.replicas = 3,
+		.mode = MODE_NEW_PODS,
+		.all_pods_ms = SECONDS(100),
+		.stall_limit_s = 240,
+		.incidents = {{INCIDENT_SINK_HUNG, THE_COORDINATOR, AT(60), .span_ms = SECONDS(700)},
+			      {INCIDENT_NEW_COORDINATOR, THE_COORDINATOR, AT(80)},
+			      {INCIDENT_DELETION, THE_COORDINATOR, AT(180)}},
+	},
 	{0},
 };

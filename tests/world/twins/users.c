@@ -4,8 +4,11 @@
  * all pods. A rolling update waits until each new capture has joined, because a careless twin would be easy to beat. */
 #include "twins.h"
 
+#include "../judges/truth.h"
+
 #define EVICTION_RETRY_MS SECONDS(5) /* as in kubectl drain */
 #define SUCCESSOR_MS SECONDS(7)	     /* from the deletion of a pod without a hook */
+#define LOOK_MS SECONDS(60)	     /* between two looks at a cluster that stands still */
 #define USERS_DONE_MS SECONDS(3600)
 
 /* Runs a user's next step later, and keeps the life going until then. */
@@ -69,6 +72,25 @@ static void roll_pods(void *userdata)
 		continue_after(SECOND, roll_pods, userdata);
 }
 
+/* ---- a resignation that hangs ---- */
+
+/* Any client can ask a classic owner to resign beside a silent Kafka broker. The user's fix is to delete its pod. */
+static void look_for_hung_resignation(void *userdata)
+{
+	static const struct pod *suspect;
+	struct pod *owner = cluster_has_coordinator() ? world.capture_pods[world.ticdc.coordinator] : NULL;
+	bool hangs = owner && has_trouble(owner, TROUBLE_RESIGNING) && truth_of(owner)->wanted_ms == NEVER;
+
+	if (hangs && owner == suspect) {
+		sim_trace("person", "deletes %s, whose resignation hangs", owner->name);
+		note_mishap(MISHAP_POD, 0);
+		pod_delete(owner);
+	}
+	suspect = hangs ? owner : NULL;
+	if (sim_now_ms() < LASTING_MS)
+		sim_after(LOOK_MS, look_for_hung_resignation, userdata);
+}
+
 /* ---- with ticdc-drain ---- */
 
 static void apply_requests(void *userdata)
@@ -126,6 +148,8 @@ static void delete_requested_pods(void *userdata)
 
 void users_set_up(bool has_ticdc_drain)
 {
+	if (story.is_lasting && !story.is_unattended)
+		sim_after(CALM_MS, look_for_hung_resignation, NULL);
 	if (story.has[FEATURE_NODE_DRAINS])
 		continue_after(story.node_drains.at_ms, drain_next_node, NULL);
 	if (story.has[FEATURE_ROLLING_UPDATE])
