@@ -58,10 +58,6 @@ static bool needs_metrics(const struct td_core *core)
 {
 	if (td_missing_metrics_cast_doubt(core))
 		return true;
-	/* The end of an inventory often frees the drain, but tells the guard nothing of moves that
-	 * have begun meanwhile. Beside the lag that called for it, those may be stuck. */
-	if (core->polls[TD_REQUEST_COUNTS].fresh_ms < core->polls[TD_REQUEST_INVENTORY].received_ms)
-		return true;
 	return td_elapsed(core, core->polls[TD_REQUEST_COUNTS].received_ms, metrics_valid_ms(core));
 }
 
