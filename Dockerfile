@@ -19,6 +19,8 @@ RUN for tool in gcc as ld ar readelf strip; do ln -s /usr/bin/*-linux-gnu-$tool 
     ln -s "/usr/lib/$(gcc -dumpmachine)/pkgconfig" /usr/local/lib/pkgconfig
 
 FROM deps AS objects
+# Debian 13 has no GCC 16. Its GCC 14 compiles C23, and comes as a cross-compiler that matches the image's libraries.
+ENV OLDEST_GCC=14
 WORKDIR /src
 COPY Makefile ./
 COPY cmd cmd

@@ -34,13 +34,14 @@ name_missing_content() { # PACKAGE
   libevent-dev) has_library libevent libevent_openssl || echo "libevent with its headers" ;;
   libcmocka-dev) has_library cmocka || echo "cmocka with its headers" ;;
   libc6-dev) [ "$(uname)" = Linux ] || echo "Linux" ;;
-  libclang-rt-dev | ca-certificates) ;; # they come with clang and curl
+  libclang-rt-*-dev | ca-certificates) ;; # they come with clang and curl
   libarchive-tools) has_program bsdtar || echo bsdtar ;;
   gawk | original-awk) ;; # their names differ elsewhere, and the tests use the awks that they find
   python3) has_python || echo "Python 3.11 or later, as /usr/bin/python3" ;;
   containernetworking-plugins) [ -x /usr/lib/cni/bridge ] || echo "the CNI plugins, in /usr/lib/cni" ;;
   mariadb-server-core) has_program mariadb-install-db || echo "MariaDB's server" ;;
   mariadb-client-core) has_program mariadb || echo "MariaDB's client" ;;
+  binutils) has_program ar || echo binutils ;;
   iproute2) has_program ip || echo iproute2 ;;
   util-linux) has_program unshare || echo util-linux ;;
   *) has_program "$1" || echo "$1" ;;

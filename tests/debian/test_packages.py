@@ -31,6 +31,7 @@ class Packages(unittest.TestCase):
         (self.tree / "tests/debian/packages.sh").write_text(script)
         for name in REAL_PROGRAMS:
             (self.home / "bin" / name).symlink_to(shutil.which(name))
+        self.add_program("cc", "true")
 
     def add_program(self, name, text):
         path = self.home / "bin" / name
@@ -56,25 +57,25 @@ class Packages(unittest.TestCase):
         self.be_debian(uid=0)
         done = self.make("-j2", "deps", "lint-deps")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertLessEqual({"gcc", "shellcheck"}, self.installed())
+        self.assertLessEqual({"binutils", "shellcheck"}, self.installed())
 
     def test_a_user_installs_with_sudo(self):
         self.be_debian(uid=1000, sudo='touch "$HOME/sudo"; exec "$@"')
         self.assertEqual(self.make("deps").returncode, 0)
-        self.assertIn("gcc", self.installed())
+        self.assertIn("binutils", self.installed())
         (self.home / "sudo").unlink()
         self.assertEqual(self.make("deps").returncode, 0)
         self.assertFalse((self.home / "sudo").exists(), "sudo was called although nothing was missing")
 
     def test_without_sudo_make_test_lists_all_its_packages_each_time(self):
-        (self.home / "installed/gcc").touch()
+        (self.home / "installed/binutils").touch()
         for sudo in None, "exit 1":
             self.be_debian(uid=1000, sudo=sudo)
             done = self.make("test")
             self.assertNotEqual(done.returncode, 0)
             self.assertRegex(done.stderr, "apt-get install .* ca-certificates .* libcmocka-dev .* python3\n")
-            self.assertNotIn("gcc", done.stderr)
-            self.assertEqual(self.installed(), {"gcc"})
+            self.assertNotIn("binutils", done.stderr)
+            self.assertEqual(self.installed(), {"binutils"})
             self.assertFalse((self.tree / "build").exists())
 
     def test_a_system_without_apt_needs_the_libraries_and_programs(self):
@@ -95,6 +96,24 @@ class Packages(unittest.TestCase):
         self.add_program("pkg-config", "true")
         self.add_program("cc", "echo '#define __GLIBC_MINOR__ 36'")
         self.assertEqual(self.make("deps").returncode, 0)
+
+    def test_an_old_compiler_is_named_before_anything_is_built(self):
+        self.be_debian(uid=0)
+
+        def pretend(macros):
+            self.add_program("cc", f'[ "$1" != -dumpversion ] || {{ echo 15; exit; }}\n'
+                                   f'PATH="{os.environ["PATH"]}" exec cc -undef {macros} "$@"')
+
+        for macros in "-D__GNUC__=15", "-D__GNUC__=4 -D__clang__ -D__clang_major__=21":
+            pretend(macros)
+            for goal in "deps", "build/release/.deps-found":
+                done = self.make(goal)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn("needs GCC 16 or later, but cc is 15.", done.stderr)
+        for macros, *arguments in (["-D__GNUC__=16"], ["-D__GNUC__=14", "OLDEST_GCC=14"],
+                                   ["-D__GNUC__=4 -D__clang__ -D__clang_major__=22"]):
+            pretend(macros)
+            self.assertEqual(self.make("deps", *arguments).returncode, 0)
 
     def test_a_missing_client_is_named_before_anything_is_built(self):
         self.be_debian(uid=0)

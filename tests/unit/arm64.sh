@@ -24,7 +24,8 @@ if [ "$(cat "$root.packages" 2>/dev/null)" != "$*" ]; then
 fi
 
 export PKG_CONFIG_LIBDIR="$root/usr/lib/aarch64-linux-gnu/pkgconfig" PKG_CONFIG_SYSROOT_DIR="$root" QEMU_LD_PREFIX="$root"
-compile() { make -s -j"$(nproc)" BUILD=$build CC="aarch64-linux-gnu-gcc --sysroot=$root" "$@"; }
+# Debian has no GCC 16 for arm64 to cross-compile with, and the GCC of Debian 12 does not know C23.
+compile() { make -s -j"$(nproc)" BUILD=$build CC="clang-22 --target=aarch64-linux-gnu --sysroot=$root" "$@"; }
 rm -rf $build/unit $build/emulated # of tests that are no more, or not asked for
 mkdir -p $build/emulated
 compile $build/tests/unit/emulated.o
