@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Stands in for the programs of a release that need a container engine or a registry. Its name says for which one.
 
 docker, podman    write a real OCI archive, with a small image for each platform that they were asked for
@@ -19,8 +18,11 @@ DIGEST = "sha256:" + "ab" * 32
 
 
 def install(folder, names=("docker", "podman", "skopeo", "helm")):
+    """The programs name their interpreter by its path, because the tests give them a PATH without Python."""
     for name in names:
-        os.symlink(os.path.abspath(__file__), os.path.join(folder, name))
+        program = pathlib.Path(folder, name)
+        program.write_text(f"#!{sys.executable}\n{pathlib.Path(__file__).read_text()}")
+        program.chmod(0o755)
 
 
 def tar_of(files):

@@ -43,7 +43,7 @@ class Worker:
         (self.folder / "registries").symlink_to(FOLDER / "registries")  # it trusts the same registries
         node.make_cgroup(f"{CGROUP}/{self.name}")
         command = ["unshare", "--net", "--mount", "--pid", "--uts", "--fork", "--kill-child", "--mount-proc",
-                   "/usr/bin/python3", __file__, str(self.number)]
+                   sys.executable, __file__, str(self.number)]
         children = pathlib.Path("/proc/{0}/task/{0}/children".format(self.spawn("init", command).pid))
         node.wait_for(f"{self.name} has a first process", children.read_text, 10)
         pid = children.read_text().split()[0]

@@ -9,7 +9,14 @@ set -eu
 
 has_program() { command -v "$1" >/dev/null; }
 has_library() { pkg-config --exists "$@" 2>/dev/null; }
-has_python() { /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
+
+# Debian's python3 is too old, so it is only checked, and never installed.
+check_python() {
+  "${PYTHON:-python3}" -c 'import sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null && return
+  found=$("${PYTHON:-python3}" --version 2>/dev/null) || found=missing
+  echo "The tests need Python 3.15 or later, but ${PYTHON:-python3} is $found. Name another one with PYTHON=, or see CONTRIBUTING.md." >&2
+  return 1
+}
 
 is_installed() { # PACKAGE
   case $1 in
@@ -37,7 +44,6 @@ name_missing_content() { # PACKAGE
   libclang-rt-*-dev | ca-certificates) ;; # they come with clang and curl
   libarchive-tools) has_program bsdtar || echo bsdtar ;;
   gawk | original-awk) ;; # their names differ elsewhere, and the tests use the awks that they find
-  python3) has_python || echo "Python 3.11 or later, as /usr/bin/python3" ;;
   containernetworking-plugins) [ -x /usr/lib/cni/bridge ] || echo "the CNI plugins, in /usr/lib/cni" ;;
   mariadb-server-core) has_program mariadb-install-db || echo "MariaDB's server" ;;
   mariadb-client-core) has_program mariadb || echo "MariaDB's client" ;;
@@ -81,6 +87,11 @@ install_with_apt() { # PACKAGE...
   echo "  apt-get update && apt-get install -y --no-install-recommends$missing" >&2
   return 1
 }
+
+for package; do
+  shift
+  if [ "$package" = python3 ]; then check_python; else set -- "$@" "$package"; fi
+done
 
 if has_program apt-get && has_program dpkg-query; then
   install_with_apt "$@"

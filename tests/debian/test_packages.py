@@ -3,6 +3,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
@@ -31,6 +32,7 @@ class Packages(unittest.TestCase):
         (self.tree / "tests/debian/packages.sh").write_text(script)
         for name in REAL_PROGRAMS:
             (self.home / "bin" / name).symlink_to(shutil.which(name))
+        (self.home / "bin/python3").symlink_to(sys.executable)
         self.add_program("cc", "true")
 
     def add_program(self, name, text):
@@ -73,7 +75,7 @@ class Packages(unittest.TestCase):
             self.be_debian(uid=1000, sudo=sudo)
             done = self.make("test")
             self.assertNotEqual(done.returncode, 0)
-            self.assertRegex(done.stderr, "apt-get install .* ca-certificates .* libcmocka-dev .* python3\n")
+            self.assertRegex(done.stderr, "apt-get install .* ca-certificates .* libcmocka-dev .* openssl\n")
             self.assertNotIn("binutils", done.stderr)
             self.assertEqual(self.installed(), {"binutils"})
             self.assertFalse((self.tree / "build").exists())
@@ -114,6 +116,15 @@ class Packages(unittest.TestCase):
                                    ["-D__GNUC__=4 -D__clang__ -D__clang_major__=22"]):
             pretend(macros)
             self.assertEqual(self.make("deps", *arguments).returncode, 0)
+
+    def test_an_old_python_is_named_and_not_installed(self):
+        self.be_debian(uid=0)
+        self.add_program("old", '[ "$1" = --version ] && echo Python 3.14.8')
+        done = self.make("deps", "PYTHON=old")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("need Python 3.15 or later, but old is Python 3.14.8.", done.stderr)
+        self.assertEqual(self.make("deps").returncode, 0)
+        self.assertNotIn("python3", self.installed())
 
     def test_a_missing_client_is_named_before_anything_is_built(self):
         self.be_debian(uid=0)

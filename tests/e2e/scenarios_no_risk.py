@@ -4,6 +4,7 @@ The unit tests have the rules. These scenarios add the other pod's deletion as K
 """
 
 import pathlib
+import sys
 
 import alarms
 from claims import Stop, cluster_of, followers
@@ -79,7 +80,7 @@ class StartsSlowly(Cluster):
 
     def containers(self, name, *args):
         ticdc, sidecar = super().containers(name, *args)
-        ticdc["command"][:0] = ["/usr/bin/python3", "-c", SLOW_START, str(self.flag(name)), "$(POD_IP)"]
+        ticdc["command"][:0] = [sys.executable, "-c", SLOW_START, str(self.flag(name)), "$(POD_IP)"]
         return ticdc, sidecar
 
 

@@ -84,8 +84,8 @@ def scenario_of(mutation):
     """(binary, command). What a scenario leaves when it fails goes with the copy of the tree."""
     sidecar = BUILD + "/ticdc-drain-sidecar"
     if mutation.file.startswith("charts/"):
-        return sidecar, ["/usr/bin/python3", "tests/charts/check.py", os.environ["TICDC_DRAIN_CACHE"], sidecar, mutation.scenario]
-    return sidecar, ["env", "MODE=mutate", "TMPDIR=build", "/usr/bin/python3", "tests/e2e/run.py", mutation.scenario]
+        return sidecar, [sys.executable, "tests/charts/check.py", os.environ["TICDC_DRAIN_CACHE"], sidecar, mutation.scenario]
+    return sidecar, ["env", "MODE=mutate", "TMPDIR=build", sys.executable, "tests/e2e/run.py", mutation.scenario]
 
 
 def core_tests(path):

@@ -36,4 +36,4 @@ for program in $build/unit/*; do
   printf '#!/bin/sh\nexec qemu-aarch64 %s\n' "$program" >"$build/emulated/${program##*/}"
 done
 chmod +x $build/emulated/*
-/usr/bin/python3 tests/unit/run.py $build/emulated/*
+"${PYTHON:-python3}" tests/unit/run.py $build/emulated/*
