@@ -4,6 +4,7 @@
 
 #include "settings/config.h"
 
+/* clang-format off */
 #define TEXT(group, flag, member, traits, default_value, variable, help)                           \
 	{                                                                                          \
 		flag, offsetof(struct td_config, member), TD_OPTION_TEXT, TD_OPTIONS_##group,      \
@@ -29,6 +30,7 @@
 		flag, offsetof(struct td_config, member), TD_OPTION_CHOICE, TD_OPTIONS_##group,    \
 			traits, "", 0, 0, NULL, help                                               \
 	}
+/* clang-format on */
 
 const struct td_option td_options[] = {
 	SWITCH(ROLE, "preflight", preflight, TD_OPTION_FIXED,

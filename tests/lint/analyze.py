@@ -4,6 +4,7 @@
 
 Analyzing all files takes minutes, so FOLDER records each pass under a digest of what the analyzers read: the file, its
 headers and their own settings. The digest also covers their versions and their commands.
+The variable CPPCHECK names that program, if it is not the one on PATH.
 """
 
 import concurrent.futures
@@ -14,10 +15,11 @@ import shlex
 import subprocess
 import sys
 
-CPPCHECK = ("cppcheck", "--quiet", "--std=c11", "--error-exitcode=1", "--enable=warning,portability", "--inline-suppr",
-            "-Ipkg-c", "--suppress=varFuncNullUB", "--suppress=missingIncludeSystem")
+CPPCHECK = (os.environ.get("CPPCHECK", "cppcheck"), "--quiet", "--std=c23", "--error-exitcode=1",
+            "--enable=warning,portability", "--inline-suppr", "-Ipkg-c", "--suppress=varFuncNullUB",
+            "--suppress=missingIncludeSystem")
 SETTINGS = ".clang-tidy"  # clang-tidy must read no other settings, because the digest covers only these
-CLANG_TIDY = ("clang-tidy", "--quiet", f"--config-file={SETTINGS}")
+CLANG_TIDY = ("clang-tidy-22", "--quiet", f"--config-file={SETTINGS}")
 
 
 def commands_for(source: str, flags: list[str]) -> list[list[str]]:
@@ -56,7 +58,7 @@ def check(source: str, flags: list[str], versions: list[bytes], passed: pathlib.
 def main(folder: str, flags: str, *sources: str) -> bool:
     passed = pathlib.Path(folder)
     passed.mkdir(parents=True, exist_ok=True)
-    versions = [subprocess.check_output([analyzer, "--version"]) for analyzer in ("cppcheck", "clang-tidy")]
+    versions = [subprocess.check_output([analyzer[0], "--version"]) for analyzer in (CPPCHECK, CLANG_TIDY)]
     print(f"cppcheck and clang-tidy: {len(sources)} files. The first run takes minutes.", flush=True)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda source: check(source, shlex.split(flags), versions, passed), sources))

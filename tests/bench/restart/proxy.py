@@ -34,7 +34,7 @@ class Sickness:
     pid: int | None = None
 
 
-def _packet_size(beginning: bytes) -> int:
+def _packet_size(beginning: bytes | bytearray) -> int:
     return _HEADER + int.from_bytes(beginning[:3], "little")
 
 
