@@ -161,7 +161,7 @@ static void nothing_becomes_free_if_no_pod_is_deleted(void **state)
 
 #define SCOPES(list) "'scopes': [" list "]"
 #define SELECTOR(expression) "'scopeSelector': {'matchExpressions': [{'scopeName': " expression "}]}"
-#define CLASS(operator) SELECTOR("'PriorityClass', 'operator': '" operator"', 'values': ['high']")
+#define CLASS(operator) SELECTOR("'PriorityClass', 'operator': '" operator "', 'values': ['high']")
 #define HIGH ", 'priorityClassName': 'high'"
 #define AFFINITY(kind, when, term)                                                                                          \
 	", 'affinity': {'" kind "': {'" when "DuringSchedulingIgnoredDuringExecution': [" term "]}}"

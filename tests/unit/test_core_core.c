@@ -78,9 +78,9 @@ static void nothing_is_asked_when_nothing_is_wanted(void **state)
 /* A status, a scrape between two of them, a list with the status of each of four others, three probes; the rest one. */
 static unsigned requests(const struct script *s)
 {
-	static const unsigned cost[TD_REQUEST_COUNT] = {
-		[TD_REQUEST_STATUS] = 1, [TD_REQUEST_COUNTS] = 3, [TD_REQUEST_CAPTURES] = 5,
-		[TD_REQUEST_FAMILY] = 3, [TD_REQUEST_RESIGN] = 1, [TD_REQUEST_DRAIN] = 1};
+	static const unsigned cost[TD_REQUEST_COUNT] = {[TD_REQUEST_STATUS] = 1,   [TD_REQUEST_COUNTS] = 3,
+							[TD_REQUEST_CAPTURES] = 5, [TD_REQUEST_FAMILY] = 3,
+							[TD_REQUEST_RESIGN] = 1,   [TD_REQUEST_DRAIN] = 1};
 	unsigned sum = 0;
 
 	for (int i = 0; i < TD_REQUEST_COUNT; i++)

@@ -18,7 +18,7 @@ static struct certificates all;
 CURLcode curl_easy_setopt(CURL *handle, CURLoption option, ...)
 {
 	CURLcode (*next)(CURL *, CURLoption, ...) =
-		(CURLcode(*)(CURL *, CURLoption, ...))dlsym(RTLD_NEXT, "curl_easy_setopt");
+		(CURLcode (*)(CURL *, CURLoption, ...))dlsym(RTLD_NEXT, "curl_easy_setopt");
 	va_list args;
 	void *value;
 

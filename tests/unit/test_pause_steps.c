@@ -7,9 +7,7 @@
 #define TSO UINT64_C(471546789012345678)
 
 #define INFO(its_state, tso, created, assigned)                                                                             \
-	{                                                                                                                   \
-		.state = (its_state), .checkpoint_tso = (tso), .create_time = {created}, .is_assigned = (assigned)          \
-	}
+	{.state = (its_state), .checkpoint_tso = (tso), .create_time = {created}, .is_assigned = (assigned)}
 
 static const struct td_changefeed_info running = INFO(TD_CHANGEFEED_RUNNING, TSO, "monday", true);
 static const struct td_changefeed_info missed = INFO(TD_CHANGEFEED_STOPPED, TSO, "monday", true);
@@ -22,7 +20,7 @@ static const struct td_changefeed_info gone = {.state = TD_CHANGEFEED_GONE};
 static const struct td_error success;
 static const struct td_error timeout = {.code = TD_ERR_TIMEOUT, .text = "timed out"};
 
-#define VIEW(seconds, ...) (&(const struct td_pause_view){.wall_ms = START_MS + (seconds)*INT64_C(1000), __VA_ARGS__})
+#define VIEW(seconds, ...) (&(const struct td_pause_view){.wall_ms = START_MS + (seconds) * INT64_C(1000), __VA_ARGS__})
 
 static struct td_pause pause_in(enum td_pause_state state)
 {
@@ -389,7 +387,7 @@ static void a_changefeed_that_has_missed_another_pods_pause_is_paused(void **sta
 	assert_int_equal(td_pause_step_to_pause(&pause, VIEW(4, .changefeed = &missed)), TD_SEND_PAUSE);
 }
 
-#define AT(seconds) (START_MS + (seconds)*INT64_C(1000))
+#define AT(seconds) (START_MS + (seconds) * INT64_C(1000))
 
 static void a_users_later_pause_is_not_undone(void **state)
 {

@@ -5,7 +5,7 @@
 
 /* The predecessor's drain begins at this time, and lasts 100 s. */
 #define BEGAN_WALL_MS 1800000000000
-#define AT(seconds) (BEGAN_WALL_MS + (seconds)*1000LL)
+#define AT(seconds) (BEGAN_WALL_MS + (seconds) * 1000LL)
 #define TIMES(node_ahead_s)                                                                                                 \
 	.created_wall_ms = AT(0), .began_wall_ms = AT(node_ahead_s), .finished_wall_ms = AT(100 + (node_ahead_s))
 

@@ -3,24 +3,12 @@
 
 #define PROBE "ticdc-drain-probe"
 #define CLASSIC                                                                                                             \
-	{                                                                                                                   \
-		"GET /status", 200, "application/json",                                                                     \
-			"{\n 'version': 'v8.5.0',\n 'id': 'a',\n 'pid': 1,\n 'is_owner': true\n}"                           \
-	}
-#define NEW                                                                                                                 \
-	{                                                                                                                   \
-		"GET /status", 200, JSON, "{'version':'v8.5.7','id':'a','is_owner':true,'liveness':0}"                      \
-	}
-#define MOVE(status, type, body)                                                                                            \
-	{                                                                                                                   \
-		"POST *", status, type, body                                                                                \
-	}
+	{"GET /status", 200, "application/json", "{\n 'version': 'v8.5.0',\n 'id': 'a',\n 'pid': 1,\n 'is_owner': true\n}"}
+#define NEW {"GET /status", 200, JSON, "{'version':'v8.5.7','id':'a','is_owner':true,'liveness':0}"}
+#define MOVE(status, type, body) {"POST *", status, type, body}
 #define NO_MOVE MOVE(404, "text/plain", "404 page not found")
 #define MOVES MOVE(400, JSON, FAULT("CDC:ErrChangeFeedNotExists", "x"))
-#define DRAIN(status, type, body)                                                                                           \
-	{                                                                                                                   \
-		"PUT *", status, type, body                                                                                 \
-	}
+#define DRAIN(status, type, body) {"PUT *", status, type, body}
 #define NO_DRAIN DRAIN(404, "text/plain", "404 page not found")
 #define COUNTS DRAIN(202, JSON, "{'current_table_count':0}") /* calls */
 

@@ -2,18 +2,10 @@
 #include "ticdc_peer.h"
 
 #define OTHER "8a20c4f7-15de-4be2-8f3c-6e71b2d40b02"
-#define AFTER(id, more)                                                                                                     \
-	{                                                                                                                   \
-		"GET /status", 200, JSON, "{'id':'" id "','is_owner':false" more "}"                                        \
-	}
+#define AFTER(id, more) {"GET /status", 200, JSON, "{'id':'" id "','is_owner':false" more "}"}
 #define LIVENESS_OF(id, liveness)                                                                                           \
-	{                                                                                                                   \
-		"GET /api/v1/status", 200, JSON, "{'id':'" id "','is_owner':false,'liveness':" liveness "}"                 \
-	}
-#define METRICS_OF(text)                                                                                                    \
-	{                                                                                                                   \
-		"GET /metrics", 200, METRICS, text                                                                          \
-	}
+	{"GET /api/v1/status", 200, JSON, "{'id':'" id "','is_owner':false,'liveness':" liveness "}"}
+#define METRICS_OF(text) {"GET /metrics", 200, METRICS, text}
 
 #define NEW                                                                                                                 \
 	"ticdc_changefeed_maintainer_counter{changefeed='orders',namespace='default'} 1\n"                                  \

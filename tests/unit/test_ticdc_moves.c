@@ -4,20 +4,12 @@
 #include "moves/executor.h"
 
 #define OTHER "8a20c4f7-15de-4be2-8f3c-6e71b2d40b02"
-#define DETAIL(name, more)                                                                                                  \
-	{                                                                                                                   \
-		"GET /api/v2/changefeeds/" name "?*", 200, JSON, "{'id':'" name "'" more "}"                                \
-	}
+#define DETAIL(name, more) {"GET /api/v2/changefeeds/" name "?*", 200, JSON, "{'id':'" name "'" more "}"}
 #define LED(name) DETAIL(name, ",'maintainer_addr':'h:1'")
 #define LIST(name, tables)                                                                                                  \
-	{                                                                                                                   \
-		"GET /api/v2/changefeeds/" name "/tables?*", 200, JSON,                                                     \
-			"{'total':1,'items':[{'node_id':'" ID "','table_ids':[" tables "]}]}"                               \
-	}
-#define MOVE(name, status, body)                                                                                            \
-	{                                                                                                                   \
-		"POST /api/v2/changefeeds/" name "/move_table?*", status, JSON, body                                        \
-	}
+	{"GET /api/v2/changefeeds/" name "/tables?*", 200, JSON,                                                            \
+	 "{'total':1,'items':[{'node_id':'" ID "','table_ids':[" tables "]}]}"}
+#define MOVE(name, status, body) {"POST /api/v2/changefeeds/" name "/move_table?*", status, JSON, body}
 #define TEN(p) p "0," p "1," p "2," p "3," p "4," p "5," p "6," p "7," p "8," p "9,"
 #define HUNDRED(p)                                                                                                          \
 	TEN(p "0") TEN(p "1") TEN(p "2") TEN(p "3") TEN(p "4") TEN(p "5") TEN(p "6") TEN(p "7") TEN(p "8") TEN(p "9")

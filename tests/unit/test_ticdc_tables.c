@@ -5,16 +5,10 @@
 #define OTHER "8a20c4f7-15de-4be2-8f3c-6e71b2d40b02"
 #define DETAIL_PATH "GET /api/v2/changefeeds/orders?keyspace=default&namespace=default"
 #define LIST_PATH "GET /api/v2/changefeeds/orders/tables?keyspace=default&namespace=default&mode="
-#define DETAIL(members)                                                                                                     \
-	{                                                                                                                   \
-		DETAIL_PATH, 200, JSON, "{'id':'orders','gid':{'low':12345678901234567890}" members "}"                     \
-	}
+#define DETAIL(members) {DETAIL_PATH, 200, JSON, "{'id':'orders','gid':{'low':12345678901234567890}" members "}"}
 #define PLAIN DETAIL(",'config':{'consistent':{'level':'none'}},'maintainer_addr':'h:1'")
 #define REDO DETAIL(",'config':{'consistent':{'level':'eventual'}},'maintainer_addr':'h:1'")
-#define LIST(mode, items)                                                                                                   \
-	{                                                                                                                   \
-		LIST_PATH mode, 200, JSON, "{'total':1,'items':[" items "]}"                                                \
-	}
+#define LIST(mode, items) {LIST_PATH mode, 200, JSON, "{'total':1,'items':[" items "]}"}
 #define NODE(id, tables) "{'node_id':'" id "','table_ids':[" tables "]}"
 
 static void redo_tables_are_asked_for_only_where_there_is_redo(void **state)

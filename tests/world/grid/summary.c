@@ -13,7 +13,7 @@
 static struct {
 	atomic_size_t count;
 	struct outcome outcomes[OUTCOMES_MAX];
-} * run;
+} *run;
 
 void grid_summary_init(void)
 {

@@ -27,7 +27,7 @@ struct risks {
 
 static struct {
 	struct risks with, without;
-} * totals; /* for each sickness */
+} *totals; /* for each sickness */
 
 static enum sickness sickness;
 static int64_t fault_age_ms;

@@ -14,7 +14,7 @@
 static struct {
 	struct comparison comparison;
 	struct last_looks with, without;
-} * results;
+} *results;
 
 static void play(bool has_ticdc_drain, struct side *side, struct last_looks *looks)
 {

@@ -36,7 +36,7 @@ static const char *const feature_names[FEATURE_COUNT] = {
 static struct {
 	atomic_size_t count;
 	struct comparison lives[LIVES_MAX];
-} * run;
+} *run;
 
 void summary_init(void)
 {
