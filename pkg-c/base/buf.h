@@ -2,7 +2,6 @@
 #ifndef TD_BASE_BUF_H
 #define TD_BASE_BUF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct td_buf {

@@ -4,7 +4,6 @@
 #ifndef TD_BASE_CLOCK_H
 #define TD_BASE_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A time far in the past, for an event that has never happened or a deadline that is already due.

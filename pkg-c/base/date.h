@@ -2,7 +2,6 @@
 #ifndef TD_BASE_DATE_H
 #define TD_BASE_DATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TD_TIME_TEXT_MAX 32

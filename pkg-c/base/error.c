@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 
-#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

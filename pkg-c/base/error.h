@@ -4,7 +4,6 @@
 #ifndef TD_BASE_ERROR_H
 #define TD_BASE_ERROR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum td_error_code {

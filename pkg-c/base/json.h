@@ -6,7 +6,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parses one JSON value, with jansson's decoding flags, and returns a new reference. On failure it

@@ -7,7 +7,6 @@
 #include "base/date.h"
 #include "base/json.h"
 
-#include <assert.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdarg.h>

@@ -12,7 +12,7 @@
 #define TD_EXIT_OOM 12
 
 /* Exits with TD_EXIT_OOM. Call it when a library reports a failed allocation. */
-_Noreturn void td_oom(void);
+[[noreturn]] void td_oom(void);
 
 /* Returns zeroed memory. */
 void *td_alloc(size_t size);

@@ -2,7 +2,6 @@
 #ifndef TD_BASE_TEXT_H
 #define TD_BASE_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 
 #include "core/lag.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct td_checkpoint {

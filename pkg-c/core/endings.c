@@ -23,8 +23,6 @@
 #include "core/timing.h"
 #include "core/turn.h"
 
-#include <assert.h>
-
 static bool is_past_deadline(const struct td_core *core)
 {
 	return core->desired.deadline_ms && td_elapsed(core, core->desired.deadline_ms, 0);

@@ -7,7 +7,6 @@
 
 #include "core/shared_timing.h"
 
-#include <assert.h>
 #include <stdint.h>
 
 #define SECOND INT64_C(1000)

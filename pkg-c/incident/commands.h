@@ -3,14 +3,12 @@
 #ifndef TD_INCIDENT_COMMANDS_H
 #define TD_INCIDENT_COMMANDS_H
 
-#include <stdbool.h>
-
 extern const char td_commands_help[];
 
 bool td_is_command(const char *word);
 
 /* Runs the command in a NULL-terminated list of words, and ends the process: with 0 if the job is
  * done, with 2 if the words are wrong, and with 1 otherwise. */
-_Noreturn void td_commands_run(const char *const *words);
+[[noreturn]] void td_commands_run(const char *const *words);
 
 #endif

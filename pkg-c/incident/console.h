@@ -3,7 +3,6 @@
 #ifndef TD_INCIDENT_CONSOLE_H
 #define TD_INCIDENT_CONSOLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TD_SPAN_TEXT_MAX 32
@@ -15,10 +14,10 @@ void td_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void td_complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Prints an error, and ends the process. */
-_Noreturn void td_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void td_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Ends the process, with the status 1 if there was an error. */
-_Noreturn void td_finish(void);
+[[noreturn]] void td_finish(void);
 
 /* True if the user answers "y" or "yes". The end of the input, as after Ctrl-C, is a no. */
 bool td_ask(const char *question);

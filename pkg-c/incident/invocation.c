@@ -12,7 +12,7 @@
 /* A command begins nothing new after LATE_MS, and has ended after LIMIT_MS. */
 #define LATE_MS 67000
 #define LIMIT_MS 75000
-_Static_assert(LATE_MS > TD_PAUSE_CLAIM_MS, "a takeover can wait for a daemon's resume");
+static_assert(LATE_MS > TD_PAUSE_CLAIM_MS, "a takeover can wait for a daemon's resume");
 
 #define CACHES_MS 15000
 /* A read is retried for this long, which outlasts the election after a coordinator's crash. */

@@ -94,6 +94,6 @@ json_t *td_invocation_call_kube(struct td_invocation *run, const struct td_kube_
 				struct td_error *err);
 
 /* Ends the process with the cause and the cure of a failed request to TiCDC. */
-_Noreturn void td_fail_with_advice(const struct td_error *err);
+[[noreturn]] void td_fail_with_advice(const struct td_error *err);
 
 #endif

@@ -4,8 +4,6 @@
 #ifndef TD_INCIDENT_PROCESS_H
 #define TD_INCIDENT_PROCESS_H
 
-#include <stdbool.h>
-
 enum td_stream { TD_STDOUT, TD_STDERR };
 
 /* Writes the text as it is, and flushes it. */
@@ -17,6 +15,6 @@ bool td_process_has_written_error(void);
 /* Waits for a line, and reads it like fgets(). Returns false at the end of the input. */
 bool td_process_read_line(char *into, int size);
 
-_Noreturn void td_process_exit(int status);
+[[noreturn]] void td_process_exit(int status);
 
 #endif

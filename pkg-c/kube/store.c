@@ -8,9 +8,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 
-#include <assert.h>
 #include <malloc.h>
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 

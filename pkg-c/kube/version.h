@@ -9,7 +9,6 @@
 #include "kube/reflector.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The struct starts zeroed. */
 struct td_known_version {

@@ -4,7 +4,6 @@
 
 #include "core/types.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The size of a message in bytes. It fits into an Event. */

@@ -6,7 +6,6 @@
 #include "core/types.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* True if `name` could be the name of a Kubernetes object: at most 253 lower-case letters, digits,
  * '-' and '.', with a letter or digit first. Such a name is safe in a command, because it has no

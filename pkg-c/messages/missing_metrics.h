@@ -3,7 +3,6 @@
 #ifndef TD_MESSAGES_MISSING_METRICS_H
 #define TD_MESSAGES_MISSING_METRICS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Appends the sentence to `text`, unless `missing` is empty. That is a set of enum td_metric. */

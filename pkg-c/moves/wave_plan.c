@@ -4,7 +4,6 @@
 #include "base/memory.h"
 #include "moves/batch.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

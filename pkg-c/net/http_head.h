@@ -3,7 +3,6 @@
 #ifndef TD_NET_HTTP_HEAD_H
 #define TD_NET_HTTP_HEAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

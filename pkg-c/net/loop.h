@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct td_loop;

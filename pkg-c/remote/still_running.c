@@ -25,7 +25,7 @@
 #define PATIENCE_MIN_MS 5000
 /* The pod is read this long before its exit timer, so that the Event comes first. */
 #define TIMER_LEAD_MS 5000
-_Static_assert(TD_PROBE_MS < TIMER_LEAD_MS, "a silent TiCDC gets its Event before the timer");
+static_assert(TD_PROBE_MS < TIMER_LEAD_MS, "a silent TiCDC gets its Event before the timer");
 #define RETRY_MS 10000
 
 struct lingering_pod {

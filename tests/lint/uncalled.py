@@ -10,7 +10,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOR_TESTS = {"td_core_broken_invariant", "td_loop_free", "td_http_client_free", "td_http_server_port"}
 COMMENT_OR_STRING = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.DOTALL)
 # A declaration or definition begins in the first column. A call never does.
-DECLARATION = re.compile(r"^(?!typedef)(?:\w[\w *]*[ *])?(td_\w+)\(", re.MULTILINE)
+DECLARATION = re.compile(r"^(?!typedef)(?:\[\[\w+\]\] )?(?:\w[\w *]*[ *])?(td_\w+)\(", re.MULTILINE)
 
 
 def main():

@@ -2,7 +2,6 @@
 #ifndef TD_SIMULATION_RANDOM_H
 #define TD_SIMULATION_RANDOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rng {

@@ -8,7 +8,6 @@
 #ifndef TD_SIMULATION_TRANSCRIPT_H
 #define TD_SIMULATION_TRANSCRIPT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Forks that are made during the life add to its transcript. They must run one after the other. */

@@ -7,7 +7,6 @@
 #ifndef TD_SIMULATION_VERDICT_H
 #define TD_SIMULATION_VERDICT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,7 +16,7 @@
 
 /* The product never frees what lives as long as its process, so such objects have no destructor. A test passes them, or
  * pointers to them, to this macro. LeakSanitizer then accepts what they still refer to, and reports what they have lost. */
-#define KEEP_UNTIL_EXIT(object) keep_copy(&(object), sizeof(__typeof__(object)))
+#define KEEP_UNTIL_EXIT(object) keep_copy(&(object), sizeof(typeof(object)))
 
 static inline void keep_copy(const void *object, size_t size)
 {

@@ -6,7 +6,6 @@
 #define TD_CONTROLLER_QUOTA_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* True if error_text is the API server's "exceeded quota" error. */

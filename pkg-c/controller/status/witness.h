@@ -7,7 +7,6 @@
 
 #include "kube/failures.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* An outage raises the alert only after this long. */
