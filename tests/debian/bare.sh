@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs a command in a copy of this tree, in a Debian that has only make and sudo, as an ordinary user who may use sudo.
-# `make test-debian` calls it. It needs root.
+# Runs a command in a copy of this tree, in a Debian that has only make, sudo, GCC 16 and Python 3.15, as an ordinary
+# user who may use sudo. `make test-debian` calls it. It needs root and micromamba.
 #
 #     bare.sh RELEASE COMMAND...        RELEASE: 12 or 13
 #
@@ -22,6 +22,7 @@ case $release in
 *) fail "DEBIAN: \"$release\" is not supported. Use 12 or 13." ;;
 esac
 [ "$(id -u)" = 0 ] || fail "a chroot needs root. Run: sudo make test-debian"
+command -v micromamba >/dev/null || fail "GCC and Python come from conda-forge. Install micromamba: https://mamba.readthedocs.io"
 
 folder=/var/tmp/ticdc-drain-debian-$release
 root=$folder/root
@@ -37,6 +38,10 @@ END
   printf '127.0.0.1 localhost %s\n::1 localhost\n' "$(uname -n)" >"$root/etc/hosts"
   # curl must trust what this machine trusts, such as a company's proxy.
   cp /etc/ssl/certs/ca-certificates.crt "$root/etc/host-authorities.crt"
+  # The programs know the path at which they were installed, so they get the same one inside.
+  sh tests/debian/toolchain.sh "$folder/toolchain" "$root/usr/local/bin"
+  mkdir -p "$root$folder"
+  mv "$folder/toolchain" "$root$folder"
   chroot "$root" useradd --create-home user
   echo 'user ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/user"
 }
