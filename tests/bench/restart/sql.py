@@ -1,6 +1,7 @@
 """SQL sessions through the mysql client. The password reaches it in a file that exists only in memory."""
 
 import contextlib
+import ctypes
 import os
 import re
 import select
@@ -17,6 +18,7 @@ _END = "end of the statements"
 _OPTIONS = ("--batch", "--skip-column-names", "--unbuffered", "--skip-reconnect", "--connect-timeout=10",
             "--init-command=SET autocommit = 1")
 _DENIED = (1044, 1142, 1143)  # a database, a table, a column
+_MFD_CLOEXEC = 1
 
 
 class SqlError(Exception):
@@ -69,13 +71,21 @@ class Session:
         return (errors or lines or ["the client has ended without a message"])[-1]
 
 
+def _create_memory_file() -> int:
+    """A Python that is built for an old glibc, as conda-forge's is, has no os.memfd_create."""
+    descriptor: int = ctypes.CDLL(None, use_errno=True).memfd_create(b"options", _MFD_CLOEXEC)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return descriptor
+
+
 @contextlib.contextmanager
 def connect(login: Login) -> Iterator[Session]:
     """The client has its own session, so that Ctrl-C does not cut a statement in half."""
     # MYSQL_PWD and the login file, ~/.mylogin.cnf, could override the option file.
     environment = {name: value for name, value in os.environ.items() if not name.startswith("MYSQL_")}
     environment["MYSQL_TEST_LOGIN_FILE"] = "/nonexistent"
-    with open(os.memfd_create("options"), "wb", buffering=0) as options:
+    with open(_create_memory_file(), "wb", buffering=0) as options:
         os.fchmod(options.fileno(), 0o600)  # the client ignores a file that all users may write
         options.write(login.option_file().encode(errors="surrogateescape"))
         command = [find_client(), f"--defaults-file=/dev/fd/{options.fileno()}", *_OPTIONS]
