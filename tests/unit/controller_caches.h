@@ -5,6 +5,7 @@
 #include "informers.h"
 #include "kube_peer.h"
 
+#include "base/memory.h"
 #include "controller/objects/sidecartemplate.h"
 
 struct caches {
@@ -32,7 +33,7 @@ static inline void caches_on_request(struct peer *peer, const struct peer_reques
 	}
 	if (strstr(request->uri, "/drainrequests?"))
 		items = caches->drain_items;
-	text = strdup(items ? items : "");
+	text = td_strdup(items ? items : "");
 	for (char *quote = text; (quote = strchr(quote, '\''));)
 		*quote = '"';
 	peer_reply_list(peer, request, text);

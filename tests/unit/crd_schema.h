@@ -48,16 +48,18 @@ static inline json_t *load_yaml(const char *path)
 	FILE *file = fopen(path, "r");
 	yaml_document_t document;
 	yaml_parser_t parser;
-	json_t *json;
+	json_t *json = NULL;
 
-	if (!file || !yaml_parser_initialize(&parser))
+	if (!file)
 		return NULL;
-	yaml_parser_set_input_file(&parser, file);
-	if (!yaml_parser_load(&parser, &document))
-		return NULL;
-	json = to_json(&document, 1);
-	yaml_document_delete(&document);
-	yaml_parser_delete(&parser);
+	if (yaml_parser_initialize(&parser)) {
+		yaml_parser_set_input_file(&parser, file);
+		if (yaml_parser_load(&parser, &document)) {
+			json = to_json(&document, 1);
+			yaml_document_delete(&document);
+		}
+		yaml_parser_delete(&parser);
+	}
 	return fclose(file) == 0 ? json : NULL;
 }
 

@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include <cmocka.h>
@@ -31,6 +32,10 @@ static inline uint16_t reserve_port(void)
 	} else {
 		address.v4.sin_family = AF_INET;
 		fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	}
+	if (fd < 0) {
+		fail_msg("socket: %s", strerror(errno));
+		return 0;
 	}
 	assert_return_code(bind(fd, &address.any, len), errno);
 	assert_return_code(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), errno);

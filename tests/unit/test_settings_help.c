@@ -10,6 +10,7 @@ static const char *help(void)
 
 	assert_non_null(file);
 	td_config_print_help(file);
+	/* cppcheck-suppress deallocuse ; it takes the result of fclose for the file */
 	assert_int_equal(fclose(file), 0);
 	return text;
 }

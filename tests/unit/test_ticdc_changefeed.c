@@ -30,6 +30,7 @@ static const char *get(struct peer *peer, int status, const char *body)
 {
 	const struct rule rules[] = {{"GET /api/v2/changefeeds/orders" QUERY, status, JSON, body}, {0}};
 
+	/* cppcheck-suppress autoVariables ; the pointer is cleared before the function returns */
 	peer->rules = rules;
 	(void)td_ticdc_get_changefeed(peer->client, &(struct td_ticdc_endpoint){.name = peer->host}, "default/orders",
 				      on_info, peer);
@@ -91,6 +92,7 @@ static void a_resume_names_no_checkpoint_and_knows_its_refusal(void **state)
 		{"POST *", 500, JSON, FAULT("CDC:ErrChangefeedUpdateRefused", "current state is normal")}, {0}};
 	struct peer *peer = *state;
 
+	/* cppcheck-suppress autoVariables ; the pointer is cleared before the function returns */
 	peer->rules = rules;
 	peer->takes_s = 50;
 	(void)td_ticdc_post_resume(peer->client, &(struct td_ticdc_endpoint){.name = peer->host}, "default/a?b", on_done,

@@ -8,8 +8,12 @@ static inline void write_file(const char *path, const char *text)
 {
 	FILE *file = fopen(path, "w");
 
-	assert_non_null(file);
+	if (!file) {
+		fail_msg("cannot write %s", path);
+		return;
+	}
 	assert_true(fputs(text, file) >= 0);
+	/* cppcheck-suppress deallocuse ; it takes the result of fclose for the file */
 	assert_int_equal(fclose(file), 0);
 }
 

@@ -8,6 +8,7 @@
 #include "base_test.h"
 
 #include "base/buf.h"
+#include "base/memory.h"
 #include "ticdc/client.h"
 
 #include <event2/buffer.h>
@@ -51,7 +52,7 @@ struct peer {
 /* Texts are written with ' for ", for the reader's sake. */
 static inline char *with_quotes(const char *text)
 {
-	char *copy = strdup(text);
+	char *copy = td_strdup(text);
 
 	for (char *quote = copy; (quote = strchr(quote, '\'')); quote++)
 		*quote = '"';
@@ -120,7 +121,7 @@ static inline void peer_client(struct peer *peer, const char *user, const char *
 
 static inline int peer_setup(void **state)
 {
-	struct peer *peer = calloc(1, sizeof(*peer));
+	struct peer *peer = td_alloc(sizeof(*peer));
 	struct evhttp_bound_socket *bound;
 	struct sockaddr_in name = {0};
 	socklen_t len = sizeof(name);
