@@ -179,7 +179,7 @@ def describe_difference(before: list[str], after: list[str]) -> list[str]:
     shown = [f"  {excerpt(line)}" for line in before[max(0, first - CONTEXT_LINES):first]]
     old, new = (lines[first:first + ALIGNED_LINES] or ["(the life ends)"] for lines in (before, after))
     match = difflib.SequenceMatcher(None, old, new).get_matching_blocks()[0]
-    column = len(os.path.commonprefix([old[0], new[0]]))
+    column = len(list(itertools.takewhile(lambda pair: pair[0] == pair[1], zip(old[0], new[0]))))
     for sign, lines in ("-", old[:match.a]), ("+", new[:match.b]):
         shown += [f"{sign} {excerpt(line, column)}" for line in lines[:1]]
         shown += [f"{sign} {excerpt(line)}" for line in lines[1:CONTEXT_LINES]]
