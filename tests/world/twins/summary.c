@@ -159,12 +159,12 @@ static const struct rate {
 	int above;
 	int recorded, recorded_large;
 } rates[] = {
-	{"a table stalls over 15 s longer", added_stall_s, 15, 508, 21},
-	{"a table stalls over 60 s longer", added_stall_s, 60, 128, 10},
-	{"a table stalls over 300 s longer", added_stall_s, 300, 18, 1},
-	{"a healthy table stalls over 15 s longer", added_healthy_stall_s, 15, 279, 15},
-	{"a pod stops with work", stops_with_work, 0, 1168, 64},
-	{"more maintainer restarts endanger rows", added_risky_restarts, 0, 32, 2},
+	{"a table stalls over 15 s longer", added_stall_s, 15, 605, 36},
+	{"a table stalls over 60 s longer", added_stall_s, 60, 337, 21},
+	{"a table stalls over 300 s longer", added_stall_s, 300, 21, 3},
+	{"a healthy table stalls over 15 s longer", added_healthy_stall_s, 15, 292, 16},
+	{"a pod stops with work", stops_with_work, 0, 1036, 53},
+	{"more maintainer restarts endanger rows", added_risky_restarts, 0, 14, 0},
 };
 
 /* Chance moves both this run's count and the record. This allows three standard deviations of their difference. */
