@@ -24,7 +24,8 @@ _CASE_SIDES = {**_SIDES, NO_PAUSE: "without the pause"}
 # The benchmarks show these cases. Only runs.csv has the others.
 _TIMED_CASES = ("first-pod-hangs-2s", "last-pod-hangs-2s", "held-first", "bursts")
 # Only the rows of these cases count, so their runs can share a machine.
-_LOSS_CASES = ("hangs-two-pods", "locks-1s-long", "locks-6s-long", "locks-20s", "locks-20s-hung-sink")
+_LOSS_CASES = ("backlogs-20s-two-pods", "crash", "hangs-3s-two-pods", "hangs-two-pods", "locks-1s-long",
+               "locks-3s-long", "locks-6s-long", "locks-20s", "locks-20s-hung-sink")
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
 
