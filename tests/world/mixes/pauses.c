@@ -654,12 +654,21 @@ static void play(bool has_pause_off)
 static struct rng twins_rng;
 static int64_t *stops_without_value_ms; /* of each first pod */
 
+/* The twins draw other times for their moves and for TiCDC's exit, so those do not count. */
+static int64_t stop_without_moves_ms(const struct pod *pod)
+{
+	const struct truth *truth = truth_of(pod);
+	int64_t moves_ms = truth->drain_began_ms ? later(truth->work_ms - truth->drain_began_ms, 0) : 0;
+
+	return truth->released_ms - pod->deleted_ms - moves_ms;
+}
+
 static void play_without_value(void)
 {
 	*sim_rng() = twins_rng;
 	play(true);
 	for (int i = 0; i < world.owners[0].replicas; i++)
-		stops_without_value_ms[i] = world.pods[i].ended_ms - world.pods[i].deleted_ms;
+		stops_without_value_ms[i] = stop_without_moves_ms(&world.pods[i]);
 }
 
 static void compare_healthy_twins(void)
@@ -672,8 +681,8 @@ static void compare_healthy_twins(void)
 	*sim_rng() = twins_rng;
 	play(false);
 	for (int i = 0; i < world.owners[0].replicas; i++)
-		added_ms += world.pods[i].ended_ms - world.pods[i].deleted_ms - stops_without_value_ms[i];
-	/* The twins draw their moves at other moments, so single stops differ, and slow scans hide what the pause costs. */
+		added_ms += stop_without_moves_ms(&world.pods[i]) - stops_without_value_ms[i];
+	/* Single stops differ, and slow scans hide what the pause costs. */
 	if (!world.traits.scan_ms && added_ms > SECONDS(4) * world.owners[0].replicas)
 		sim_fail("pause: it makes healthy stops over 4 s longer on average");
 }
