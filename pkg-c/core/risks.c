@@ -245,10 +245,12 @@ static bool never(struct risk_facts facts)
 	return false;
 }
 
-/* True if the wait for TiKV, a further list of the changefeeds, or the first list of the captures
- * may yet clear the changefeed. The latter can show another pod's drain. */
+/* True if the pause, the wait for TiKV, a further list of the changefeeds, or the first list of the
+ * captures may yet clear the changefeed. The latter can show another pod's drain. */
 static bool may_be_cleared(struct risk_facts facts)
 {
+	if (facts.stage.awaits_pause)
+		return true;
 	if (facts.stage.may_wait_for_tikv && td_hold_is_awaited(&facts.changefeed->hold))
 		return true;
 	if (td_changefeed_seems_hung(facts.history))

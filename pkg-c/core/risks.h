@@ -18,6 +18,8 @@ struct td_risk_stage {
 	/* True if the reads of the capture's metrics fail, so that the last read is outdated. */
 	bool metrics_fail;
 	bool may_wait_for_tikv;
+	/* True if the drain has not begun, and waits for the sinks or for their pauses. */
+	bool awaits_pause;
 };
 
 enum td_risk {

@@ -26,7 +26,7 @@ void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_
 
 bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms)
 {
-	return (limit_ms && lag->lag_ms > limit_ms) || lag->lag_ms > TD_STALL_MS;
+	return lag->lag_ms > (limit_ms ? TD_LAG_MS : TD_STALL_MS);
 }
 
 uint32_t td_work_total(const struct td_work_counts *counts)

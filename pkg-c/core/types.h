@@ -288,8 +288,8 @@ static inline bool td_health_shows(const struct td_capture_health *health, enum 
 /* Makes the changefeed the worst, if it lags more than the worst so far. */
 void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_t lag_ms);
 
-/* True if the lag deserves a warning: it exceeds what a sink that writes once a minute explains,
- * or limit_ms, which is --pause-lagging-seconds, or 0 if the pause is off. */
+/* True if the lag deserves a warning: a request would wait for it. If the pause is off, so that
+ * limit_ms is 0, it must exceed what a sink that writes once a minute explains. */
 bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms);
 
 /* Returns the number of maintainers and tables, which is what a drain moves. */

@@ -2,6 +2,7 @@
 #include "health/verdicts.h"
 
 #include "core/facts.h"
+#include "core/guard.h"
 #include "core/stalls.h"
 #include "core/status.h"
 
@@ -64,15 +65,23 @@ bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 	return false;
 }
 
+static bool awaits_pause(const struct td_core *core)
+{
+	enum td_pause_wait wait = td_core_pause_wait(core);
+	bool is_waiting = wait == TD_PAUSE_WAIT_FOR_SINKS || wait == TD_PAUSE_WAIT_FOR_PAUSES;
+
+	return is_waiting && td_core_may_withhold_drain(core);
+}
+
 void td_verdicts_list_risks(const struct td_known_changefeeds *known, const struct td_core *core,
 			    struct td_lagging_list *ret)
 {
 	const struct td_core_status drain = td_core_status(core);
-	/* Without any metrics, only the family shows that the capture is of the new architecture.
-	 */
+	/* Without any metrics, only the family shows that the architecture is the new one. */
 	const struct td_risk_stage stage = {.metrics_fail = drain.family != TD_FAMILY_UNKNOWN &&
 							    td_core_lacks_metrics(core),
-					    .may_wait_for_tikv = td_core_may_wait_for_tikv(core)};
+					    .may_wait_for_tikv = td_core_may_wait_for_tikv(core),
+					    .awaits_pause = awaits_pause(core)};
 	/* The core forgets the architecture for a moment when its drain begins again. */
 	bool can_lose_rows = td_core_can_lose_rows(core) && !known->is_classic;
 
