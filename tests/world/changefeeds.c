@@ -180,6 +180,8 @@ void changefeed_resume(int feed)
 	changefeed->has_second_maintainer |= has_running_maintainer(feed) && !is_paused(feed);
 	changefeed->is_stored_stopped = changefeed->is_shown_stopped = false;
 	changefeed->is_paused_by_user = false;
+	/* The API refuses the resume of a lost checkpoint, so a simulated user has cured that first. */
+	changefeed->has_lost_checkpoint = false;
 	record_intervention(feed, sim_now_ms());
 	replays_note_resume(feed);
 	sim_trace("TiCDC", "* %s is resumed", changefeed_names[feed]);
