@@ -7,7 +7,7 @@ import pathlib
 import sys
 
 import alarms
-from claims import Stop, cluster_of, followers
+from claims import PAUSE_OFF, Stop, cluster_of, followers
 from harness import NAMESPACE, Cluster, wait_for
 from scenarios_autopause import FIRST, accepted, let_lag, pausing_cluster
 from scenarios_holds import RESOLVED
@@ -47,6 +47,7 @@ def delete_two_pods_in_turn(cluster):
     """The deletions are over 10 s apart, so the changefeed already lags at the second pod's first look.
 
     The resolved times are absent, because they would explain the lag as a hold of TiKV. So only the first drain can.
+    The automatic pause would take such a lag for the sink's, so it must be off.
     """
     cluster.configure("metrics_absent_series", names=[RESOLVED, f"{RESOLVED}_lag"])
     first, second = (Stop(cluster, pod) for pod in followers(cluster))
@@ -56,14 +57,14 @@ def delete_two_pods_in_turn(cluster):
 
 
 def scenario_no_risk_for_a_pod_that_is_deleted_amid_another_pods_slow_scans():
-    with cluster_of("N1", **SLOW_SCANS) as cluster:
+    with cluster_of("N1", sidecar_args=PAUSE_OFF, **SLOW_SCANS) as cluster:
         assert_are_drained_without_risk(*delete_two_pods_in_turn(cluster))
 
 
 @alarms.expect_risk()
 def scenario_slow_scans_are_a_risk_if_the_other_pod_dies_in_its_drain():
     """This is the limit of the scenario above: a drain that has broken off explains no lag."""
-    with cluster_of("N1", early_allowed=True, **SLOW_SCANS) as cluster:
+    with cluster_of("N1", early_allowed=True, sidecar_args=PAUSE_OFF, **SLOW_SCANS) as cluster:
         first, second = delete_two_pods_in_turn(cluster)
         wait_for("the second pod has seen the lag", lambda: second.said(FIRST, "lags"))
         cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{first.pod}/ticdc/kill")
