@@ -228,6 +228,9 @@ static bool stops_amid_work(struct risk_facts facts)
 
 	if (changefeed->has_moves)
 		return true;
+	/* An exit before the drain stops the checkpoint by itself. */
+	if (facts.stage.has_exited && !is_draining && !facts.history->prior.exists)
+		return false;
 	if (shows_moves && !has_unexplained_lag(facts.history, drain))
 		return td_changefeed_seems_hung(facts.history);
 	return are_tables_leaving || (may_have_work_here && is_still(facts));

@@ -17,6 +17,8 @@
 struct td_risk_stage {
 	/* True if the reads of the capture's metrics fail, so that the last read is outdated. */
 	bool metrics_fail;
+	/* True if the process has responded in this drain, and no longer listens. */
+	bool has_exited;
 	bool may_wait_for_tikv;
 	/* True if the drain has not begun, and waits for the sinks or for their pauses. */
 	bool awaits_pause;

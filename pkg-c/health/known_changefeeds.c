@@ -424,9 +424,10 @@ void td_known_note_progress(struct td_known_changefeeds *known, const struct td_
 			    int64_t now_ms)
 {
 	const struct td_desired *desired = td_core_status(core).desired;
+	bool has_ended = desired->has_ended || td_core_has_stopped_listening(core);
 
 	/* The end of the process moves its work, too, and so explains a lag that begins with it. */
-	known->drain.history.has_begun |= td_core_has_begun_drain(core) || desired->has_ended;
+	known->drain.history.has_begun |= td_core_has_begun_drain(core) || has_ended;
 	if (!desired->pod_terminating)
 		return;
 	for (size_t i = 0; i < known->count; i++)

@@ -80,6 +80,7 @@ void td_verdicts_list_risks(const struct td_known_changefeeds *known, const stru
 	/* Without any metrics, only the family shows that the architecture is the new one. */
 	const struct td_risk_stage stage = {.metrics_fail = drain.family != TD_FAMILY_UNKNOWN &&
 							    td_core_lacks_metrics(core),
+					    .has_exited = td_core_has_stopped_listening(core),
 					    .may_wait_for_tikv = td_core_may_wait_for_tikv(core),
 					    .awaits_pause = awaits_pause(core)};
 	/* The core forgets the architecture for a moment when its drain begins again. */

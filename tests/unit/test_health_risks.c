@@ -129,6 +129,18 @@ static void a_lag_of_over_10_s_is_recorded_with_the_checkpoint_as_first_read(voi
 	assert_int_equal(test.lagging.count, 0);
 }
 
+/* Kubernetes may not show the end of the process until the whole pod has stopped. */
+static void a_lag_that_begins_when_the_process_stops_listening_is_no_risk(void **state)
+{
+	(void)state;
+	begin(2000);
+	observe(0);
+	test.core.last.responded_ms = test.now_ms;
+	test.core.last.refused_ms = test.now_ms + 1;
+	stand_still(25);
+	expect(TSO(START_MS - 2000) + LOGICAL, false);
+}
+
 static void a_changefeed_stays_when_it_has_left_or_its_checkpoint_has_jumped(void **state)
 {
 	(void)state;
@@ -585,6 +597,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_lag_of_over_10_s_is_recorded_with_the_checkpoint_as_first_read),
+		cmocka_unit_test(a_lag_that_begins_when_the_process_stops_listening_is_no_risk),
 		cmocka_unit_test(a_changefeed_stays_when_it_has_left_or_its_checkpoint_has_jumped),
 		cmocka_unit_test(only_a_changefeed_that_may_have_been_here_counts),
 		cmocka_unit_test(a_changefeed_that_advances_is_at_risk_only_beside_unfinished_moves),
