@@ -27,4 +27,8 @@
  * stops waiting when a lag has grown by this much, which costs as much as a stall. */
 #define TD_STALL_MS 70000
 
+/* The metric of a resolved time can be this much older than the list, because TiKV, the captures
+ * and the log coordinator each pass it on once a second. */
+#define TD_SAMPLING_MS 3000
+
 #endif
