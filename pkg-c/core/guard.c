@@ -239,6 +239,17 @@ static bool depends_on_order(const struct td_core *core)
 	return is_involved && core->desired.pod_terminating && !td_state_is_terminal(core->state);
 }
 
+/* Schedules the reads for the order. Only the watch of the pods shows that a sick pod terminates,
+ * so a list must confirm that watch while moves may be stuck. */
+static void watch_order(struct td_core *core)
+{
+	if (!depends_on_order(core))
+		return;
+	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
+	if (stop_risks_rows(core) && core->health.may_any_be_still)
+		td_poll_every(core, TD_REQUEST_PODS, PODS_POLL_MS);
+}
+
 /* ---- rule 3: no election beside an unfinished drain ---- */
 
 bool td_guard_forbids_resignation(const struct td_core *core)
@@ -342,8 +353,7 @@ void td_guard_run(struct td_core *core)
 		guard_request(core, TD_REQUEST_MOVE);
 	else
 		guard_request(core, TD_REQUEST_RESIGN);
-	if (depends_on_order(core))
-		td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
+	watch_order(core);
 	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
 		watch_sinks(core);
 	watch_holds(core);

@@ -5,7 +5,7 @@
  *  2. A pod whose maintainer has unfinished moves does not stop before a draining or
  *     terminating pod of higher precedence. All pods use the same order, so no two wait for each
  *     other. If both pods lag, the sidecars can blame the wrong pod for a blocked sink, and the
- *     pods then stop in the wrong order.
+ *     pods then stop in the wrong order. While the pods cannot be listed, each may terminate.
  *  3. A pod that is not draining causes no election beside an unfinished drain. The next
  *     coordinator would forget that drain, and begin a second.
  *  4. A drain, a stop and an election wait for the sinks and for the automatic pause, as

@@ -6,7 +6,7 @@
 
 /* How the cache of the pods compares with a list of them. It is unchecked if the list has failed.
  */
-enum td_pod_cache { TD_POD_CACHE_UNCHECKED, TD_POD_CACHE_CURRENT, TD_POD_CACHE_BEHIND };
+enum td_pod_cache { TD_POD_CACHE_CURRENT, TD_POD_CACHE_UNCHECKED, TD_POD_CACHE_BEHIND };
 
 struct td_kube_call *td_live_pods_list(const struct td_context *context, td_kube_done_fn done,
 				       void *userdata);

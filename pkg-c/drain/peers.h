@@ -4,6 +4,7 @@
 #ifndef TD_DRAIN_PEERS_H
 #define TD_DRAIN_PEERS_H
 
+#include "drain/live_pods.h"
 #include "moves/node_manager.h"
 #include "api/context.h"
 #include "ticdc/captures.h"
@@ -12,8 +13,9 @@
  * inputs `probed`, `count` and `err` come from fetching the captures. `capture` is the local
  * capture's ID, or "" if it is not known.
  *
- * If doubts_pods is set, a capture can take work although the cache says that its pod stops first.
- * It may be the replacement of that pod.
+ * Unless the cache of the pods is current, any pod may have begun to terminate unseen. If it is
+ * unchecked, a capture can take work although the cache says that its pod stops first. It may be
+ * the replacement of that pod.
  *
  * ret_nodes receives the captures that are not down, and must have room for `count` entries. This
  * includes draining captures, so give work only to those with the liveness TD_ALIVE.
@@ -22,8 +24,8 @@
  * coordinator" does not count as a failure. */
 bool td_peers_summarize(const struct td_context *context, const char *capture,
 			const struct td_probed_capture *probed, size_t count,
-			const struct td_error *err, bool doubts_pods, struct td_nodes *ret_nodes,
-			struct td_peers *ret);
+			const struct td_error *err, enum td_pod_cache pod_cache,
+			struct td_nodes *ret_nodes, struct td_peers *ret);
 
 /* Updates *started, the set of TiCDC processes that have completed their start. Adds the processes
  * that TiCDC lists according to `probed`, and drops those that no longer exist. */

@@ -32,8 +32,8 @@ static bool drained_pod_stays(bool responds, int64_t age_ms)
 		       age_ms == NOT_STARTED ? "" : started);
 	cluster_put(&cluster, cluster.pods, pod);
 	(void)cluster_run(&cluster, 100);
-	assert_true(
-		td_peers_summarize(&cluster.context, "local", &drained, 1, &(struct td_error){0}, false, &nodes, &peers));
+	assert_true(td_peers_summarize(&cluster.context, "local", &drained, 1, &(struct td_error){0}, TD_POD_CACHE_CURRENT,
+				       &nodes, &peers));
 	assert_string_equal(peers.slot_pod, "ticdc-1");
 	cluster_stop(&cluster);
 	return peers.slot_pod_stays;
@@ -70,7 +70,8 @@ static struct td_peers summarize_peer(const char *pods, const char *drains, stru
 
 	cluster_start(&cluster, pods, drains, on_changed, NULL);
 	(void)cluster_run(&cluster, 100);
-	assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, false, &nodes, &peers));
+	assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, TD_POD_CACHE_CURRENT,
+				       &nodes, &peers));
 	cluster_stop(&cluster);
 	return peers;
 }
@@ -207,8 +208,8 @@ static void only_a_draining_or_terminating_pod_has_precedence(void **state)
 		peer.capture = (struct td_capture){.id = "peer", .address = "127.0.1.1:8300"};
 		cluster_start(&cluster, cases[i].pod, "", on_changed, NULL);
 		(void)cluster_run(&cluster, 100);
-		assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, false, &nodes,
-					       &peers));
+		assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0},
+					       TD_POD_CACHE_CURRENT, &nodes, &peers));
 		assert_int_equal(peers.first_to_stop.precedence, cases[i].precedence);
 		assert_int_equal(peers.has_unfinished_drain, peer.status.liveness == TD_DRAINING && !peer.is_empty);
 		cluster_stop(&cluster);
@@ -233,7 +234,8 @@ static bool shows_broken_drain(const char *pods, const char *drains, enum td_liv
 	(void)snprintf(next.capture.id, sizeof(next.capture.id), "%s", id);
 	cluster_start(&cluster, pods, drains, on_changed, NULL);
 	(void)cluster_run(&cluster, 100);
-	assert_true(td_peers_summarize(&cluster.context, "local", &next, 1, &(struct td_error){0}, false, &after, &peers));
+	assert_true(td_peers_summarize(&cluster.context, "local", &next, 1, &(struct td_error){0}, TD_POD_CACHE_CURRENT,
+				       &after, &peers));
 	is_broken = td_peers_show_broken_drain(&cluster.context, &before, &after);
 	cluster_stop(&cluster);
 	return is_broken;

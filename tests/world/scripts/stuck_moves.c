@@ -52,6 +52,18 @@ const struct life scripts_stuck_moves[] = {
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(125)}},
 	},
 	{
+		.name = "a maintainer's pod that has lost the API server outlasts a sick pod that may be terminating",
+		.shows = "rows: a pod with a stuck move waited behind another pod",
+		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
+			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(61)},
+			      {INCIDENT_SIDECAR_HUNG, THE_NEXT_POD, AT(62), .span_ms = SECONDS(120)},
+			      {INCIDENT_DELETION, THE_THIRD_POD, AT(70)},
+			      {INCIDENT_API_SILENT, THE_THIRD_POD, AT(72), .span_ms = SECONDS(100)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(73)}},
+	},
+	{
 		.name = "a maintainer's pod outlasts a drain that began just after the hang",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
 		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
