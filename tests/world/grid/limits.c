@@ -18,7 +18,7 @@ static const struct named_cells named[] = {
 	/* The sink blocks just after the first drain has begun. The pods wait for the stall, and then exit slowly in turn. */
 	{"classic,*,delete-all,kafka-blocked,0,2", {95, 3}, .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The changefeeds stay paused while pod follows pod, also after the sick pod's restart. */
-	{"new,@(3-parallel,node-drains|5-parallel,@(node-drains|rolling-1s)),puller-hung,*,-20",
+	{"new,@(3-parallel,node-drains|[45]-parallel,@(node-drains|rolling-1s)),puller-hung,*,-20",
 	 {210, 2},
 	 .cause = "an-automatic-pause"},
 	/* The sick pod's hook first pauses its changefeed, whose resume then waits for the replacement. */
