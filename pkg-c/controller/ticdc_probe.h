@@ -58,7 +58,8 @@ struct td_probe_scope {
 	const struct td_pod_snapshot *kept;
 };
 
-/* Returns a version from the last survey that lacks the fix for the race between moves, or NULL. */
+/* Returns a version from the last survey that may lack the fix for the race between moves, or NULL.
+ * A version in which no drain is safe comes first. The text may be unreadable as a version. */
 const char *td_ticdc_probe_racy_version(const struct td_ticdc_probe *probe);
 
 /* Returns is_leaderless of struct td_ticdc_snapshot. */

@@ -390,6 +390,8 @@ struct td_core {
 	/* The coordinator's ID at the time when `family` (the kind of drain API) was detected. A
 	 * new coordinator may run another TiCDC version, so detection is then repeated. */
 	char family_of[TD_ID_MAX];
+	/* True if TiCDC has a drain, and counts as undrainable only for its version. */
+	bool is_drain_forgone;
 	/* The count of remaining work in the last response to the drain request, or -1 before the
 	 * first response. It is not always a number of tables, and it can rise. */
 	int64_t remaining;

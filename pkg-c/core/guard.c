@@ -4,6 +4,7 @@
 
 #include "core/facts.h"
 #include "core/missing_metrics.h"
+#include "core/move_race.h"
 #include "core/needs.h"
 #include "core/polling.h"
 #include "core/timing.h"
@@ -348,6 +349,9 @@ bool td_core_needs_peer_health(const struct td_core *core)
 
 void td_guard_run(struct td_core *core)
 {
+	/* A TiCDC whose family is still unknown may have a drain that must not begin. */
+	if (core->family == TD_FAMILY_UNKNOWN && td_move_race_forbids_drain(core))
+		core->polls[TD_REQUEST_DRAIN].wanted = false;
 	guard_request(core, TD_REQUEST_DRAIN);
 	if (core->state == TD_STATE_HANDING_OFF)
 		guard_request(core, TD_REQUEST_MOVE);

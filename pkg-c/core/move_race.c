@@ -1,6 +1,7 @@
 /* Implements move_race.h. */
 #include "core/move_race.h"
 
+#include "core/needs.h"
 #include "core/polling.h"
 #include "core/timing.h"
 
@@ -30,4 +31,11 @@ void td_move_race_watch(struct td_core *core, enum td_move_kind kind)
 	core->withheld_moves.kinds |= kind;
 	memcpy(core->withheld_moves.version, peers->racy_version,
 	       sizeof(core->withheld_moves.version));
+}
+
+bool td_move_race_forbids_drain(const struct td_core *core)
+{
+	bool is_unsafe = core->status.has_unsafe_drain || core->peers.has_unsafe_drain;
+
+	return is_unsafe && !core->desired.opted_in_moves && td_core_may_withhold_drain(core);
 }

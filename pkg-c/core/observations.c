@@ -8,6 +8,7 @@
 #include "core/hand_off.h"
 #include "core/marks.h"
 #include "core/missing_metrics.h"
+#include "core/move_race.h"
 #include "core/pace.h"
 #include "core/peer_loss.h"
 #include "core/proof.h"
@@ -207,6 +208,9 @@ static void store_family(struct td_core *core, enum td_family family)
 	if (is_found_managed && core->since.zero_ms)
 		core->since.zero_ms = core->clock.now_ms;
 	core->family = family;
+	core->is_drain_forgone = family == TD_FAMILY_NATIVE && td_move_race_forbids_drain(core);
+	if (core->is_drain_forgone)
+		core->family = TD_FAMILY_UNDRAINABLE;
 }
 
 static void store_moves(struct td_core *core, const struct td_response *response)

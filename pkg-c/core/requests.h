@@ -145,6 +145,8 @@ struct td_peers {
 	bool have_move_fix;
 	/* A capture's version without that fix, or "" if no such version could be read. */
 	char racy_version[TD_VERSION_MAX];
+	/* True if a capture that may run has a version in which no drain is safe. */
+	bool has_unsafe_drain;
 };
 
 /* The result of contacting all other captures directly. */

@@ -19,6 +19,7 @@ struct td_core_status td_core_status(const struct td_core *core)
 		.health = &core->health,
 		.peers = &core->peers,
 		.family = core->family,
+		.is_drain_forgone = core->is_drain_forgone,
 		.remaining = core->remaining,
 		.has_slot = core->has_slot,
 		.via_peer = core->via_peer,

@@ -26,6 +26,7 @@ struct td_core_status {
 
 	const struct td_peers *peers;
 	enum td_family family;
+	bool is_drain_forgone;
 	int64_t remaining;
 	bool has_slot;
 	bool via_peer;

@@ -30,7 +30,8 @@ enum td_family {
 	/* TiCDC has no working drain API, but has an API to move a single table or changefeed
 	 * maintainer. The sidecar emulates a drain by calling that API for each. */
 	TD_FAMILY_MANAGED,
-	/* TiCDC's new architecture, with a drain API that moves nothing. */
+	/* TiCDC's new architecture, with a drain API that moves nothing, or that must not be used
+	 * (move_race.h). */
 	TD_FAMILY_UNDRAINABLE,
 	TD_FAMILY_COUNT
 };
@@ -48,6 +49,8 @@ struct td_capture_status {
 	int liveness;
 	/* TiCDC's version, such as "v8.5.3", or "" if it is missing or too long. */
 	char version[TD_VERSION_MAX];
+	/* True if no drain is safe in that version (move_race.h). Only a drain's driver sets it. */
+	bool has_unsafe_drain;
 };
 
 /* Identifies a table's dispatcher, the task in TiCDC that replicates the table. */

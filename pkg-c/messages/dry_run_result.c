@@ -92,9 +92,9 @@ void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 		describe_needless_drain(core, pod, ret);
 	else if (drain.family == TD_FAMILY_UNDRAINABLE)
 		set_message(ret,
-			    "this version of TiCDC cannot be drained: %s would be left in "
+			    "this version of TiCDC cannot be drained%s: %s would be left in "
 			    "%s. " TD_UPGRADE_TICDC,
-			    work, pod);
+			    drain.is_drain_forgone ? TD_UNSAFE_DRAIN : "", work, pod);
 	else if (!drain.peers->available)
 		describe_dry_run_without_destination(core, pod, work, ret);
 	else

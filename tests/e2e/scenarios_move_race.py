@@ -1,8 +1,8 @@
-"""Before v8.5.8, a move by the sidecar can race with TiCDC's own. So no default makes a wave, a batch or a hand-off."""
+"""Before v8.5.8, a move by the sidecar can race with TiCDC's own. So by default, such a TiCDC is not drained at all."""
 
 from claims import ALL_AT_ONCE, Stop, cluster_of, followers
 from harness import wait_for
-from rollout import BUDGETS, condition
+from rollout import condition
 from scenarios_rollout import is_complete, rollout_of
 from scenarios_single_moves import QUICK, first_move_requests, move_requests, native_cluster, plain_stop
 
@@ -16,49 +16,49 @@ def set_version(cluster, version, pods=None):
         cluster.configure("version", capture=cluster.capture_of(pod)["address"], version=version)
 
 
+def drain_requests(cluster):
+    return [event for event in cluster.judge()["timeline"] if event["event"] == "drain_answer"
+            and event["target"] != "ticdc-drain-probe"]
+
+
 def scenario_race_ends_with_the_upgrade_of_the_last_capture():
     """Each pod is upgraded in turn. The last of them is the only capture without the fix."""
-    with cluster_of("N1", changefeeds=1, tables=3 * 30, grace=600, sim_args=REDO) as cluster:
+    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=3 * 30, grace=600, sim_args=REDO) as cluster:
         set_version(cluster, RACY)
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
-            stop.drained(120)
-            assert not move_requests(cluster), f"{pod} has requested {len(move_requests(cluster))} moves"
-            wait_for("the report names version and value", lambda: stop.said("is empty", RACY, "allAtOnce=true"))
+            stop.undrained("Undrainable", "without a risk to the rows of new tables", "Upgrade TiCDC", timeout=40)
+            assert not move_requests(cluster) and not drain_requests(cluster), f"{pod} has moved work"
             cluster.wait_replaced(pod, stop.uid)
         stop = Stop(cluster, max(cluster.pods, key=lambda pod: cluster.truth_of(pod)["dispatchers"])).delete()
         stop.drained()
         assert move_requests(cluster) and "wrong rows" not in stop.end(1)["message"], stop.end(1)
 
 
-def scenario_race_is_assumed_for_a_version_that_cannot_be_read():
-    with cluster_of("N1", pods=2, changefeeds=1, tables=2 * 30, sim_args=REDO) as cluster:
-        pod = Stop(cluster).pod
-        set_version(cluster, "None", [cluster.ticdc_owner_pod()])
-        cluster.apply("maintenance", podName=pod)
-        message = cluster.wait_phase("maintenance", "Drained")["message"]
-        assert not move_requests(cluster)
-        assert "could not be read" in message and message.endswith("delete drain maintenance"), message
+def scenario_race_forbids_the_drain_only_in_versions_that_may_have_it():
+    for version, phase in (("None", "Undrained"), ("v26.3.4", "Undrained"), ("v26.9.0", "Drained")):
+        with cluster_of("N1", pods=2, changefeeds=1, tables=2 * 30) as cluster:
+            pod = Stop(cluster).pod
+            set_version(cluster, version, [cluster.ticdc_owner_pod()])
+            cluster.apply("maintenance", podName=pod)
+            cluster.wait_phase("maintenance", phase)
+            assert bool(drain_requests(cluster)) == (phase == "Drained"), version
 
 
-def scenario_race_is_avoided_and_named_by_the_controller():
-    """The controller itself drains two pods without a sidecar, beside a disruption budget."""
-    with rollout_of(changefeeds=1, tables=2 * 20, sim_args=REDO) as cluster:
-        def advises_upgrade():
-            status, message = condition(cluster.template()["status"], "Drainable")
-            assert status == "True", message
-            return RACY in message and "Upgrade TiCDC to v8.5.8" in message
+def scenario_race_is_named_by_the_controller_until_the_upgrade():
+    with rollout_of(changefeeds=1, tables=2 * 20) as cluster:
+        def drainable():
+            return condition(cluster.template()["status"], "Drainable")
 
         set_version(cluster, RACY)
-        cluster.kube("POST", BUDGETS, {"metadata": {"name": "keeps-one"},
-                                       "spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "ticdc"}}}})
         cluster.release(rollout="Look")
         cluster.wait_reason("Looking")
-        wait_for("the condition advises the upgrade", advises_upgrade, 10)
+        wait_for("the condition is false", lambda: drainable()[0] == "False", 10)
+        assert RACY in drainable()[1] and "Upgrade TiCDC" in drainable()[1], drainable()
+        set_version(cluster, "v8.5.8")
         cluster.release(rollout="AllPods")
         is_complete(cluster)
-        assert not move_requests(cluster)
-        wait_for("the advice has gone with the old pods", lambda: not advises_upgrade())
+        assert drainable()[0] == "True" and "Upgrade" not in drainable()[1], drainable()
 
 
 def scenario_race_leaves_an_undrainable_pod_without_a_hand_off():
@@ -78,11 +78,11 @@ def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
 
 
 def scenario_race_keeps_batches_off_until_their_size_is_set():
-    """At TiCDC's pace, the pod needs 160 s."""
+    """At TiCDC's pace, the pod needs 160 s. This version can be drained, but is not known to have the fix."""
     with native_cluster(1000) as cluster:
-        set_version(cluster, RACY)
+        set_version(cluster, "v9.0.0")
         stop = plain_stop(cluster).delete(120)
-        wait_for("the report names the value", lambda: stop.said(RACY, "maxBatchSize=100"), 45, 0.5)
+        wait_for("the report names the value", lambda: stop.said("v9.0.0", "maxBatchSize=100"), 45, 0.5)
         assert not move_requests(cluster)
         cluster.set_settings("max-batch-size: 100\n")
         assert first_move_requests(cluster, 1)[0]["waits"]

@@ -349,7 +349,7 @@ static void a_ticdc_that_becomes_undrainable_is_found_when_the_pods_change(void 
 	test.scope.key++;
 	assert_true(td_dry_run_is_pending(test.run, &test.scope));
 	assert_true(play(undrainable));
-	assert_result(TD_STATUS_FALSE, "Undrainable", "Use a version of TiCDC");
+	assert_result(TD_STATUS_FALSE, "Undrainable", "Upgrade TiCDC");
 }
 
 static void the_note_on_the_race_fits_the_version_and_the_values(void **state)
@@ -357,14 +357,20 @@ static void the_note_on_the_race_fits_the_version_and_the_values(void **state)
 	(void)state;
 	(void)play(healthy);
 	td_dry_run_advise_upgrade(test.run, "v8.5.7");
-	assert_result(TD_STATUS_TRUE, "DryRun", "They are off, so large drains take longer. Upgrade TiCDC to v8.5.8");
+	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC v8.5.7 cannot be drained without a risk");
+	td_dry_run_advise_upgrade(test.run, "None\n");
+	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC of an unreadable version cannot be drained");
+	td_dry_run_advise_upgrade(test.run, "v9.0.0");
+	assert_result(TD_STATUS_TRUE, "DryRun", "They are off, so large drains take longer");
 	test.config.quick_drain = true;
+	td_dry_run_advise_upgrade(test.run, "v8.5.7");
+	assert_result(TD_STATUS_TRUE, "DryRun", "Your values accept that risk. Upgrade TiCDC");
 	td_dry_run_advise_upgrade(test.run, "v9.0.0");
 	assert_result(TD_STATUS_TRUE, "DryRun", "not known to be in TiCDC v9.0.0. Your values accept that risk");
 	assert_null(strstr(td_dry_run_condition(test.run)->message, "Upgrade"));
 	test.config.max_batch_size = (struct td_limit){.is_set = true, .value = 0};
 	td_dry_run_advise_upgrade(test.run, "v8.5.7");
-	assert_result(TD_STATUS_TRUE, "DryRun", "They are off");
+	assert_result(TD_STATUS_FALSE, "Undrainable", "Upgrade TiCDC");
 }
 
 static void a_healthy_pod_with_a_sidecar_is_tested(void **state)

@@ -127,6 +127,8 @@ void judge_drain_begins(const struct pod *caller, int capture, int64_t read_ms)
 
 	if (world.ticdc.arch == CLASSIC || !capture_runs(capture) || goes_on)
 		return;
+	if (is_drain_forbidden())
+		sim_fail("rows: %s drains %s, although v8.5.7 can then skip a CREATE TABLE", caller->name, pod->name);
 	conducts[capture].request_read_ms = read_ms;
 	judge_guard(caller, pod, read_ms);
 	judge_drain_beside_holds(caller, pod);

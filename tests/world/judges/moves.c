@@ -7,6 +7,7 @@
  *  - A wave needs its setting or a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
  *    dispatchers first, and ends within a minute. Only its moves are exempt from the limits.
  *  - While a running capture has the race between moves, a wave, a batch or a hand-off needs a setting that asks for it.
+ *    Without any such setting, no drain begins.
  *  - No move of a split table is requested where it cannot gain.
  *
  * A hand-off may burst. A daemon that restarts or takes over does not know the moves before it, so the limits are judged
@@ -50,6 +51,14 @@ static bool has_racy_capture(void)
 			return true;
 	}
 	return false;
+}
+
+bool is_drain_forbidden(void)
+{
+	const struct traits *traits = &world.traits;
+	bool asks_for_batches = !traits->has_batches_off && (traits->has_quick_drain || traits->has_small_batches);
+
+	return traits->arch == NATIVE && has_racy_capture() && !asks_for_batches && !traits->has_all_at_once;
 }
 
 static bool may_have_batches(const struct pod *pod)
