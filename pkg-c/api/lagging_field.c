@@ -12,13 +12,10 @@
 #define REASON "reason"
 
 static const char *const reasons[TD_RISK_COUNT] = {
-	[TD_RISK_JUMP] = "CheckpointJumped",
-	[TD_RISK_EARLIER_JUMP] = "EarlierJump",
-	[TD_RISK_REPORTED_JUMP] = "ReportedJump",
-	[TD_RISK_UNCHECKED_PAUSE] = "UncheckedPause",
-	[TD_RISK_HANG] = "SeemedHung",
-	[TD_RISK_MISSED_PAUSE] = "MissedPause",
-	[TD_RISK_MISSING_METRICS] = "MissingMetrics",
+	[TD_RISK_JUMP] = "CheckpointJumped",	   [TD_RISK_EARLIER_JUMP] = "EarlierJump",
+	[TD_RISK_REPORTED_JUMP] = "ReportedJump",  [TD_RISK_UNCHECKED_PAUSE] = "UncheckedPause",
+	[TD_RISK_NEW_TABLE] = "NewTable",	   [TD_RISK_HANG] = "SeemedHung",
+	[TD_RISK_MISSED_PAUSE] = "MissedPause",	   [TD_RISK_MISSING_METRICS] = "MissingMetrics",
 	[TD_RISK_STOP_AMID_WORK] = "StopAmidWork",
 };
 

@@ -72,6 +72,20 @@ struct td_prior_lag {
 	bool has_replicated;
 };
 
+/* The moves that send the changefeed's tables away before its maintainer (tables_first.h).
+ * moves/first_plan.h records them. The struct is zeroed while that maintainer is elsewhere. */
+struct td_first_moves {
+	/* True if TiCDC has accepted any of them in this drain. */
+	bool has_begun;
+	/* How many of the tables here still need a request, and how many can get none. */
+	uint32_t unsent;
+	uint32_t unmovable;
+	/* How many moves the maintainer had begun when it last had no unfinished move, and how many
+	 * of the sidecar's requests it has accepted since. */
+	uint32_t begun_at_rest;
+	uint32_t accepted;
+};
+
 /* What has happened to the changefeed in the present drain. health/history.h follows that. */
 struct td_changefeed_history {
 	/* True if a read has shown its maintainer or its tables here. */
@@ -94,6 +108,14 @@ struct td_changefeed_history {
 	int64_t last_wall_ms;
 	/* The lowest checkpoint of its tables here, or 0. */
 	int64_t own_wall_ms;
+	/* True if its maintainer was here when TiCDC's drain began, or just before, and if it has
+	 * had tables here since, which then follow that maintainer. */
+	bool had_maintainer_here;
+	bool has_followers;
+	/* True if the next maintainer has created a table, and if a read of that maintainer has
+	 * come late enough to rule this out. */
+	bool has_new_table;
+	bool has_no_new_table;
 };
 
 struct td_known_changefeed {
@@ -118,8 +140,19 @@ struct td_known_changefeed {
 
 	bool has_maintainer_here;
 	bool has_tables_here;
+	/* The number of those tables' dispatchers, and whether any of them writes a redo log. */
+	uint32_t tables;
+	bool has_redo;
 	/* True if that maintainer has unfinished moves. */
 	bool has_moves;
+	/* Its counts of struct td_operator_counts. */
+	struct {
+		uint32_t unfinished, begun, added;
+	} operators;
+	/* When a read last showed it, or 0. */
+	int64_t maintained_ms;
+	/* When it was last seen to create a table, or 0 once TD_TABLES_FIRST_MS have passed. */
+	int64_t created_ms;
 	/* True if the sink here is executing a DDL, with or without that maintainer. */
 	bool executes_ddl_here;
 	/* When that maintainer was last seen to run a DDL, or 0 once a gap has followed. */
@@ -146,6 +179,7 @@ struct td_known_changefeed {
 	/* ---- from the drain ---- */
 
 	struct td_changefeed_history history;
+	struct td_first_moves first;
 	/* True if the changefeed has had its turn to be paused in this termination. */
 	bool is_chosen_for_pause;
 	/* Its checkpoint before a pause that was sent while is_compared was false, or 0. */

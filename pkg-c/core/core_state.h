@@ -78,6 +78,7 @@ enum td_ending {
 	TD_ENDING_COORDINATOR_STAYS,
 	TD_ENDING_NO_COORDINATOR,
 	TD_ENDING_NO_DESTINATION,
+	TD_ENDING_NEW_TABLES,
 	TD_ENDING_WORK_STALLED,
 	TD_ENDING_TWO_DRAINING,
 	TD_ENDING_NO_MAINTAINER,
@@ -270,6 +271,19 @@ struct td_hand_off {
 	bool is_skipped;
 };
 
+/* An attempt to send tables away before their maintainers. tables_first.c updates it. */
+struct td_tables_first {
+	/* When the attempt began. The struct is zeroed while there is none. */
+	int64_t since_ms;
+	/* When it last made progress, or had a reason to make none. */
+	int64_t progress_ms;
+	/* The lowest count of those tables, and whether a later count was higher. */
+	uint32_t fewest_tables;
+	bool have_returned;
+	/* True if the drain may begin although such tables are left. */
+	bool has_given_up;
+};
+
 /* The progress of the waves. wave.c updates it. */
 struct td_wave {
 	/* True if the capture has tables of a changefeed whose wave may begin, or goes on. */
@@ -429,6 +443,7 @@ struct td_core {
 	struct td_proof proof;
 	struct td_resignation resignation;
 	struct td_stall_clocks stalls;
+	struct td_tables_first tables_first;
 	struct td_turn_clocks turn;
 	struct td_wave wave;
 	struct td_withheld_moves withheld_moves;

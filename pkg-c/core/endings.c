@@ -20,6 +20,7 @@
 #include "core/proof.h"
 #include "core/resignation.h"
 #include "core/stalls.h"
+#include "core/tables_first.h"
 #include "core/timing.h"
 #include "core/turn.h"
 
@@ -461,6 +462,9 @@ static const struct ending {
 	[TD_ENDING_NO_DESTINATION] =
 		{"no_destination", UNTIL_MOVED, lacks_destination,
 		 TD_STATE_NOWHERE_TO_GO, watch_other_pods},
+	[TD_ENDING_NEW_TABLES] =
+		{"new_tables", IN(ASKING), td_tables_first_forbids_drain,
+		 TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_WORK_STALLED] =
 		{"work_stalled", IN(MOVING), td_stalls_block_all_work, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_TWO_DRAINING] =

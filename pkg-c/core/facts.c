@@ -32,6 +32,12 @@ bool td_core_has_counts(const struct td_core *core)
 	return td_core_has_succeeded(core, TD_REQUEST_COUNTS);
 }
 
+bool td_core_lacks_metrics(const struct td_core *core)
+{
+	return td_core_is_hanging(core, TD_REQUEST_COUNTS) ||
+	       td_core_is_failing(core, TD_REQUEST_COUNTS);
+}
+
 int64_t td_core_counted_ms(const struct td_core *core)
 {
 	return core->polls[TD_REQUEST_COUNTS].fresh_ms;

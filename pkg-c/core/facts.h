@@ -14,6 +14,9 @@ bool td_core_has_helper(const struct td_core *core);
 /* True if the capture's metrics have been read in this drain, so that core->counts is valid. */
 bool td_core_has_counts(const struct td_core *core);
 
+/* True if the last read of the capture's metrics has failed, or hangs. */
+bool td_core_lacks_metrics(const struct td_core *core);
+
 /* Returns when the read in core->counts was requested, or 0 if there is none. */
 int64_t td_core_counted_ms(const struct td_core *core);
 

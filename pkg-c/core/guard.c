@@ -7,6 +7,7 @@
 #include "core/move_race.h"
 #include "core/needs.h"
 #include "core/polling.h"
+#include "core/tables_first.h"
 #include "core/timing.h"
 
 /* ---- rule 1: no drain begins beside a risk ---- */
@@ -49,8 +50,9 @@ static bool is_unreadable(const struct td_core *core, enum td_request_kind kind)
  * wait beside a stall or a lag for hours, and metrics are costly for TiCDC. */
 static int64_t metrics_valid_ms(const struct td_core *core)
 {
-	bool is_long_wait =
-		td_core_guarding_checkpoint(core).is_stalled && !core->desired.pod_terminating;
+	bool may_last = td_core_guarding_checkpoint(core).is_stalled ||
+			td_core_subject(core, TD_RULE_NEW_TABLES);
+	bool is_long_wait = may_last && !core->desired.pod_terminating;
 
 	return is_long_wait || td_core_waits_for_lag(core) ? STATUS_POLL_MS : POLL_SLOW_MS;
 }
@@ -125,6 +127,15 @@ static void wake_when_hanging(struct td_core *core, enum td_request_kind kind)
 		td_core_wake_at(core, core->polls[kind].sent_ms + OPTIONAL_RESPONSE_MS);
 }
 
+/* True if a drain would have to wait even without its maintainers' moves and DDLs. */
+static bool waits_for_changefeeds(const struct td_core *core)
+{
+	if (awaits_reads(core) || awaits_pauses(core) || td_core_waits_for_tikv(core))
+		return true;
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK) || td_core_waits_for_lag(core) ||
+	       td_core_guarding_checkpoint(core).changefeed;
+}
+
 static void guard_request(struct td_core *core, enum td_request_kind kind)
 {
 	struct td_poll *poll = &core->polls[kind];
@@ -135,11 +146,7 @@ static void guard_request(struct td_core *core, enum td_request_kind kind)
 	wake_when_hanging(core, TD_REQUEST_COUNTS);
 	wake_when_hanging(core, TD_REQUEST_CHECKPOINTS);
 	request_reads(core);
-	poll->wanted = !awaits_reads(core) && !td_core_is_guarded(core);
-	if (td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
-		poll->wanted = false;
-	if (awaits_pauses(core) || td_core_waits_for_tikv(core))
-		poll->wanted = false;
+	poll->wanted = !waits_for_changefeeds(core) && !td_core_is_guarded(core);
 	/* No request will follow to show whether earlier failures last. */
 	if (td_core_is_guarded(core))
 		poll->failing_ms = 0;
@@ -296,11 +303,15 @@ void td_guard_observe_holds(struct td_core *core, bool shows_hold)
 		core->guard.resolved_ms = core->clock.now_ms;
 }
 
-/* True if an emptied pod's look before its stop is due to read all captures. */
+/* True if an emptied pod's look before its stop is due to read all captures. A changefeed has
+ * executed the DDLs that a follower may have met when its checkpoint has passed the last move. */
 static bool needs_last_inventory(const struct td_core *core)
 {
 	int64_t emptied_ms = core->health.emptied_ms;
 
+	if (td_core_subject(core, TD_RULE_FOLLOWED))
+		return !td_health_shows(&core->health, TD_RULE_YOUNG_HOLD) ||
+		       td_elapsed(core, emptied_ms, TD_YOUNG_HOLD_MS);
 	if (td_core_subject(core, TD_RULE_OLD_HOLD))
 		return td_elapsed(core, emptied_ms, LAST_JUMP_MS);
 	return td_core_subject(core, TD_RULE_YOUNG_HOLD) &&
@@ -332,6 +343,32 @@ static void watch_holds(struct td_core *core)
 	}
 }
 
+/* ---- rule 6: tables leave before their maintainers ---- */
+
+static void guard_drain(struct td_core *core)
+{
+	struct td_poll *poll = &core->polls[TD_REQUEST_DRAIN];
+	bool is_due;
+
+	/* A TiCDC whose family is still unknown may have a drain that must not begin. */
+	if (core->family == TD_FAMILY_UNKNOWN && td_move_race_forbids_drain(core))
+		poll->wanted = false;
+	is_due = poll->wanted && !waits_for_changefeeds(core);
+	guard_request(core, TD_REQUEST_DRAIN);
+	td_tables_first_run(core, is_due);
+}
+
+/* Looks for the new tables that followers may meet. A pod that stops undrained gets no last look.
+ */
+static void watch_followers(struct td_core *core)
+{
+	bool has_moved = core->state == TD_STATE_MOVING &&
+			 td_elapsed(core, core->entered_ms, STATUS_POLL_MS);
+
+	if (has_moved && td_health_shows(&core->health, TD_RULE_FOLLOWED))
+		td_poll_every(core, TD_REQUEST_INVENTORY, STATUS_POLL_MS);
+}
+
 /* ---- the reads ---- */
 
 bool td_core_may_need_election(const struct td_core *core)
@@ -349,10 +386,7 @@ bool td_core_needs_peer_health(const struct td_core *core)
 
 void td_guard_run(struct td_core *core)
 {
-	/* A TiCDC whose family is still unknown may have a drain that must not begin. */
-	if (core->family == TD_FAMILY_UNKNOWN && td_move_race_forbids_drain(core))
-		core->polls[TD_REQUEST_DRAIN].wanted = false;
-	guard_request(core, TD_REQUEST_DRAIN);
+	guard_drain(core);
 	if (core->state == TD_STATE_HANDING_OFF)
 		guard_request(core, TD_REQUEST_MOVE);
 	else
@@ -361,4 +395,5 @@ void td_guard_run(struct td_core *core)
 	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
 		watch_sinks(core);
 	watch_holds(core);
+	watch_followers(core);
 }

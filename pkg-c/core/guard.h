@@ -11,15 +11,16 @@
  *  4. A drain, a stop and an election wait for the sinks and for the automatic pause, as
  *     desired.pause_wait says.
  *  5. A terminating pod begins no drain, causes no election and does not stop while a changefeed
- *     needs a wait for TiKV. */
+ *     needs a wait for TiKV.
+ *  6. The tables of the capture's maintainers leave before the drain begins (tables_first.h). */
 #ifndef TD_CORE_GUARD_H
 #define TD_CORE_GUARD_H
 
 #include "core/core_state.h"
 
 /* Rule 1: withholds a scheduled request that could begin the drain or the hand-off, or cause an
- * election for the drain, until fresh reads show no risk. Also schedules the reads that rules 1, 2
- * and 5 need. */
+ * election for the drain, until fresh reads show no risk. Also schedules the requests that the
+ * other rules need. */
 void td_guard_run(struct td_core *core);
 
 /* Rule 1: schedules the reads from which a dry run learns whether a drain would begin. */

@@ -27,6 +27,22 @@ bool td_changefeed_may_run_here(struct td_changefeed_facts facts)
 	return is_running(facts) && (facts.changefeed->has_tables_here || !knows_tables);
 }
 
+bool td_changefeed_has_first_moves(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	uint32_t begun = changefeed->operators.begun - changefeed->first.begun_at_rest;
+
+	return changefeed->operators.unfinished && begun && begun <= changefeed->first.accepted;
+}
+
+/* True if the sidecar's moves have closed all tables that can leave before the maintainer. While
+ * those start elsewhere, they stop the checkpoint, but no restart can lose their rows. */
+static bool has_gone_first(struct td_changefeed_facts facts)
+{
+	return td_changefeed_has_first_moves(facts) &&
+	       facts.changefeed->tables <= facts.changefeed->first.unmovable;
+}
+
 /* An old hold may be a hung puller, which the pod's restart cures. But while a jump is open, both a
  * pause and a stop would discard rows, which outweighs that cure. */
 bool td_hold_is_awaited(const struct td_tikv_hold *hold)
@@ -36,31 +52,33 @@ bool td_hold_is_awaited(const struct td_tikv_hold *hold)
 	return hold->age_ms < HOLD_AGE_MAX_MS || hold->has_jumped;
 }
 
-static bool seems_held(const struct td_tikv_hold *hold)
+static bool seems_held(struct td_changefeed_facts facts)
 {
-	return td_hold_is_awaited(hold) && hold->stage != TD_HOLD_UNKNOWN;
+	const struct td_tikv_hold *hold = &facts.changefeed->hold;
+
+	return td_hold_is_awaited(hold) && hold->stage != TD_HOLD_UNKNOWN && !has_gone_first(facts);
 }
 
 /* True if TiKV holds the changefeed back, or has done so until a moment ago. */
 static bool is_held(struct td_changefeed_facts facts)
 {
-	return seems_held(&facts.changefeed->hold) && !facts.changefeed->hold.is_presumed;
+	return seems_held(facts) && !facts.changefeed->hold.is_presumed;
 }
 
 /* True if the checkpoint stands still, and TiCDC has no usable resolved time to tell why. */
 static bool is_presumed_held(struct td_changefeed_facts facts)
 {
-	return seems_held(&facts.changefeed->hold) && facts.changefeed->hold.is_presumed;
+	return seems_held(facts) && facts.changefeed->hold.is_presumed;
 }
 
 static bool lags_for_unknown_cause(struct td_changefeed_facts facts)
 {
-	return facts.changefeed->hold.stage == TD_HOLD_UNKNOWN;
+	return facts.changefeed->hold.stage == TD_HOLD_UNKNOWN && !has_gone_first(facts);
 }
 
 static bool has_slow_sink(struct td_changefeed_facts facts)
 {
-	return is_running(facts) && td_sink_is_slow(facts);
+	return is_running(facts) && td_sink_is_slow(facts) && !has_gone_first(facts);
 }
 
 /* True if the changefeed has yet to pass the test of sinks.h. */
@@ -184,7 +202,7 @@ static bool may_have_moves(struct td_changefeed_facts facts)
 	if (!facts.drain->has_load || !changefeed->has_maintainer_here || changefeed->is_stopped)
 		return false;
 	if (changefeed->has_moves)
-		return true;
+		return !has_gone_first(facts);
 	return is_blind && changefeed->is_listed && td_checkpoint_may_be_still(&changefeed->listed);
 }
 
@@ -193,6 +211,64 @@ static bool may_have_moves(struct td_changefeed_facts facts)
 static bool runs_ddl(struct td_changefeed_facts facts)
 {
 	return facts.changefeed->ddl_ms && !facts.changefeed->is_stopped;
+}
+
+/* True if a move could leave a table unable to close, or make the checkpoint jump. The lists lack
+ * the changefeeds of other keyspaces. */
+static bool may_be_sick(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+
+	if (has_jumped(facts))
+		return true;
+	if (!changefeed->is_listed)
+		return !changefeed->has_own_checkpoint || own_tables_are_still(facts);
+	return td_sink_is_slow(facts);
+}
+
+/* Once the moves have begun, a lag may be their own. */
+uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	const struct td_first_moves *first = &changefeed->first;
+	bool is_blind = facts.drain->missing_metrics & (TD_METRIC_TABLES | TD_METRIC_MOVES);
+
+	if (!facts.drain->has_load || is_blind || !changefeed->has_maintainer_here)
+		return 0;
+	if (changefeed->is_stopped || changefeed->tables <= first->unmovable)
+		return 0;
+	return first->has_begun || !may_be_sick(facts) ? changefeed->tables - first->unmovable : 0;
+}
+
+static bool has_followers(struct td_changefeed_facts facts)
+{
+	return td_changefeed_count_followers(facts) > 0;
+}
+
+/* With the pause off, no other rule has waited for the sink to pass the drain's moment. */
+bool td_changefeed_may_send_tables(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+
+	if (!has_followers(facts))
+		return false;
+	return changefeed->first.has_begun || !changefeed->is_listed ||
+	       td_sink_has_passed_moment(facts);
+}
+
+static bool creates_tables(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->created_ms && !facts.changefeed->is_stopped;
+}
+
+/* True if tables have followed the maintainer, and no read has shown whether they met a new table.
+ */
+static bool may_hide_new_table(struct td_changefeed_facts facts)
+{
+	const struct td_changefeed_history *history = &facts.changefeed->history;
+
+	return history->has_followers && !history->has_new_table && !history->has_no_new_table &&
+	       !facts.changefeed->is_stopped;
 }
 
 /* True if a hold that is too young to lag may have met the drain. A moved table's start can make
@@ -329,15 +405,35 @@ static bool may_wait_for_sinks(const struct td_core *core)
 	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS);
 }
 
+/* The family is unknown for a moment after an election. */
+static bool may_send_tables_first(const struct td_core *core)
+{
+	bool may_be_native = core->family == TD_FAMILY_NATIVE || core->family == TD_FAMILY_UNKNOWN;
+
+	return may_be_native && td_core_may_withhold_drain(core);
+}
+
+static bool have_followers_had_time(const struct td_core *core)
+{
+	if (!may_send_tables_first(core) || !td_health_shows(&core->health, TD_RULE_FOLLOWERS))
+		return false;
+	return td_has_lasted(core->tables_first.since_ms, core->clock.now_ms, TD_TABLES_FIRST_MS);
+}
+
 /* If the lists have not decided in their time, one more inventory ends the look. */
 static bool is_just_emptied(const struct td_core *core)
 {
 	int64_t emptied_ms = core->health.emptied_ms;
 	int64_t inventory_ms = core->polls[TD_REQUEST_INVENTORY].received_ms;
 
-	if (!td_core_has_time_for_tikv(core) || td_elapsed(core, emptied_ms, LAST_LOOK_MS))
+	if (td_elapsed(core, emptied_ms, LAST_LOOK_MS) || td_state_is_terminal(core->state))
 		return false;
 	return inventory_ms < emptied_ms + TD_YOUNG_HOLD_MS;
+}
+
+static bool may_look_for_holds(const struct td_core *core)
+{
+	return td_core_has_time_for_tikv(core) && is_just_emptied(core);
 }
 
 static bool always(const struct td_core *core)
@@ -369,6 +465,8 @@ static const struct need_rule rules[] = {
 				 TD_NEEDS_WAIT_FOR_TIKV},
 	/* A pause would make a long DDL begin again, which the stop of this pod alone does not. */
 	[TD_RULE_OTHERS_DDL]  = {runs_ddl_elsewhere, always, TD_NEEDS_TO_BE_LEFT_ALONE},
+	/* The lag of tables that the sidecar has sent away is that of their scans. */
+	[TD_RULE_GONE_FIRST]  = {has_gone_first, always, TD_NEEDS_TO_BE_LEFT_ALONE},
 
 	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. So a
 	 * terminating pod pauses it, after any wait for TiKV: at once if its sink lags by more than
@@ -397,6 +495,10 @@ static const struct need_rule rules[] = {
 	[TD_RULE_MOVES]       = {may_have_moves, td_core_may_withhold_drain,
 				 TD_NEEDS_WAIT_FOR_SAFETY},
 	[TD_RULE_DDL]         = {runs_ddl, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_SAFETY},
+	/* Each new table may land here, and follow its maintainer. If the followers have not left
+	 * after 10 s, a terminating pod stops undrained, and a request waits for a gap. */
+	[TD_RULE_NEW_TABLES]  = {creates_tables, have_followers_had_time,
+				 TD_NEEDS_WAIT_FOR_SAFETY},
 	/* The restart that follows a request would have to pause the changefeed. The request waits
 	 * without a bound. */
 	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_SAFETY},
@@ -404,11 +506,15 @@ static const struct need_rule rules[] = {
 	 * replicated past its moment, with a sink that is under 10 s behind. A lag that TiKV or a
 	 * clock explains does not count (sinks.h). */
 	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK},
+	/* A table that follows its maintainer can make a new table lose its first rows. */
+	[TD_RULE_FOLLOWERS]   = {has_followers, may_send_tables_first, TD_NEEDS_TABLES_FIRST},
 
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
-	[TD_RULE_YOUNG_HOLD]  = {td_changefeed_may_hide_hold, is_just_emptied,
+	[TD_RULE_YOUNG_HOLD]  = {td_changefeed_may_hide_hold, may_look_for_holds,
 				 TD_NEEDS_LOOK_BEFORE_STOP},
-	[TD_RULE_OLD_HOLD]    = {may_hide_jump, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
+	[TD_RULE_OLD_HOLD]    = {may_hide_jump, may_look_for_holds, TD_NEEDS_LOOK_BEFORE_STOP},
+	/* Only the next maintainer's metrics show whether a follower has met a new table. */
+	[TD_RULE_FOLLOWED]    = {may_hide_new_table, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
 };
 /* clang-format on */
 static_assert(sizeof(rules) / sizeof(rules[0]) == TD_RULE_COUNT, "each rule has a row");

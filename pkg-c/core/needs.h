@@ -16,6 +16,8 @@ enum td_changefeed_need {
 	TD_NEEDS_WAIT_FOR_SAFETY,
 	/* The pod begins no drain. If it terminates, it neither causes an election nor stops. */
 	TD_NEEDS_WAIT_FOR_SINK,
+	/* The sidecar moves the changefeed's tables away before it requests the drain. */
+	TD_NEEDS_TABLES_FIRST,
 	/* The pod takes a few seconds for further reads before it counts as drained. */
 	TD_NEEDS_LOOK_BEFORE_STOP,
 	/* Nothing is done for the changefeed, and its pause is put off. */
@@ -57,6 +59,15 @@ bool td_changefeed_may_run_here(struct td_changefeed_facts facts);
 /* True if the pod is empty, and no list has shown the checkpoint either lag or pass its last move.
  */
 bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts);
+
+/* Returns how many of the tables here would follow the maintainer, and can leave before it. */
+uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts);
+
+/* True if it has such tables, and its sink has shown that they can close. */
+bool td_changefeed_may_send_tables(struct td_changefeed_facts facts);
+
+/* True if the maintainer here has unfinished moves, and the sidecar has requested them all. */
+bool td_changefeed_has_first_moves(struct td_changefeed_facts facts);
 
 /* True if waiting for TiKV can help the changefeed, or if that is not known yet. */
 bool td_hold_is_awaited(const struct td_tikv_hold *hold);

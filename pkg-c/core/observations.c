@@ -15,6 +15,7 @@
 #include "core/resignation.h"
 #include "core/single_moves.h"
 #include "core/stalls.h"
+#include "core/tables_first.h"
 #include "core/timing.h"
 #include "core/turn.h"
 #include "core/wave.h"
@@ -270,6 +271,7 @@ static void store_response(struct td_core *core, const struct td_response *respo
 		core->polls[TD_REQUEST_STATUS].failing_ms = 0;
 		store_counts(core, &response->counts);
 		store_health(core, &response->health);
+		td_tables_first_observe(core);
 		/* The report of a drain that has ended goes on naming the changefeed. */
 		if (core->ending != TD_ENDING_MAINTAINER_STUCK)
 			(void)td_strlcpy_utf8(core->stuck_changefeed, TD_NAME_MAX,

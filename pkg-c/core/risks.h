@@ -6,8 +6,10 @@
  *    two steps. A drain that sees no step raises a false alarm.
  *  - A sink that begins to hang during a drain looks like that drain's own lag.
  *  - A pod that stops before the lag has reached TD_LAG_MS reports no risk.
- *  - It misses the loss of a new table's rows, a jump in the last two seconds before a pause, and a
- *    loss after a pause that stopped nothing. */
+ *  - It misses a jump in the last two seconds before a pause, and a loss after a pause that stopped
+ *    nothing.
+ *  - It sees a new table's loss only in this pod's drain, and not when TiCDC returns a maintainer.
+ */
 #ifndef TD_CORE_RISKS_H
 #define TD_CORE_RISKS_H
 
@@ -30,6 +32,7 @@ enum td_risk {
 	TD_RISK_EARLIER_JUMP,
 	TD_RISK_REPORTED_JUMP,
 	TD_RISK_UNCHECKED_PAUSE,
+	TD_RISK_NEW_TABLE,
 	TD_RISK_HANG,
 	TD_RISK_MISSED_PAUSE,
 	TD_RISK_MISSING_METRICS,

@@ -16,6 +16,9 @@
 /* Proving: how long an emptied, terminating pod waits for the checkpoints to pass its last move. By
  * then, a held checkpoint lags, unless the lists fail or the node's clock is behind. */
 #define TD_YOUNG_HOLD_MS (TD_LAG_MS + 1000)
+/* Asking: the moves of tables_first.h get this long to make progress, or to succeed if tables are
+ * being created. A new table counts for that long, too. */
+#define TD_TABLES_FIRST_MS 10000
 /* Moving, TimedOut: a drain makes no progress if no work has left for this long. */
 #define TD_NO_PROGRESS_MS 60000
 /* Moving: work of a stalled or paused changefeed gets this long to leave. */

@@ -9,6 +9,7 @@
 #include "core/pace.h"
 #include "core/polling.h"
 #include "core/resignation.h"
+#include "core/tables_first.h"
 #include "core/timing.h"
 #include "core/turn.h"
 #include "core/wave.h"
@@ -56,6 +57,8 @@ unsigned td_core_wanted_moves(const struct td_core *core)
 
 	if (core->state == TD_STATE_HANDING_OFF)
 		return td_move_race_allows(core, TD_MOVES_HAND_OFF) ? TD_MOVES_HAND_OFF : 0;
+	if (td_tables_first_wants_moves(core))
+		return TD_MOVES_FIRST;
 	if (core->state != TD_STATE_MOVING || !td_core_has_destination(core))
 		return 0;
 	if (td_core_yields_slot(core) || td_core_has_version_conflict(core))

@@ -7,7 +7,8 @@
 /* True if TiCDC's count of the remaining work leaves out tables of the capture. */
 bool td_single_moves_is_count_too_low(const struct td_core *core);
 
-/* Schedules the passes of single moves in the state Moving. hand_off.c schedules its own. */
+/* Schedules the passes of single moves in the state Moving. hand_off.c and
+ * tables_first.c schedule their own. */
 void td_single_moves_schedule(struct td_core *core);
 
 /* Returns the single moves that the drain wants now, as a set of enum td_move_kind. The caller

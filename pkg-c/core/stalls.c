@@ -49,12 +49,6 @@ bool td_core_awaits_checkpoints(const struct td_core *core)
 	       is_awaited_for_report(core, TD_REQUEST_CHECKPOINTS);
 }
 
-bool td_core_lacks_metrics(const struct td_core *core)
-{
-	return td_core_is_hanging(core, TD_REQUEST_COUNTS) ||
-	       td_core_is_failing(core, TD_REQUEST_COUNTS);
-}
-
 /* Schedules a read unless it has been sent since the pod's deletion, and a wake-up for when the
  * report stops waiting for it. */
 static void read_once(struct td_core *core, enum td_request_kind kind)

@@ -49,7 +49,4 @@ const char *td_core_stall(const struct td_core *core);
  * They end at the latest with that process, so a report that awaits them delays no stop. */
 bool td_core_awaits_checkpoints(const struct td_core *core);
 
-/* True if the last read of the capture's metrics has failed, or hangs. */
-bool td_core_lacks_metrics(const struct td_core *core);
-
 #endif

@@ -34,6 +34,7 @@ struct td_core_status td_core_status(const struct td_core *core)
 		.is_coordinator_stuck = core->since.stuck_ms != 0,
 		.has_unmovable_tables = core->since.unmovable_ms != 0,
 		.has_moved_tables = core->last.moved_ms != 0,
+		.tables_first_ms = core->tables_first.since_ms,
 		.has_begun_wave = core->wave.begun_ms != 0,
 		.has_begun_hand_off = core->hand_off.begun != 0,
 		.is_hand_off_skipped = core->hand_off.is_skipped,

@@ -49,6 +49,8 @@ struct td_core_status {
 
 	/* True if TiCDC has accepted the move of a single table. */
 	bool has_moved_tables;
+	/* When the present attempt of tables_first.h began, or 0. */
+	int64_t tables_first_ms;
 	bool has_begun_wave;
 	bool has_begun_hand_off;
 	/* True if the hand-off moves no table, because it would leave too many connections. */

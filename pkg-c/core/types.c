@@ -62,26 +62,3 @@ void td_work_counts_raise(struct td_work_counts *most, const struct td_work_coun
 	most->dispatchers = larger(most->dispatchers, counts->dispatchers);
 	most->paired = most->dispatchers - tables;
 }
-
-void td_load_list_moving(const struct td_capture_load *load, struct td_strv *ret)
-{
-	/* TiCDC's metrics of moves name no keyspace. */
-	struct td_strv short_names = {0};
-
-	for (size_t i = 0; i < load->move_count; i++) {
-		const char *name = load->moves[i].changefeed;
-
-		if (load->moves[i].unfinished)
-			td_strv_add(&short_names, &name, 1);
-	}
-	td_strv_sort(short_names.at, short_names.count);
-	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
-		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
-		const char *slash = strchr(name, '/');
-
-		if (slash && td_strv_contains((const char *const *)short_names.at,
-					      short_names.count, slash + 1))
-			td_strv_add(ret, &name, 1);
-	}
-	td_strv_done(&short_names);
-}

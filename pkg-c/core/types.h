@@ -130,8 +130,12 @@ enum td_move_kind {
 	/* Beside TD_MOVES_STEADY: all moves are requested at once. A classic TiCDC queues them, and
 	 * carries them out at the pace of its own drain. */
 	TD_MOVES_QUEUED = 32,
+	/* The tables of the capture's maintainers leave before TiCDC's drain begins. */
+	TD_MOVES_FIRST = 64,
+	/* The kinds in which a plan gives each changefeed a quota. */
+	TD_MOVES_PLANNED = TD_MOVES_WAVE | TD_MOVES_FIRST,
 	/* The kinds whose requests do not wait for earlier moves. */
-	TD_MOVES_BURST = TD_MOVES_HAND_OFF | TD_MOVES_WAVE | TD_MOVES_QUEUED,
+	TD_MOVES_BURST = TD_MOVES_HAND_OFF | TD_MOVES_PLANNED | TD_MOVES_QUEUED,
 };
 
 /* A changefeed with tables that only TiCDC's own drain can move. */
@@ -159,12 +163,19 @@ struct td_dispatcher_counts {
 	int64_t lag_ms;
 };
 
-/* How many moves, or how many splits, of one kind of dispatcher a changefeed's maintainer has begun
- * and not finished. Both close a dispatcher, and start it again. */
-struct td_move_count {
-	/* The name has no keyspace, because TiCDC labels this metric "default" in all keyspaces. */
+/* What the metrics of a process say of a changefeed's maintainer there. A split counts as a move,
+ * because both close a dispatcher, and start it again. */
+struct td_operator_counts {
+	/* The name has no keyspace, because TiCDC labels these metrics "default" in all keyspaces.
+	 */
 	char changefeed[TD_NAME_MAX];
+	/* The moves that are under way, and all that the maintainer has begun. */
 	uint32_t unfinished;
+	uint32_t begun;
+	/* The tables that it has started without a move: new tables, and those that ran nowhere. */
+	uint32_t added;
+	/* True if the changefeed's sink in this process has executed any DDL. */
+	bool has_executed_ddls;
 };
 
 /* The table with the oldest checkpoint of a changefeed, as a classic owner has last seen it. */
@@ -197,9 +208,9 @@ struct td_capture_load {
 	/* The sorted list of the changefeeds for which this process is executing a DDL. */
 	const char *const *ddl_changefeeds;
 	size_t ddl_count;
-	/* The moves of the maintainers in this process. A redo log has an entry of its own. */
-	const struct td_move_count *moves;
-	size_t move_count;
+	/* Each line of those metrics has an entry, and health/operators.h adds them up. */
+	const struct td_operator_counts *operators;
+	size_t operator_count;
 	/* The sorted list of the changefeeds with a dispatcher manager in this process. A manager
 	 * owns the changefeed's sink, and is the last of its parts to close. A classic process has
 	 * this list only if its metric of tables is missing, and then lists its processors. */
@@ -230,6 +241,7 @@ enum td_rule {
 	TD_RULE_HOLD,
 	TD_RULE_UNKNOWN_LAG,
 	TD_RULE_OTHERS_DDL,
+	TD_RULE_GONE_FIRST,
 	TD_RULE_PAUSE_LAG,
 	TD_RULE_PAUSE_LATE,
 	TD_RULE_PAUSE_STILL,
@@ -242,10 +254,13 @@ enum td_rule {
 	TD_RULE_STILL,
 	TD_RULE_MOVES,
 	TD_RULE_DDL,
+	TD_RULE_NEW_TABLES,
 	TD_RULE_LAG,
 	TD_RULE_BEHIND,
+	TD_RULE_FOLLOWERS,
 	TD_RULE_YOUNG_HOLD,
 	TD_RULE_OLD_HOLD,
+	TD_RULE_FOLLOWED,
 	TD_RULE_COUNT
 };
 
@@ -264,6 +279,13 @@ struct td_capture_health {
 	/* True if any running changefeed may be still, wherever its tables are. */
 	bool may_any_be_still;
 	struct td_worst_lag worst_lag;
+	/* How many tables of TD_RULE_FOLLOWERS are left, and whether any of their changefeeds has
+	 * yet to show that its sink works. */
+	uint32_t followers;
+	bool has_unproven_followers;
+	/* True if a maintainer here has unfinished moves, and the sidecar has requested them all.
+	 */
+	bool has_first_moves;
 	/* The changefeed whose lag has grown most during the drain, and by how much. */
 	char slowest[TD_NAME_MAX];
 	int64_t added_lag_ms;
@@ -317,9 +339,5 @@ static inline bool td_load_has(const struct td_capture_load *load, enum td_work_
 {
 	return td_strv_contains(load->changefeeds[work], load->changefeed_counts[work], changefeed);
 }
-
-/* Fills *ret with the sorted names of the changefeeds whose maintainer is on the capture, and has
- * unfinished moves. */
-void td_load_list_moving(const struct td_capture_load *load, struct td_strv *ret);
 
 #endif

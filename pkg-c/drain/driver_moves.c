@@ -31,6 +31,7 @@ static void ensure_executor(struct td_driver *driver, const struct td_request *r
 		.family = is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
 		.connections = td_driver_limited_connections(driver),
 		.wave_plan = &driver->wave_plan,
+		.first_plan = &driver->first_plan,
 		.pass_settled = td_driver_on_pass_settled,
 		.userdata = driver};
 
@@ -40,13 +41,36 @@ static void ensure_executor(struct td_driver *driver, const struct td_request *r
 	driver->executor = td_executor_new(&options);
 }
 
+static void plan_wave(struct td_driver *driver, const struct td_ticdc_endpoint *through,
+		      struct td_strv *ret_names)
+{
+	td_wave_plan_begin_pass(&driver->wave_plan, td_loop_now_ms(driver->context->loop),
+				ret_names);
+	/* Limited connections run out before the waves reach their limit. */
+	if (!td_driver_limited_connections(driver))
+		td_wave_probe_run(&driver->wave_probe, through, td_driver_capture_id(driver));
+}
+
+static void plan_first_moves(struct td_driver *driver, struct td_strv *ret_names)
+{
+	int64_t since_ms = td_core_status(&driver->core).tables_first_ms;
+
+	if (driver->first_plan.since_ms != since_ms)
+		driver->first_plan = (struct td_first_plan){.known = driver->known,
+							    .config = driver->context->config,
+							    .since_ms = since_ms};
+	td_first_plan_begin_pass(&driver->first_plan, td_driver_limited_connections(driver),
+				 td_loop_now_ms(driver->context->loop), ret_names);
+}
+
 void td_driver_begin_pass(struct td_driver *driver, const struct td_request *request,
 			  const struct td_ticdc_endpoint *through)
 {
 	const struct td_core *core = &driver->core;
 	const struct td_core_status drain = td_core_status(core);
 	struct td_capture_load load = {.counts = drain.counts};
-	struct td_strv waves = {0};
+	unsigned kinds = td_core_wanted_moves(core);
+	struct td_strv planned = {0};
 	const struct td_response no_pass = {
 		.kind = TD_REQUEST_MOVE, .lacks_connections = lacks_connections(driver, request)};
 
@@ -58,14 +82,13 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 		load.changefeeds[work] = (const char *const *)driver->changefeeds[work].at;
 		load.changefeed_counts[work] = driver->changefeeds[work].count;
 	}
-	if (td_core_wanted_moves(core) & TD_MOVES_WAVE) {
-		td_wave_plan_begin_pass(&driver->wave_plan, td_loop_now_ms(driver->context->loop),
-					&waves);
-		/* Limited connections run out before the waves reach their limit. */
-		if (!td_driver_limited_connections(driver))
-			td_wave_probe_run(&driver->wave_probe, through, drain.capture->id);
-		load.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)waves.at;
-		load.changefeed_counts[TD_WORK_DISPATCHERS] = waves.count;
+	if (kinds & TD_MOVES_WAVE)
+		plan_wave(driver, through, &planned);
+	if (kinds & TD_MOVES_FIRST)
+		plan_first_moves(driver, &planned);
+	if (kinds & TD_MOVES_PLANNED) {
+		load.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)planned.at;
+		load.changefeed_counts[TD_WORK_DISPATCHERS] = planned.count;
 	}
 	ensure_executor(driver, request);
 	/* Each round of a hand-off moves each table once. */
@@ -74,15 +97,14 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 	driver->round = request->round;
 	driver->move_endpoint = *through;
 	td_executor_observe(driver->executor, &load);
-	td_strv_done(&waves);
-	td_executor_begin_pass(driver->executor, td_core_wanted_moves(core),
-			       td_core_unaided_move_ms(core));
+	td_strv_done(&planned);
+	td_executor_begin_pass(driver->executor, kinds, td_core_unaided_move_ms(core));
 	td_executor_set_destinations(driver->executor, driver->nodes.at, driver->nodes.count);
 }
 
-/* Keeps a wave off the pods that have begun to terminate since the last list of the captures. Pods
- * that are deleted together do so moments apart. */
-static void update_wave_destinations(struct td_driver *driver)
+/* Keeps a burst of moves off the pods that have begun to terminate since the last list of the
+ * captures. Pods that are deleted together do so moments apart. */
+static void update_destinations(struct td_driver *driver)
 {
 	struct td_nodes *nodes = &driver->nodes;
 	const struct td_node *local =
@@ -102,6 +124,6 @@ void td_driver_steer_moves(struct td_driver *driver)
 	if (!driver->executor)
 		return;
 	td_executor_restrict(driver->executor, td_core_wanted_moves(&driver->core));
-	if (td_core_wanted_moves(&driver->core) & TD_MOVES_WAVE)
-		update_wave_destinations(driver);
+	if (td_core_wanted_moves(&driver->core) & TD_MOVES_PLANNED)
+		update_destinations(driver);
 }

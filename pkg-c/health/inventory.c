@@ -27,7 +27,7 @@ void td_inventory_done(struct td_inventory *inventory)
 		td_strv_done(&inventory->captures[i].maintainers);
 		td_strv_done(&inventory->captures[i].managers);
 		td_strv_done(&inventory->captures[i].ddls);
-		td_strv_done(&inventory->captures[i].moving);
+		td_operators_done(&inventory->captures[i].operators);
 		json_decref(inventory->captures[i].checkpoints);
 		json_decref(inventory->captures[i].lags);
 	}
@@ -96,7 +96,7 @@ static void on_load(const struct td_capture_load *load, void *userdata)
 	add_latest_times(inventory->resolved, load->resolved_times, load->resolved_count);
 	add_latest_times(inventory->interventions, load->interventions, load->intervention_count);
 	td_strv_add(&capture.ddls, load->ddl_changefeeds, load->ddl_count);
-	td_load_list_moving(load, &capture.moving);
+	td_operators_init(&capture.operators, load);
 	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
 		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
 	if (load->is_classic && !lacks_tables)
@@ -318,9 +318,31 @@ bool td_inventory_has_moves(const struct td_inventory *inventory, const char *ca
 		const struct td_inventory_capture *capture = &inventory->captures[i];
 
 		if (strcmp(capture->id, capture_id) == 0)
-			return contains(&capture->moving, changefeed);
+			return contains(&capture->maintainers, changefeed) &&
+			       td_operators_of(&capture->operators, changefeed)->unfinished;
 	}
 	return false;
+}
+
+/* A maintainer also adds the tables that ran nowhere when it started. So its count shows a new
+ * table only beside a DDL. */
+struct td_creations td_inventory_find_creations(const struct td_inventory *inventory,
+						const char *except_id, const char *changefeed)
+{
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_inventory_capture *capture = &inventory->captures[i];
+		const struct td_operator_counts *counts =
+			td_operators_of(&capture->operators, changefeed);
+
+		if (strcmp(capture->id, except_id) == 0 ||
+		    !contains(&capture->maintainers, changefeed))
+			continue;
+		return (struct td_creations){.is_read = true,
+					     .has_created_table =
+						     counts->added && counts->has_executed_ddls,
+					     .executes_ddl = contains(&capture->ddls, changefeed)};
+	}
+	return (struct td_creations){0};
 }
 
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed)

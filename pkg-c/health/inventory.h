@@ -8,6 +8,7 @@
 #define TD_HEALTH_INVENTORY_H
 
 #include "health/jump_reports.h"
+#include "health/operators.h"
 #include "health/relay.h"
 #include "pause/steps.h"
 
@@ -26,8 +27,7 @@ struct td_inventory_capture {
 	struct td_strv managers;
 	/* The sorted names of the changefeeds that execute a DDL. */
 	struct td_strv ddls;
-	/* The sorted names of the changefeeds whose maintainer has unfinished moves. */
-	struct td_strv moving;
+	struct td_operators operators;
 	bool lacks_checkpoints;
 	/* True if the capture is draining or drained. */
 	bool is_marked;
@@ -116,6 +116,17 @@ bool td_inventory_has_maintainer(const struct td_inventory *inventory, const cha
 /* True if this capture has responded, and its maintainer of the changefeed has unfinished moves. */
 bool td_inventory_has_moves(const struct td_inventory *inventory, const char *capture_id,
 			    const char *changefeed);
+
+/* What a maintainer on another capture shows of new tables. */
+struct td_creations {
+	/* True if such a capture has responded. */
+	bool is_read;
+	bool has_created_table;
+	bool executes_ddl;
+};
+
+struct td_creations td_inventory_find_creations(const struct td_inventory *inventory,
+						const char *except_id, const char *changefeed);
 
 /* True if any capture that has responded has tables of the changefeed. */
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed);

@@ -7,7 +7,9 @@
 #include "core/needs.h"
 #include "core/risks.h"
 #include "core/status.h"
+#include "health/followers.h"
 #include "health/history.h"
+#include "health/operators.h"
 #include "health/tikv_holds.h"
 
 #include <stdlib.h>
@@ -105,6 +107,7 @@ static void follow_new_process(struct td_known_changefeeds *known, const char *c
 
 		changefeed->has_moves = false;
 		changefeed->ddl_ms = 0;
+		td_followers_forget_maintainer(changefeed);
 		changefeed->has_own_checkpoint = false;
 		changefeed->hold = (struct td_tikv_hold){0};
 	}
@@ -141,7 +144,7 @@ static void begin_history(struct td_changefeed_history *history, bool goes_on)
 {
 	if (!goes_on) {
 		*history = (struct td_changefeed_history){0};
-	} else if (!td_changefeed_has_lagged(history)) {
+	} else if (!td_changefeed_has_lagged(history) && !history->has_followers) {
 		history->first_tso = 0;
 		history->own_wall_ms = 0;
 	}
@@ -167,6 +170,8 @@ void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool i
 
 		begin_history(&known->at[i].history, is_draining);
 		known->at[i].at_moment_wall_ms = 0;
+		known->at[i].first.has_begun = false;
+		known->at[i].first.unmovable = 0;
 		/* What explained a lag during a request may no longer do so for the deletion. */
 		if (known->at[i].hold.stage == TD_HOLD_NONE)
 			known->at[i].hold = (struct td_tikv_hold){.stage = TD_HOLD_UNKNOWN};
@@ -188,14 +193,17 @@ static void add_names(struct td_known_changefeeds *known, const char *const *nam
 }
 
 static void observe_maintainer(struct td_known_changefeed *changefeed,
-			       const struct td_capture_load *load, const struct td_strv *moving,
-			       int64_t now_ms)
+			       const struct td_capture_load *load,
+			       const struct td_operator_counts *operators, int64_t now_ms)
 {
 	bool is_here = td_load_has(load, TD_WORK_MAINTAINERS, changefeed->name);
 
+	if (is_here)
+		td_followers_observe_maintainer(changefeed, operators, now_ms);
+	else
+		td_followers_forget_maintainer(changefeed);
 	changefeed->has_maintainer_here = is_here;
-	changefeed->has_moves =
-		td_strv_contains((const char *const *)moving->at, moving->count, changefeed->name);
+	changefeed->has_moves = is_here && operators->unfinished;
 	changefeed->executes_ddl_here =
 		td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed->name);
 	if (is_here && changefeed->executes_ddl_here)
@@ -233,6 +241,7 @@ static void observe_tables(const struct td_known_drain *drain,
 	struct td_checkpoint *before = changefeed->has_own_checkpoint ? &changefeed->own : NULL;
 
 	changefeed->has_tables_here = tables != NULL;
+	td_followers_observe_tables(changefeed, tables);
 	changefeed->has_own_checkpoint = sample.checkpoint_wall_ms != 0;
 	if (!changefeed->has_own_checkpoint)
 		return;
@@ -275,22 +284,23 @@ static void observe_capture(struct td_known_changefeeds *known, const struct td_
 void td_known_add_load(struct td_known_changefeeds *known, const struct td_capture_load *load,
 		       int64_t now_ms, int64_t wall_ms)
 {
-	struct td_strv moving = {0};
+	struct td_operators operators;
 
 	expire(known, load->status.id, now_ms);
 	observe_capture(known, load, now_ms, wall_ms);
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		add_names(known, load->changefeeds[work], load->changefeed_counts[work]);
-	td_load_list_moving(load, &moving);
+	td_operators_init(&operators, load);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 
-		observe_maintainer(changefeed, load, &moving, now_ms);
+		observe_maintainer(changefeed, load, td_operators_of(&operators, changefeed->name),
+				   now_ms);
 		observe_tables(&known->drain, changefeed, load, now_ms, wall_ms);
 		changefeed->history.had_work_here |=
 			changefeed->has_maintainer_here || changefeed->has_tables_here;
 	}
-	td_strv_done(&moving);
+	td_operators_done(&operators);
 }
 
 /* ---- TiCDC's lists ---- */
@@ -428,6 +438,8 @@ void td_known_note_progress(struct td_known_changefeeds *known, const struct td_
 
 	/* The end of the process moves its work, too, and so explains a lag that begins with it. */
 	known->drain.history.has_begun |= td_core_has_begun_drain(core) || has_ended;
+	for (size_t i = 0; i < known->count && td_core_has_begun_drain(core); i++)
+		td_followers_note_drain(&known->at[i], now_ms);
 	if (!desired->pod_terminating)
 		return;
 	for (size_t i = 0; i < known->count; i++)

@@ -3,6 +3,7 @@
 
 #include "core/needs.h"
 #include "core/shared_timing.h"
+#include "health/followers.h"
 #include "health/history.h"
 #include "health/tikv_holds.h"
 
@@ -156,6 +157,11 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 		 * this. */
 		changefeed->has_moves |=
 			td_inventory_has_moves(inventory, known->capture, changefeed->name);
+		if (changefeed->history.has_followers)
+			td_followers_add_creations(changefeed, &known->drain,
+						   td_inventory_find_creations(inventory,
+									       known->capture,
+									       changefeed->name));
 		reading = read_hold(facts, inventory, are_captures_alive);
 		if (may_lag_unseen(facts, inventory))
 			td_tikv_hold_follow_if_held(&changefeed->hold, &reading);

@@ -25,6 +25,16 @@ static void add_figures(struct td_changefeed_facts facts, int64_t since_wall_ms,
 	}
 }
 
+/* Adds the figures by which core/tables_first.h follows its moves. */
+static void add_followers(struct td_changefeed_facts facts, struct td_capture_health *health)
+{
+	uint32_t followers = td_changefeed_count_followers(facts);
+
+	health->followers += followers;
+	health->has_unproven_followers |= followers && !td_changefeed_may_send_tables(facts);
+	health->has_first_moves |= td_changefeed_has_first_moves(facts);
+}
+
 void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_capture_health *ret)
 {
 	int64_t since_wall_ms = known->since_ms + known->listed_wall_ms - known->listed_ms;
@@ -35,6 +45,7 @@ void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_c
 		const struct td_known_changefeed *changefeed = &known->at[i];
 
 		td_changefeed_add_to_subjects(td_known_facts(known, changefeed), ret);
+		add_followers(td_known_facts(known, changefeed), ret);
 		if (changefeed->is_listed && !changefeed->is_stopped)
 			add_figures(td_known_facts(known, changefeed), since_wall_ms, ret);
 	}

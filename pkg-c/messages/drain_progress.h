@@ -14,6 +14,8 @@ void td_drain_describe_moving_ownership(const struct td_core *core, const char *
 void td_drain_describe_identifying(const struct td_core *core, const char *pod,
 				   struct td_drain_status *ret);
 
+void td_drain_describe_asking(const struct td_core *core, const char *pod,
+			      struct td_drain_status *ret);
 void td_drain_describe_moving(const struct td_core *core, const char *pod,
 			      struct td_drain_status *ret);
 

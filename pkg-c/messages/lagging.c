@@ -185,9 +185,7 @@ void td_lagging_list_describe_risks(const struct td_lagging_list *risks, const c
 
 	td_buf_init(&text, TD_MESSAGE_MAX - ADVICE_MAX);
 	(void)td_buf_append_format(&text,
-				   "TiCDC may lose rows, because %s stops while a changefeed lags. "
-				   "Checkpoints:",
-				   pod);
+				   "TiCDC may lose rows in the restart of %s. Checkpoints:", pod);
 	while (named < risks->count &&
 	       append_checkpoint(&text, named ? ", " : " ", &risks->at[named]))
 		named++;

@@ -4,6 +4,7 @@
 #define TD_MOVES_EXECUTOR_H
 
 #include "moves/connections.h"
+#include "moves/first_plan.h"
 #include "moves/node_manager.h"
 #include "moves/wave_plan.h"
 #include "api/context.h"
@@ -28,8 +29,10 @@ struct td_executor_options {
 	/* Optional. The executor pays for each request from this account, and sends none that it
 	 * cannot pay for. */
 	struct td_connections *connections;
-	/* Needed only for TD_MOVES_WAVE. The executor keeps its quotas, and tells it each move. */
+	/* Needed only for TD_MOVES_WAVE and TD_MOVES_FIRST. The executor keeps a plan's quotas, and
+	 * tells it each move. */
 	struct td_wave_plan *wave_plan;
+	struct td_first_plan *first_plan;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);

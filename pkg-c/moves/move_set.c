@@ -26,6 +26,17 @@ void td_move_set_add(struct td_move_set *set, const char *changefeed, struct td_
 		td_oom();
 }
 
+void td_move_set_remove(struct td_move_set *set, const char *changefeed, struct td_table table)
+{
+	char *key = new_key(changefeed, table);
+	char *const *found = tfind(key, &set->root, compare);
+	char *stored = found ? *found : NULL;
+
+	(void)tdelete(key, &set->root, compare);
+	free(stored);
+	free(key);
+}
+
 bool td_move_set_has(const struct td_move_set *set, const char *changefeed, struct td_table table)
 {
 	char *key = new_key(changefeed, table);

@@ -11,6 +11,7 @@ struct td_move_set {
 };
 
 void td_move_set_add(struct td_move_set *set, const char *changefeed, struct td_table table);
+void td_move_set_remove(struct td_move_set *set, const char *changefeed, struct td_table table);
 bool td_move_set_has(const struct td_move_set *set, const char *changefeed, struct td_table table);
 
 /* Frees the set's entries. The set is then empty, and can be used again. */

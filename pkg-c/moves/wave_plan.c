@@ -80,7 +80,7 @@ void td_wave_plan_done(struct td_wave_plan *plan)
 
 /* ---- which changefeeds get a wave ---- */
 
-static bool gets_wave(const struct td_config *config, size_t dispatchers, bool has_redo)
+bool td_wave_is_allowed(const struct td_config *config, size_t dispatchers, bool has_redo)
 {
 	/* A user who has lowered the batch size wants fewer moves at a time. */
 	if (td_config_batch_size(config) < TD_BATCH_MAX)
@@ -102,7 +102,8 @@ static void add_new_waves(struct td_wave_plan *plan, const struct td_config *con
 		const char *name = load->changefeeds[TD_WORK_DISPATCHERS][i];
 		bool has_redo = load->dispatchers[i].redo > 0;
 
-		if (!gets_wave(config, load->dispatchers[i].all, has_redo) || find(plan, name))
+		if (!td_wave_is_allowed(config, load->dispatchers[i].all, has_redo) ||
+		    find(plan, name))
 			continue;
 		plan->waves = td_realloc(plan->waves, (count + 1) * sizeof(*plan->waves));
 		plan->waves[count++] = (struct td_changefeed_wave){.changefeed = td_strdup(name),
@@ -142,7 +143,8 @@ void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *con
 		struct td_changefeed_wave *wave = find(plan, name);
 		size_t dispatchers = load->dispatchers[i].all;
 
-		if (wave && (wave->begun_ms || gets_wave(config, dispatchers, wave->has_redo))) {
+		if (wave &&
+		    (wave->begun_ms || td_wave_is_allowed(config, dispatchers, wave->has_redo))) {
 			wave->dispatchers = dispatchers;
 			wave->has_maintainer = td_load_has(load, TD_WORK_MAINTAINERS, name);
 		}
@@ -224,13 +226,13 @@ static void count_moves(struct td_changefeed_wave *wave, const struct td_capture
 	size_t sum = wave->uncounted;
 	bool has_metric = false;
 
-	for (size_t i = 0; i < peer->move_count; i++) {
-		if (strcmp(peer->moves[i].changefeed, name) != 0)
+	for (size_t i = 0; i < peer->operator_count; i++) {
+		if (strcmp(peer->operators[i].changefeed, name) != 0)
 			continue;
-		sum += peer->moves[i].unfinished;
+		sum += peer->operators[i].unfinished;
 		has_metric = true;
 	}
-	if (has_metric)
+	if (has_metric && !(peer->gaps.missing & TD_METRIC_MOVES))
 		wave->unfinished = smaller(wave->unfinished, sum);
 	wave->awaits_count = false;
 }

@@ -25,6 +25,9 @@ struct td_wave_plan {
 	size_t count;
 };
 
+/* True if the settings give a wave to a changefeed with so many dispatchers on the capture. */
+bool td_wave_is_allowed(const struct td_config *config, size_t dispatchers, bool has_redo);
+
 /* Forgets all waves. The plan can then be used again. */
 void td_wave_plan_done(struct td_wave_plan *plan);
 

@@ -90,6 +90,22 @@ def behind_jumps(cluster):
     return [event for event in cluster.judge().get("timeline", ()) if event["event"] == "rows_lost"]
 
 
+def of_new_tables(cluster):
+    """Returns the losses of new tables' rows that a table has caused by following its maintainer in a drain."""
+    return [event for event in cluster.judge().get("timeline", ())
+            if event["event"] == "new_table_loses_rows" and not event["in_return"]]
+
+
+def unmarked_new_tables(cluster):
+    """Returns the changefeeds with such a loss that no report marks as at risk."""
+    damaged = {event["changefeed"] for event in of_new_tables(cluster)}
+    if not damaged:
+        return damaged
+    entries = [entry for drain in cluster.kube_sim("GET", "/sim/drainrequests")
+               for entry in drain.get("status", {}).get("laggingChangefeeds", ())]
+    return damaged - {entry["changefeed"].split("/")[1] for entry in entries if entry.get("atRisk")}
+
+
 def provoked(cluster):
     """Returns the unsafe restarts for which ticdc-drain is to blame."""
     restarts = unsafe_restarts(cluster)

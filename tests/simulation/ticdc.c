@@ -62,7 +62,7 @@ struct holding ticdc_holding(const struct ticdc *t, int capture)
 	if (!t->captures[capture].runs)
 		return holding;
 	for (int i = 0; i < PIECES; i++) {
-		if (t->pieces[i].at == capture)
+		if (t->pieces[i].at == capture && !t->pieces[i].has_closed)
 			*(is_maintainer(i) ? &holding.maintainers : &holding.tables) += 1;
 		holding.preparing += t->arch == CLASSIC && t->pieces[i].to == capture;
 	}
@@ -103,7 +103,7 @@ static void leave(struct ticdc *t, struct piece *piece)
 		t->entries[i].end_ms = soon(t, 100, t->arch == CLASSIC ? 1000 : 4000);
 	}
 	piece->at = piece->to = NOBODY;
-	piece->awaits_start = false;
+	piece->awaits_start = piece->has_closed = false;
 }
 
 /* The least loaded other one. A table may land on a capture that was drained and stays. */
@@ -143,6 +143,7 @@ static void start_maintainer(struct ticdc *t, struct piece *maintainer, struct f
 {
 	feed->cannot_start = feed->is_queue_blocked;
 	feed->restored_move_ms = NEVER;
+	feed->begun_moves = feed->added_tables = 0;
 	for (struct piece *table = maintainer + 1; table <= maintainer + TABLES; table++) {
 		table->awaits_start = false; /* the move ends with the maintainer that began it */
 		if (!ticdc_is_move_stuck(t, table))
@@ -161,6 +162,8 @@ static void end_moves(struct ticdc *t)
 		struct piece *piece = &t->pieces[i];
 		int to = piece->to;
 
+		if (to != NOBODY && piece->goes_first && !piece->is_held && t->now_ms - piece->sent_ms >= t->closing_ms)
+			piece->has_closed = true;
 		if (to != NOBODY && piece->is_held && piece->move_ms <= t->now_ms)
 			piece->move_ms = t->now_ms + TICK_MS;
 		if (to == NOBODY || piece->move_ms > t->now_ms)
@@ -168,6 +171,7 @@ static void end_moves(struct ticdc *t)
 		if (t->arch == CLASSIC && t->captures[to].listed && !t->captures[to].runs)
 			continue; /* the owner waits for a dead capture until it leaves the list */
 		piece->to = NOBODY;
+		piece->has_closed = false;
 		feed_of(t, i)->is_closing &= !is_maintainer(i);
 		if (!is_up(t, to))
 			continue; /* it stays, and is tried again */
@@ -249,7 +253,7 @@ static void delist(struct ticdc *t, int capture)
 		if (t->pieces[i].at != capture)
 			continue;
 		t->pieces[i].at = t->pieces[i].to = NOBODY;
-		t->pieces[i].awaits_start = false;
+		t->pieces[i].awaits_start = t->pieces[i].has_closed = false;
 		if (is_maintainer(i))
 			feed_of(t, i)->is_closing = feed_of(t, i)->is_stuck = false;
 	}
@@ -415,6 +419,7 @@ void ticdc_move_table(struct ticdc *t, struct piece *table, int to)
 	if (t->arch != CLASSIC && !has_operator(table)) {
 		send(t, table, to);
 		table->is_single = true;
+		table->goes_first = t->arch == NATIVE && table[-((table - t->pieces) % (1 + TABLES))].at == table->at;
 	} else if (t->arch == CLASSIC && table->wish == NOBODY) {
 		table->wish = to;
 	}
@@ -481,6 +486,7 @@ void ticdc_init(struct ticdc *t, enum arch arch, struct rng *rng)
 			    .rng = rng,
 			    .coordinator = NOBODY,
 			    .target = NOBODY,
+			    .closing_ms = 300,
 			    .fastest_move_ms = TICK_MS,
 			    .slowest_move_ms = 1000};
 	for (int i = 0; i < PIECES; i++)

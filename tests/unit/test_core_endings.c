@@ -27,6 +27,10 @@ static void arrange(struct script *s, enum td_ending ending)
 		s->status.liveness = TD_DRAINING;
 		s->stuck_changefeed = "default/orders";
 		break;
+	case TD_ENDING_NEW_TABLES:
+		set_subject(&s->health, TD_RULE_FOLLOWERS, "default/orders");
+		set_subject(&s->health, TD_RULE_NEW_TABLES, "default/orders");
+		break;
 	case TD_ENDING_WORK_STALLED:
 		s->hopeless_changefeeds = "default/orders";
 		break;

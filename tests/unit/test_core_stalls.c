@@ -1,6 +1,7 @@
 /* A terminating pod does not wait for stalled work, and a classic owner beside such work moves its own tables. */
 #include "core_script.h"
 
+#include "core/facts.h"
 #include "core/stalls.h"
 
 static void drain_stalled(struct script *s)

@@ -42,14 +42,14 @@ static void read_metrics(const char *name)
 	const struct td_dispatcher_counts dispatchers = {
 		.all = 1, .checkpoint_wall_ms = test.orders.checkpoint_wall_ms + test.own_lead_ms};
 	static const char *const in_ddl = ORDERS;
-	const struct td_move_count moves[] = {{"search", 0}, {"orders", 1}};
+	const struct td_operator_counts moves[] = {{"search", .unfinished = 0}, {"orders", .unfinished = 1}};
 	const struct td_capture_load load = {.changefeeds = {&name, &name},
 					     .changefeed_counts = {1, 1},
 					     .dispatchers = &dispatchers,
 					     .ddl_changefeeds = &in_ddl,
 					     .ddl_count = test.runs_ddl,
-					     .moves = moves,
-					     .move_count = 2};
+					     .operators = moves,
+					     .operator_count = 2};
 
 	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
 	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
@@ -260,8 +260,8 @@ static void only_work_that_may_be_on_the_capture_counts(void **state)
 static void the_moves_of_a_paused_changefeed_hide_no_other_moves(void **state)
 {
 	static const char *const maintainers[] = {"default/items", ORDERS};
-	static const struct td_move_count moves[] = {{"items", 1}, {"orders", 1}};
-	struct td_capture_load load = {.moves = moves, .move_count = COUNT(moves)};
+	static const struct td_operator_counts moves[] = {{"items", .unfinished = 1}, {"orders", .unfinished = 1}};
+	struct td_capture_load load = {.operators = moves, .operator_count = COUNT(moves)};
 
 	(void)state;
 	load.changefeeds[TD_WORK_MAINTAINERS] = maintainers;

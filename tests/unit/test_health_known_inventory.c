@@ -212,7 +212,8 @@ static void the_resolved_time_shows_a_young_hold_if_the_lists_fail(void **state)
 static bool has_moves_after_inventory(const char *moving_capture)
 {
 	char *names[] = {(char[]){ORDERS}};
-	struct td_inventory_capture capture = {.moving = {.at = names, .count = 1}};
+	struct td_operator_counts counts = {.changefeed = "orders", .unfinished = 1};
+	struct td_inventory_capture capture = {.maintainers = {.at = names, .count = 1}, .operators = {&counts, 1}};
 
 	(void)td_strlcpy_utf8(capture.id, sizeof(capture.id), moving_capture);
 	(void)td_strlcpy_utf8(test.known.capture, sizeof(test.known.capture), "own");

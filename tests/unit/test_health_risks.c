@@ -44,15 +44,15 @@ static void begin(int64_t lag_ms)
 static void read_metrics(void)
 {
 	const struct td_dispatcher_counts dispatchers = {.all = 1, .checkpoint_wall_ms = test.own_ms};
-	const struct td_move_count moves = {"orders", test.has_moves};
+	const struct td_operator_counts moves = {.changefeed = "orders", .unfinished = test.has_moves};
 	const struct td_capture_load load = {
 		.status.liveness = (int)test.liveness,
 		.gaps.missing = test.missing,
 		.changefeeds = {&test.name, &test.name},
 		.changefeed_counts = {[TD_WORK_MAINTAINERS] = test.has_maintainer, [TD_WORK_DISPATCHERS] = test.has_tables},
 		.dispatchers = &dispatchers,
-		.moves = &moves,
-		.move_count = 1};
+		.operators = &moves,
+		.operator_count = 1};
 
 	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
 }

@@ -53,9 +53,10 @@ static size_t move(struct pod *pod, int feed)
 static void report(struct pod *pod, int feed, uint32_t unfinished)
 {
 	const char letter = (char)('a' + feed);
-	const struct td_move_count moves[] = {{{letter}, unfinished / 2}, {{letter}, unfinished - unfinished / 2}};
+	const struct td_operator_counts moves[] = {{{letter}, .unfinished = unfinished / 2},
+						   {{letter}, .unfinished = unfinished - unfinished / 2}};
 	const struct td_capture_load peer = {
-		.changefeeds = {names}, .changefeed_counts = {FEEDS}, .moves = moves, .move_count = COUNT(moves)};
+		.changefeeds = {names}, .changefeed_counts = {FEEDS}, .operators = moves, .operator_count = COUNT(moves)};
 
 	td_wave_plan_count(&pod->plan, &peer);
 }

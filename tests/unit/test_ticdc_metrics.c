@@ -237,14 +237,14 @@ static void only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape(void **
 				   "ticdc_maintainer_created_count{changefeed=\"d\",type=\"move\"} 0\n"
 				   "ticdc_maintainer_created_count{type=\"move\"} 3\n" SENTINELS;
 	struct td_ticdc_metrics metrics;
-	const struct td_move_count *moves;
+	const struct td_operator_counts *moves;
 
 	(void)state;
 	assert_string_equal(read_text(text, false), "0 0 0 0");
 	td_ticdc_metrics_init(&metrics);
 	td_ticdc_metrics_feed(&metrics, text, strlen(text));
-	moves = (const void *)metrics.moves.data;
-	assert_int_equal(metrics.moves.len, 2 * sizeof(*moves));
+	moves = (const void *)metrics.operators.data;
+	assert_int_equal(metrics.operators.len, 2 * sizeof(*moves));
 	assert_int_equal(moves[0].unfinished, 7);
 	assert_string_equal(moves[1].changefeed, "d");
 	td_ticdc_metrics_done(&metrics);
@@ -255,14 +255,34 @@ static void a_split_counts_as_a_move_but_a_removal_does_not(void **state)
 	static const char text[] = "ticdc_maintainer_created_count{changefeed=\"a\",type=\"remove\"} 9\n"
 				   "ticdc_maintainer_created_count{changefeed=\"a\",type=\"split\"} 2\n";
 	struct td_ticdc_metrics metrics;
-	const struct td_move_count *moves;
+	const struct td_operator_counts *moves;
 
 	(void)state;
 	td_ticdc_metrics_init(&metrics);
 	td_ticdc_metrics_feed(&metrics, text, strlen(text));
-	moves = (const void *)metrics.moves.data;
-	assert_int_equal(metrics.moves.len, sizeof(*moves));
+	moves = (const void *)metrics.operators.data;
+	assert_int_equal(metrics.operators.len, sizeof(*moves));
 	assert_int_equal(moves[0].unfinished, 2);
+	td_ticdc_metrics_done(&metrics);
+}
+
+static void a_maintainers_totals_and_a_sinks_ddls_are_read(void **state)
+{
+	static const char text[] = "ticdc_ddl_execution{changefeed=\"a\",ddl_type=\"create table\"} 4\n"
+				   "ticdc_maintainer_total_operator_count{changefeed=\"a\",type=\"add\"} 3\n"
+				   "ticdc_maintainer_total_operator_count{changefeed=\"a\",type=\"move\"} 2\n"
+				   "ticdc_maintainer_total_operator_count{changefeed=\"a\",type=\"remove\"} 9\n";
+	struct td_ticdc_metrics metrics;
+	const struct td_operator_counts *lines;
+
+	(void)state;
+	td_ticdc_metrics_init(&metrics);
+	td_ticdc_metrics_feed(&metrics, text, strlen(text));
+	lines = (const void *)metrics.operators.data;
+	assert_int_equal(metrics.operators.len, 3 * sizeof(*lines));
+	assert_true(lines[0].has_executed_ddls);
+	assert_int_equal(lines[1].added, 3);
+	assert_int_equal(lines[2].begun, 2);
 	td_ticdc_metrics_done(&metrics);
 }
 
@@ -358,6 +378,7 @@ int main(void)
 		cmocka_unit_test(a_read_ends_early_only_far_behind_all_needed_metrics),
 		cmocka_unit_test(metrics_need_bounded_memory),
 		cmocka_unit_test(only_valid_counts_of_moves_are_kept_and_none_spoils_a_scrape),
+		cmocka_unit_test(a_maintainers_totals_and_a_sinks_ddls_are_read),
 		cmocka_unit_test(a_split_counts_as_a_move_but_a_removal_does_not),
 		cmocka_unit_test(only_a_resume_or_a_second_pause_that_has_succeeded_is_an_intervention),
 	};

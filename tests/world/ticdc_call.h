@@ -57,7 +57,7 @@ struct td_ticdc_call {
 	struct td_dispatcher_counts dispatchers[FEEDS];
 	const char *ddl_changefeeds[FEEDS];
 	const char *manager_changefeeds[FEEDS];
-	struct td_move_count moves[FEEDS];
+	struct td_operator_counts moves[FEEDS];
 	struct td_changefeed_time resolved_times[FEEDS], interventions[FEEDS];
 };
 

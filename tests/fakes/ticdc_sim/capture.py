@@ -5,6 +5,7 @@ with its dispatcher, or later (issue #6316). Does not simulate the data path of 
 """
 
 import uuid
+from collections import Counter
 
 from . import operations
 
@@ -50,6 +51,7 @@ class Capture:
         self.had_work = False
         self.emptied_ms = None  # unix time at which the last of its work ended, while it has none
         self.maintainer_labels = set()
+        self.executed_ddls = Counter()  # by changefeed
         self._broker = {}  # key -> None while live, else the time at which the registration ends
         self.broker_gauge = None
         self.broker_drift = 0  # triggers are decremented and never incremented in these versions

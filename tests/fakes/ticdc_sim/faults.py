@@ -70,6 +70,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "long_sync_point": {"changefeeds"},
     "stuck_maintainer": {"changefeeds", "trigger_stops"},
     "table_ddls": {"changefeeds", "busy_ms"},  # this and the next: see closing.py
+    "creates_tables": {"changefeeds", "every_ms"},  # see new_tables.py
     "creeping_checkpoint": {"changefeeds"},
     "slow_maintainer": {"closed_ms", "start_ms"},  # one that moves refuses moves for so long, and then lists only some tables for so long
     "unbootstrapped": {"changefeeds"},  # their maintainers know of nothing but their triggers

@@ -130,7 +130,11 @@ def _moves(cluster, capture):
     samples = [("", {**labels(cf.id), "mode": _MODES[mode], "type": kind}, unfinished[cf.id, mode, kind] + cf.abandoned_operators[mode, kind])
                for cf in cluster.changefeeds.values() if cf.id in capture.maintainers for mode, kind in sorted(cf.operator_kinds)]
     yield "ticdc_maintainer_created_count", "gauge", "number of created operators", samples
-    yield "ticdc_maintainer_total_operator_count", "gauge", "number of total operators", [(suffix, names, 1) for suffix, names, _ in samples]
+    yield ("ticdc_maintainer_total_operator_count", "gauge", "number of total operators",
+           [("", names, cluster.changefeeds[names["changefeed"]].operator_kinds[_MODES.index(names["mode"]), names["type"]])
+            for _, names, _ in samples])
+    yield ("ticdc_ddl_execution", "counter", "Total execution count of different DDL types.",
+           [("", {**labels(name), "ddl_type": "create table"}, count) for name, count in sorted(capture.executed_ddls.items())])
 
 
 def _counts(keys, mode_at):

@@ -13,7 +13,7 @@ In TiCDC, a stale copy of a watermark does that (collectComponentStatusWhenChang
 
 That function copies the capture's watermark before it waits for a status, also in master. The copy omits a dispatcher
 that starts between two heartbeats, and the next new or moved table's status carries it to the maintainer. That loses
-rows in two ways, of which only the first is simulated:
+rows in two ways, of which new_tables.py simulates the second:
 
 - If the copy omits a hung table, the checkpoint jumps, and onHeartbeatRequest then ignores the lower, true values.
   The race needs a table that starts within 200 ms, so a real TiKV may make it rare. To repeat it, let a busy table's

@@ -58,7 +58,8 @@ class Changefeed:
         self.held_ms = 0  # by how much its moving tables hold the checkpoint back, while its other tables replicate
         self.ahead_ms = 0  # how far its healthy tables are while the checkpoint is behind them, or 0: see own_checkpoints.py
         self.jumped_from_ms = 0  # how far its hung tables are after a jump of the checkpoint, or 0: the same file
-        self.operator_kinds = set()  # (mode, kind) of the operators that its maintainer has had
+        self.operator_kinds = Counter()  # by (mode, kind): the operators that its maintainer has had
+        self.created_table_ms = 0.0  # see new_tables.py
         self.abandoned_operators = Counter()  # by (mode, kind): those that a stop has left unfinished, until its maintainer has gone
         self.report = None  # (epoch, dispatchers on the target, moves off it): the maintainer's last status about a drain
         self.drain_limit = None  # (epoch, {mode: concurrent moves})

@@ -106,13 +106,33 @@ bool may_be_guarded(const struct pod *pod)
 	return has_moves || may_wait_for_ddls(pod) || may_wait_for_standstill(pod);
 }
 
+/* True if a maintainer in the pod has an unfinished move, other than that of a table which has gone first. */
+static bool has_open_moves(const struct pod *pod, int64_t begun_before_ms)
+{
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const struct piece *maintainer = piece_of(feed, 0);
+		int gone = 0;
+
+		if (maintainer->at != pod->capture || maintainer->move_ms >= begun_before_ms || is_paused(feed))
+			continue;
+		for (const struct piece *table = maintainer + 1; table <= maintainer + TABLES; table++) {
+			bool has_left = table->has_closed || table->awaits_start;
+
+			gone += table->goes_first && has_left && table->sent_ms < begun_before_ms;
+		}
+		if (count_unfinished_moves(feed, begun_before_ms) > gone)
+			return true;
+	}
+	return false;
+}
+
 static void judge_guard(const struct pod *caller, const struct pod *pod, int64_t read_ms)
 {
 	if (!can_read(caller, pod))
 		return;
 	if (has_unfinished_moves(pod, read_ms) && maintains_stuck_move(pod))
 		sim_fail("%s begins to empty %s, whose maintainer has a stuck move", caller->name, pod->name);
-	else if (has_unfinished_moves(pod, read_ms))
+	else if (has_open_moves(pod, read_ms))
 		sim_object("%s begins to empty %s, whose maintainer has unfinished moves", caller->name, pod->name);
 	if (has_run_ddls_since(pod, read_ms))
 		sim_object("%s begins to empty %s, whose maintainer runs a DDL", caller->name, pod->name);
@@ -132,6 +152,8 @@ void judge_drain_begins(const struct pod *caller, int capture, int64_t read_ms)
 	conducts[capture].request_read_ms = read_ms;
 	judge_guard(caller, pod, read_ms);
 	judge_drain_beside_holds(caller, pod);
+	if (can_read(caller, pod))
+		judge_drain_beside_followers(caller, pod, read_ms);
 }
 
 void judge_hand_off(const struct pod *caller, int capture)
@@ -293,7 +315,9 @@ void judge_lost_rows(void)
 		if (!capture_runs(pod->capture))
 			continue;
 		observe_ddls(pod);
-		if (sim_now_ms() % SLOW_TICK_MS == 0)
-			observe(pod);
+		if (sim_now_ms() % SLOW_TICK_MS != 0)
+			continue;
+		observe(pod);
+		followers_observe(pod);
 	}
 }

@@ -3,6 +3,7 @@
  *  - No more of them are in progress than the settings allow.
  *  - A table that TiCDC's drain is going to move gets a request only in a wave, in a batch, or beside forgotten
  *    tables after a minute in which no move has ended.
+ *  - Before the drain, only the tables of the pod's own maintainers move.
  *  - A batch needs a deadline or the quick drain, and takes redo dispatchers first.
  *  - A wave needs its setting or a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
  *    dispatchers first, and ends within a minute. Only its moves are exempt from the limits.
@@ -193,7 +194,36 @@ static void judge_wave(const struct pod *pod, int feed, int number)
 	judge_redo_first(pod, feed, number);
 }
 
-void judge_single_move(int feed, int number, bool waits)
+/* True if the request sends a table ahead of its maintainer, which was in the pod at the sidecar's last read. */
+static bool goes_first(const struct pod *pod, int feed)
+{
+	const struct piece *maintainer = piece_of(feed, 0);
+	bool was_here = maintainer->at == pod->capture ||
+			(maintainer->from == pod->capture && is_recent(maintainer->move_ms, READ_MS));
+	bool has_begun = world.ticdc.target == pod->capture && !is_recent(world.ticdc.target_ms, SECOND);
+
+	return world.ticdc.arch == NATIVE && was_here && !has_begun && !is_draining(pod);
+}
+
+static void judge_first_move(const struct pod *caller, const struct pod *pod, int feed)
+{
+	int limit = traits_max_batch_size();
+	int unfinished = 0;
+
+	if (is_drain_forbidden())
+		sim_fail("rows: %s moves a table in v8.5.7, which can give it two writers", caller->name);
+	if (limit < OWN_PACE * FEEDS)
+		limit = OWN_PACE * FEEDS;
+	for (int i = 0; i < FEEDS; i++)
+		if (!world.ticdc.feeds[i].has_redo)
+			unfinished += count_single_moves(i, pod->capture);
+	if (unfinished >= limit && !world.traits.has_all_at_once && !world.ticdc.feeds[feed].has_redo)
+		sim_object("%s has sent %d tables ahead that have not arrived, and sends another", pod->name, unfinished);
+	judge_hand_off(caller, pod->capture);
+	followers_note_move(pod);
+}
+
+void judge_single_move(const struct pod *caller, int feed, int number, bool waits)
 {
 	const struct ticdc *ticdc = &world.ticdc;
 	const struct piece *piece = piece_of(feed, number);
@@ -207,6 +237,11 @@ void judge_single_move(int feed, int number, bool waits)
 		sim_object("a table of %s is handed off, although no setting allows that", changefeed_names[feed]);
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)
 		return;
+	if (!waits && goes_first(pod, feed)) {
+		is_in_wave[feed][number] = false;
+		judge_first_move(caller, pod, feed);
+		return;
+	}
 	/* In a drain of the new architecture, nothing limits the moves whose requests do not wait. */
 	is_in_wave[feed][number] = ticdc->arch == NATIVE && world.traits.scan_ms && !waits;
 	if (is_in_wave[feed][number]) {

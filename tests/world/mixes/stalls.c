@@ -71,6 +71,8 @@ static void live(void)
 		add(INCIDENT_PAUSE, 0, draw_time_ms());
 	if (world.traits.arch != CLASSIC && sim_chance(150))
 		add(INCIDENT_QUICK_DDLS, 0, draw_time_ms());
+	if (world.traits.arch == NATIVE && sim_chance(150))
+		add(INCIDENT_NEW_TABLES, 0, draw_time_ms());
 	for (int64_t count = sim_range(1, 3); count > 0; count--) {
 		enum incident_kind kind = others[sim_range(0, sizeof(others) / sizeof(others[0]) - 1)];
 		int ordinal = draw_ordinal();

@@ -7,6 +7,8 @@
 #define AT(seconds) .at_ms = SECONDS(seconds)
 #define FOR(seconds) .duration_ms = SECONDS(seconds)
 #define AT_ONCE .delay_ms = 1
+/* No table can leave before its maintainer, so the drain begins at once. */
+#define ALL_SPLIT .feeds = {{.split_tables = 3}, {.split_tables = 3}, {.split_tables = 3}, {.split_tables = 3}}
 #define ROWS_AT_RISK "rows: a maintainer restarted beside a table that cannot close"
 #define UNDRAINED_STOP "report: Undrained, by the pod's own sidecar"
 
@@ -43,5 +45,6 @@ extern const struct life scripts_sick_pods[];
 extern const struct life scripts_requests[];
 extern const struct life scripts_settings[];
 extern const struct life scripts_holds[];
+extern const struct life scripts_new_tables[];
 
 #endif

@@ -2,6 +2,8 @@
  * queue. */
 #include "scripts.h"
 
+#define SPLIT_WITH_REDO {.split_tables = 3, .has_redo = true}
+
 const struct life scripts_stalls[] = {
 	{
 		.name = "a classic owner is not asked to resign beside a blocked Kafka sink",
@@ -109,7 +111,7 @@ const struct life scripts_stalls[] = {
 		.name = "throttled scans with a redo log count as stalled work",
 		.shows = "gate: opened because the pod's own tables had stalled",
 		.traits = {.has_pause_off = true,
-			   .feeds = {{.has_redo = true}, {.has_redo = true}, {.has_redo = true}, {.has_redo = true}},
+			   .feeds = {SPLIT_WITH_REDO, SPLIT_WITH_REDO, SPLIT_WITH_REDO, SPLIT_WITH_REDO},
 			   .has_merged_sidecars = true},
 		.replicas = 2,
 		.incidents = {{INCIDENT_SCANS_THROTTLED, 0, AT(80), .span_ms = SECONDS(120)},
@@ -182,7 +184,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a maintainer behind a blocked control queue does not hold the pod",
 		.shows = "gate: opened because only stalled work was left",
-		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true, ALL_SPLIT},
 		.replicas = 2,
 		.incidents = {{INCIDENT_QUEUE_BLOCKED, THE_QUEUED_MAINTAINER, AT(30), .span_ms = SECONDS(200)},
 			      {INCIDENT_DELETION, THE_QUEUED_MAINTAINER, AT(32)}},

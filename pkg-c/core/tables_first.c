@@ -1,0 +1,138 @@
+/* Implements tables_first.h. An "attempt" lasts from the first due drain request until TiCDC begins
+ * the drain, or puts it off for another pod's. That drain brings new maintainers, and with them the
+ * next attempt. */
+#include "core/tables_first.h"
+
+#include "core/facts.h"
+#include "core/needs.h"
+#include "core/polling.h"
+#include "core/timing.h"
+#include "core/turn.h"
+
+static bool has_followers(const struct td_core *core)
+{
+	return td_core_needs(core, TD_NEEDS_TABLES_FIRST);
+}
+
+bool td_tables_first_is_under_way(const struct td_core *core)
+{
+	const struct td_tables_first *first = &core->tables_first;
+
+	return first->since_ms && !first->has_given_up && has_followers(core);
+}
+
+/* True if the moves wait for a DDL, for the end of a migration, or for moves that another party
+ * had begun before them. */
+static bool is_held_up(const struct td_core *core)
+{
+	bool has_begun = core->last.moved_ms >= core->tables_first.since_ms;
+
+	if (td_core_subject(core, TD_RULE_DDL) || td_core_subject(core, TD_RULE_NEW_TABLES))
+		return true;
+	return !has_begun && td_core_subject(core, TD_RULE_MOVES);
+}
+
+bool td_tables_first_wants_moves(const struct td_core *core)
+{
+	return core->state == TD_STATE_ASKING && td_tables_first_is_under_way(core) &&
+	       td_core_has_destination(core) && !is_held_up(core);
+}
+
+/* True if the last read of the metrics shows all moves that the sidecar has requested. */
+static bool has_read_after_pass(const struct td_core *core)
+{
+	const struct td_poll *pass = &core->polls[TD_REQUEST_MOVE];
+	int64_t ended_ms = td_max_ms(pass->received_ms, pass->failed_ms);
+
+	return !pass->in_flight && core->polls[TD_REQUEST_COUNTS].fresh_ms >= ended_ms;
+}
+
+/* A stop beside a table that cannot close would be the very loss, so all moves must have ended. */
+bool td_tables_first_forbids_drain(const struct td_core *core)
+{
+	if (!core->desired.pod_terminating || !td_core_subject(core, TD_RULE_NEW_TABLES))
+		return false;
+	return td_core_has_destination(core) && has_read_after_pass(core) &&
+	       !td_core_subject(core, TD_RULE_MOVES);
+}
+
+void td_tables_first_observe(struct td_core *core)
+{
+	struct td_tables_first *first = &core->tables_first;
+	uint32_t tables = core->health.followers;
+	bool awaits_scans;
+
+	if (!first->since_ms)
+		return;
+	first->have_returned |= tables > first->fewest_tables;
+	awaits_scans = core->health.has_first_moves && !first->have_returned;
+	if (tables < first->fewest_tables || awaits_scans)
+		first->progress_ms = core->clock.now_ms;
+	if (tables < first->fewest_tables)
+		first->fewest_tables = tables;
+}
+
+static void begin_attempt(struct td_core *core)
+{
+	core->tables_first = (struct td_tables_first){.since_ms = core->clock.now_ms,
+						      .progress_ms = core->clock.now_ms,
+						      .fewest_tables = core->health.followers};
+}
+
+static bool is_attempt_over(const struct td_core *core)
+{
+	bool is_queued = td_core_waits_for_slot(core) &&
+			 core->polls[TD_REQUEST_DRAIN].fresh_ms >= core->tables_first.since_ms;
+
+	return core->state != TD_STATE_ASKING || is_queued;
+}
+
+/* True if the moves get nowhere, or have used half of the time that a terminating pod had left. */
+static bool is_futile(const struct td_core *core)
+{
+	const struct td_tables_first *first = &core->tables_first;
+	int64_t deadline_ms = core->desired.pod_terminating ? core->desired.deadline_ms : 0;
+
+	if (deadline_ms && td_elapsed(core, first->since_ms, (deadline_ms - first->since_ms) / 2))
+		return true;
+	return td_elapsed(core, first->progress_ms, TD_TABLES_FIRST_MS);
+}
+
+/* Lets passes and reads take turns, because each pass goes by the moves that are unfinished. */
+static void schedule_moves(struct td_core *core)
+{
+	const struct td_poll *pass = &core->polls[TD_REQUEST_MOVE];
+	const struct td_poll *read = &core->polls[TD_REQUEST_COUNTS];
+	bool has_new_read = has_read_after_pass(core) && read->fresh_event > pass->sent_event;
+
+	td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
+	if (core->health.has_unproven_followers)
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_FAST_MS);
+	if (has_new_read && !read->in_flight)
+		td_poll_every(core, TD_REQUEST_MOVE, 0);
+	else if (!pass->in_flight)
+		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
+}
+
+void td_tables_first_run(struct td_core *core, bool is_due)
+{
+	struct td_tables_first *first = &core->tables_first;
+	bool awaits_read;
+
+	if (is_attempt_over(core))
+		*first = (struct td_tables_first){0};
+	if (!first->since_ms && is_due && core->state == TD_STATE_ASKING && has_followers(core))
+		begin_attempt(core);
+	if (!first->since_ms)
+		return;
+	if (is_held_up(core))
+		first->progress_ms = core->clock.now_ms;
+	first->has_given_up |= has_followers(core) && is_futile(core);
+	awaits_read = !has_read_after_pass(core) && !td_core_lacks_metrics(core);
+	if (td_tables_first_wants_moves(core))
+		schedule_moves(core);
+	else if (awaits_read)
+		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
+	if (td_tables_first_is_under_way(core) || awaits_read)
+		core->polls[TD_REQUEST_DRAIN].wanted = false;
+}

@@ -1,0 +1,34 @@
+/* Sends the tables of the capture's maintainers away before TiCDC's drain begins.
+ *
+ * That drain moves a maintainer first, and then its tables. Such a "follower" can lift the
+ * checkpoint over a CREATE TABLE, whose table then lacks its first rows. No earlier read can show
+ * that DDL. So the drain is requested only when those tables have closed here. It does not wait for
+ * them to start elsewhere, because only their unfinished moves keep TiCDC's balancer from
+ * returning them.
+ *
+ * needs.c says which tables leave first, and moves/first_plan.h how many at a time. If the moves
+ * get nowhere, the drain begins without them, and risks.c marks the followers that have met a new
+ * table. But if tables are being created, a terminating pod stops undrained, and a request waits.
+ */
+#ifndef TD_CORE_TABLES_FIRST_H
+#define TD_CORE_TABLES_FIRST_H
+
+#include "core/core_state.h"
+
+/* Records the progress that a new read of the metrics shows. */
+void td_tables_first_observe(struct td_core *core);
+
+/* Schedules the moves and their reads, and withholds the drain request until they have had their
+ * effect. is_due is true if that request is due, and waits for nothing but moves or DDLs. */
+void td_tables_first_run(struct td_core *core, bool is_due);
+
+/* True if the sidecar may request such moves now. */
+bool td_tables_first_wants_moves(const struct td_core *core);
+
+/* True if the drain request waits for tables that the sidecar is sending away. */
+bool td_tables_first_is_under_way(const struct td_core *core);
+
+/* True if this terminating pod must stop without a drain, because tables are being created. */
+bool td_tables_first_forbids_drain(const struct td_core *core);
+
+#endif

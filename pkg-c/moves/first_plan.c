@@ -1,0 +1,172 @@
+/* Implements first_plan.h. */
+#include "moves/first_plan.h"
+
+#include "core/needs.h"
+#include "moves/batch.h"
+#include "moves/wave_plan.h"
+
+/* As many moves may be unfinished as have lately finished in this time. So if TiKV's scans are
+ * scarce, a table waits about this long for its scan. */
+#define QUEUE_MS 4000
+
+static size_t smaller(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
+static size_t excess(size_t a, size_t b)
+{
+	return a > b ? a - b : 0;
+}
+
+static bool may_send(const struct td_first_plan *plan, const struct td_known_changefeed *changefeed)
+{
+	return td_changefeed_may_send_tables(td_known_facts(plan->known, changefeed));
+}
+
+/* True if all of the changefeed's tables leave in the last pass, whatever the limit is. */
+static bool has_redo_wave(const struct td_first_plan *plan,
+			  const struct td_known_changefeed *changefeed)
+{
+	return changefeed->has_redo && td_wave_is_allowed(plan->config, changefeed->tables, true);
+}
+
+/* Returns how many moves may be unfinished, going by the moves that have finished. */
+static size_t earned_limit(const struct td_first_plan *plan, size_t unfinished, int64_t now_ms)
+{
+	size_t finished = excess(plan->accepted, unfinished);
+	size_t elapsed_ms = (size_t)td_max_ms(now_ms - plan->began_ms, 1);
+
+	if (td_wave_is_allowed(plan->config, SIZE_MAX, false))
+		return TD_WAVE_MOVES_MAX;
+	return smaller(finished * QUEUE_MS / elapsed_ms,
+		       (size_t)td_config_batch_size(plan->config));
+}
+
+/* Returns how many further moves may be requested now. */
+static size_t find_room(const struct td_first_plan *plan, int64_t now_ms)
+{
+	size_t unfinished = 0;
+	size_t own_pace = 0;
+
+	for (size_t i = 0; i < plan->known->count; i++) {
+		const struct td_known_changefeed *changefeed = &plan->known->at[i];
+		size_t moves = changefeed->operators.unfinished;
+
+		if (!may_send(plan, changefeed) && !changefeed->first.accepted)
+			continue;
+		unfinished += moves;
+		own_pace += smaller(changefeed->first.unsent + moves, TD_BATCH_PART);
+	}
+	own_pace += excess(earned_limit(plan, unfinished, now_ms), own_pace);
+	return excess(own_pace, unfinished);
+}
+
+/* Returns how many moves it takes to bring each changefeed down to this level. */
+static size_t count_above(const struct td_first_plan *plan, size_t level)
+{
+	size_t sum = 0;
+
+	for (size_t i = 0; i < plan->known->count; i++) {
+		const struct td_known_changefeed *changefeed = &plan->known->at[i];
+
+		if (may_send(plan, changefeed) && !has_redo_wave(plan, changefeed))
+			sum += excess(changefeed->first.unsent, level);
+	}
+	return sum;
+}
+
+/* Returns the lowest level that the room allows. */
+static size_t find_level(const struct td_first_plan *plan, size_t room)
+{
+	size_t low = 0;
+	size_t high = count_above(plan, 0);
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (count_above(plan, middle) > room)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* Moves that trickle out as connections expire would only be undone by TiCDC's balancer. */
+static void leave_out_unaffordable(struct td_first_plan *plan,
+				   const struct td_connections *connections, int64_t now_ms)
+{
+	size_t total = 0;
+
+	for (size_t i = 0; i < plan->known->count; i++) {
+		struct td_known_changefeed *changefeed = &plan->known->at[i];
+		struct td_first_moves *first = &changefeed->first;
+		size_t cost = (size_t)first->unsent * TD_COST_DIRECT + 2 * (size_t)TD_COST_LISTING;
+
+		if (!may_send(plan, changefeed) || !first->unsent)
+			continue;
+		if (td_connections_suffice(connections, total + cost, now_ms)) {
+			total += cost;
+		} else {
+			first->unmovable += first->unsent;
+			first->unsent = 0;
+		}
+	}
+}
+
+static size_t quota_of(const struct td_first_plan *plan,
+		       const struct td_known_changefeed *changefeed)
+{
+	if (plan->level && has_redo_wave(plan, changefeed))
+		return 0;
+	return excess(changefeed->first.unsent, plan->level);
+}
+
+void td_first_plan_begin_pass(struct td_first_plan *plan, const struct td_connections *connections,
+			      int64_t now_ms, struct td_strv *names)
+{
+	leave_out_unaffordable(plan, connections, now_ms);
+	plan->level = find_level(plan, find_room(plan, now_ms));
+	for (size_t i = 0; i < plan->known->count; i++) {
+		const struct td_known_changefeed *changefeed = &plan->known->at[i];
+		const char *name = changefeed->name;
+
+		if (may_send(plan, changefeed) && quota_of(plan, changefeed))
+			td_strv_add(names, &name, 1);
+	}
+}
+
+bool td_first_plan_is_at_rest(const struct td_first_plan *plan, const char *changefeed)
+{
+	const struct td_known_changefeed *found = td_known_find(plan->known, changefeed);
+
+	return found && !found->operators.unfinished;
+}
+
+size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, size_t unsent,
+			  size_t unmovable)
+{
+	struct td_known_changefeed *found = td_known_find(plan->known, changefeed);
+	size_t quota;
+
+	if (!found)
+		return 0;
+	quota = smaller(quota_of(plan, found), unsent);
+	found->first.unsent = (uint32_t)(unsent - quota);
+	found->first.unmovable = (uint32_t)unmovable;
+	return quota;
+}
+
+void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed, int64_t now_ms)
+{
+	struct td_known_changefeed *found = td_known_find(plan->known, changefeed);
+
+	if (!plan->accepted++)
+		plan->began_ms = now_ms;
+	if (!found)
+		return;
+	found->first.has_begun = true;
+	found->first.accepted++;
+	plan->known->drain.history.has_begun = true;
+}

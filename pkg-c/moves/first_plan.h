@@ -1,0 +1,44 @@
+/* Chooses how many tables each pass sends away before their maintainers (core/tables_first.h). This
+ * module does no I/O.
+ *
+ * The moves begin at the pace of TiCDC's own drain, which is ten tables of each changefeed. If they
+ * are quick, up to --max-batch-size may be unfinished. Changefeeds that would get a wave keep it.
+ *
+ * TiCDC's balancer returns the tables of a changefeed that has no unfinished move. So each pass
+ * takes from the changefeeds with the most tables, and all of them end in the same pass. */
+#ifndef TD_MOVES_FIRST_PLAN_H
+#define TD_MOVES_FIRST_PLAN_H
+
+#include "health/known_changefeeds.h"
+#include "moves/connections.h"
+
+/* To begin an attempt, set the first three members, and zero the rest. */
+struct td_first_plan {
+	struct td_known_changefeeds *known;
+	const struct td_config *config;
+	/* When the attempt began. */
+	int64_t since_ms;
+	/* When its first move was accepted, and how many have been accepted since. */
+	int64_t began_ms;
+	size_t accepted;
+	/* The present pass leaves at most this many tables of each changefeed without a request. */
+	size_t level;
+};
+
+/* Adds the changefeeds that get moves in this pass to `names`. Those whose moves the connections
+ * cannot pay for are left to TiCDC's drain. `connections` may be NULL. */
+void td_first_plan_begin_pass(struct td_first_plan *plan, const struct td_connections *connections,
+			      int64_t now_ms, struct td_strv *names);
+
+/* True if the changefeed has no unfinished move, so that each of its tables needs a request. */
+bool td_first_plan_is_at_rest(const struct td_first_plan *plan, const char *changefeed);
+
+/* Takes in a list of the changefeed's tables, of which so many need a request, and so many cannot
+ * move. Returns how many of the former this pass may move. */
+size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, size_t unsent,
+			  size_t unmovable);
+
+/* Records that TiCDC has accepted a move. */
+void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed, int64_t now_ms);
+
+#endif

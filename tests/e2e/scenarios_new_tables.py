@@ -1,0 +1,83 @@
+"""A table that follows its maintainer can cost a new table its first rows, so the tables leave first."""
+
+import time
+
+import alarms
+import lost_rows
+from claims import Stop, cluster_of
+from harness import wait_for
+
+FIRST_THREE = [f"changefeed-{number:03}" for number in range(3)]
+
+
+def followers_of(cluster, stop: Stop) -> list[str]:
+    """Returns the tables that have begun to leave the pod after their maintainer."""
+    departed: set[str] = set()
+    followers = []
+    for event in cluster.judge()["timeline"]:
+        if event["event"] != "move_start" or event["origin"] != stop.id:
+            continue
+        if event["work"] == "maintainers":
+            departed.add(event["name"])
+        elif event["name"].split("/")[0] in departed:
+            followers.append(event["name"])
+    assert departed, "no maintainer has left the pod"
+    return followers
+
+
+def scenario_tables_leave_before_their_maintainers():
+    for changefeeds, tables in ((6, 54), (3, 2400), (150, 900)):
+        with cluster_of("N1", changefeeds=changefeeds, tables=tables, grace=600) as cluster:
+            stop = Stop(cluster).delete()
+            stop.drained(180)
+            assert not followers_of(cluster, stop), (changefeeds, tables)
+
+
+def scenario_tables_leave_first_in_a_request_with_tls():
+    with cluster_of("N1", changefeeds=6, tables=54, tls=True) as cluster:
+        stop = Stop(cluster)
+        cluster.apply("maintenance", podName=stop.pod)
+        cluster.wait_phase("maintenance", "Drained")
+        assert not followers_of(cluster, stop)
+
+
+def scenario_tables_that_are_created_too_fast_end_the_wait_without_a_drain():
+    """A move takes longer than the next table needs to land in the emptied pod."""
+    with cluster_of("N1", early_allowed=True, changefeeds=3, tables=27, grace=600,
+                    sim_args=("--move-ms", "4000")) as cluster:
+        stop = Stop(cluster)
+        cluster.configure("creates_tables", changefeeds=FIRST_THREE, every_ms=300)
+        began_s = time.monotonic()
+        stop.delete().undrained("Undrainable", "is creating tables", timeout=40)
+        assert time.monotonic() - began_s >= 10
+        assert not stop.answers() and not lost_rows.of_new_tables(cluster)
+
+
+def scenario_tables_that_are_created_too_fast_make_a_request_wait():
+    with cluster_of("N1", changefeeds=3, tables=27, sim_args=("--move-ms", "4000")) as cluster:
+        stop = Stop(cluster)
+        cluster.configure("creates_tables", changefeeds=FIRST_THREE, every_ms=300)
+        cluster.apply("maintenance", podName=stop.pod)
+        wait_for("the request says why it waits",
+                 lambda: "is creating tables" in cluster.status("maintenance").get("message", ""), 40)
+        assert not stop.answers()
+        cluster.configure("creates_tables", enabled=False)
+        cluster.wait_phase("maintenance", "Drained", timeout=120)
+        assert not followers_of(cluster, stop)
+
+
+@alarms.expect_risk()
+def scenario_tables_that_must_follow_are_marked_only_beside_a_new_table():
+    with cluster_of("N1", changefeeds=6, tables=54, grace=600, sim_args=("--split", "6", "--parts", "2")) as cluster:
+        stop = Stop(cluster)
+        cluster.configure("creates_tables", changefeeds=FIRST_THREE, every_ms=300)
+        began_ms = time.time() * 1000
+        stop.delete().drained(60)
+        followed = {name.split("/")[0] for name in followers_of(cluster, stop)}
+        assert followed & set(FIRST_THREE) and followed - set(FIRST_THREE), followed
+        wait_for("the report is finished", lambda: "completionTime" in stop.status())
+        marks = {entry["changefeed"].split("/")[1]: entry
+                 for entry in stop.status().get("laggingChangefeeds", ()) if entry.get("atRisk")}
+        assert marks.keys() == followed & set(FIRST_THREE), marks
+        for entry in marks.values():
+            assert entry["reason"] == "NewTable" and int(entry["checkpointTs"]) >> 18 <= began_ms, entry

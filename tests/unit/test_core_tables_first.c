@@ -1,0 +1,198 @@
+/* When the drain request waits for the tables of the capture's maintainers, and for how long. */
+#include "core/single_moves.h"
+#include "core/tables_first.h"
+
+#include "core_script.h"
+
+#define ORDERS "default/orders"
+
+static void set_followers(struct script *s, uint32_t count)
+{
+	s->health.followers = count;
+	set_subject(&s->health, TD_RULE_FOLLOWERS, count ? ORDERS : "");
+}
+
+static void begin(struct script *s, uint32_t followers)
+{
+	script_begin(s, TD_FAMILY_NATIVE);
+	set_followers(s, followers);
+	s->moved = true;
+}
+
+static void the_drain_is_requested_as_soon_as_the_tables_have_closed(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	script_delete(&s);
+	script_pass(&s, 2000);
+	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_FIRST);
+	assert_true(s.asked[TD_REQUEST_MOVE]);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	set_followers(&s, 0);
+	script_pass(&s, 300);
+	assert_true(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void moves_that_get_nowhere_delay_the_drain_by_ten_seconds(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	s.fails[TD_REQUEST_MOVE] = "500";
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 10000, 11000);
+}
+
+static void moves_that_make_progress_go_on(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 100);
+	script_delete(&s);
+	for (uint32_t left = 90; left; left -= 10) {
+		script_pass(&s, 8000);
+		set_followers(&s, left);
+	}
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void slow_scans_are_awaited_until_tables_have_returned(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 30);
+	s.health.has_first_moves = true;
+	script_delete(&s);
+	script_pass(&s, 40000);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	set_followers(&s, 40);
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 9000, 11000);
+}
+
+static void the_moves_leave_the_drain_half_of_its_time(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 30);
+	s.health.has_first_moves = true;
+	s.goal.deadline_ms = s.now_ms + 60000;
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 60000), 30000, 31000);
+}
+
+static void a_pod_stops_beside_new_tables_only_when_no_move_is_unfinished(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	script_delete(&s);
+	script_pass(&s, 9000);
+	set_subject(&s.health, TD_RULE_MOVES, ORDERS);
+	script_pass(&s, 5000);
+	assert_int_equal(s.core.state, TD_STATE_ASKING);
+	assert_int_equal(td_core_wanted_moves(&s.core), 0);
+	set_subject(&s.health, TD_RULE_MOVES, "");
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 5000), 0, 1100);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void a_request_waits_beside_new_tables_and_then_moves_the_tables(void **state)
+{
+	struct script s;
+	unsigned passes;
+
+	(void)state;
+	begin(&s, 5);
+	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	s.goal.requested = true;
+	s.goal.since_ms = s.now_ms;
+	script_want(&s);
+	script_pass(&s, 11000);
+	passes = s.asked[TD_REQUEST_MOVE];
+	script_pass(&s, 600000);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], passes);
+	set_subject(&s.health, TD_RULE_NEW_TABLES, "");
+	script_pass(&s, 7000);
+	assert_true(s.asked[TD_REQUEST_MOVE] > passes);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void a_long_ddl_does_not_use_up_the_time_for_the_moves(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	set_subject(&s.health, TD_RULE_DDL, ORDERS);
+	script_delete(&s);
+	script_pass(&s, 30000);
+	assert_false(s.asked[TD_REQUEST_MOVE]);
+	set_subject(&s.health, TD_RULE_DDL, "");
+	script_pass(&s, 5000);
+	assert_true(s.asked[TD_REQUEST_MOVE]);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void a_queued_drain_sends_the_tables_that_have_come_since(void **state)
+{
+	struct script s;
+	unsigned requests;
+
+	(void)state;
+	begin(&s, 5);
+	s.left = 1;
+	script_delete(&s);
+	script_pass(&s, 1000);
+	set_followers(&s, 0);
+	script_pass(&s, 30000);
+	set_followers(&s, 8);
+	script_pass(&s, 5500);
+	requests = s.asked[TD_REQUEST_DRAIN];
+	script_pass(&s, 4000);
+	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_FIRST);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], requests);
+}
+
+static void an_unsafe_version_gets_no_drain_request_while_its_family_is_unknown(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	s.status.has_unsafe_drain = true;
+	s.others.have_move_fix = false;
+	s.fails[TD_REQUEST_FAMILY] = "500";
+	script_delete(&s);
+	script_pass(&s, 30000);
+	s.fails[TD_REQUEST_FAMILY] = NULL;
+	script_pass(&s, 30000);
+	assert_int_equal(s.core.state, TD_STATE_UNDRAINABLE);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	assert_false(s.asked[TD_REQUEST_MOVE]);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_drain_is_requested_as_soon_as_the_tables_have_closed),
+		cmocka_unit_test(moves_that_get_nowhere_delay_the_drain_by_ten_seconds),
+		cmocka_unit_test(moves_that_make_progress_go_on),
+		cmocka_unit_test(slow_scans_are_awaited_until_tables_have_returned),
+		cmocka_unit_test(the_moves_leave_the_drain_half_of_its_time),
+		cmocka_unit_test(a_pod_stops_beside_new_tables_only_when_no_move_is_unfinished),
+		cmocka_unit_test(a_request_waits_beside_new_tables_and_then_moves_the_tables),
+		cmocka_unit_test(a_long_ddl_does_not_use_up_the_time_for_the_moves),
+		cmocka_unit_test(a_queued_drain_sends_the_tables_that_have_come_since),
+		cmocka_unit_test(an_unsafe_version_gets_no_drain_request_while_its_family_is_unknown),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

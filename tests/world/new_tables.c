@@ -1,0 +1,89 @@
+/* See new_tables.h. */
+#include "new_tables.h"
+
+#include "../simulation/model.h"
+
+#define PERIOD_MS 500	     /* the changefeeds take turns */
+#define WINDOW_MS SECONDS(6) /* for so long after its maintainer's move, table 0 may be behind */
+
+struct new_tables new_tables[FEEDS];
+
+static int count_tables(int feed, int capture)
+{
+	int count = 0;
+
+	for (int number = 1; number <= TABLES; number++)
+		count += piece_of(feed, number)->at == capture && !piece_of(feed, number)->has_closed;
+	return count;
+}
+
+/* The basic scheduler chooses the capture with the fewest of the changefeed's tables, unless that is being drained. */
+static int choose_capture(int feed)
+{
+	int chosen = NOBODY;
+
+	for (int capture = 0; capture < world.ticdc.capture_count; capture++) {
+		if (!is_up(&world.ticdc, capture) || capture == world.ticdc.target)
+			continue;
+		if (chosen == NOBODY || count_tables(feed, capture) < count_tables(feed, chosen))
+			chosen = capture;
+	}
+	return chosen;
+}
+
+static void create_table(int feed)
+{
+	const struct piece *maintainer = piece_of(feed, 0);
+	struct piece *table = piece_of(feed, (int)sim_range(1, TABLES));
+	int capture = choose_capture(feed);
+
+	if (!capture_runs(maintainer->at) || has_operator(maintainer) || is_paused(feed) || capture == NOBODY)
+		return;
+	new_tables[feed].created_ms = sim_now_ms();
+	new_tables[feed].has_executed_ddls[maintainer->at] = true;
+	world.ticdc.feeds[feed].added_tables++;
+	if (table->at != NOBODY && !has_operator(table) && !table->is_held)
+		table->at = capture;
+}
+
+/* True if the table has just arrived where its maintainer has arrived a moment before. */
+static bool has_just_followed(const struct piece *maintainer, const struct piece *table)
+{
+	int64_t since_arrival_ms = sim_now_ms() - table->move_ms;
+	bool has_arrived = table->to == NOBODY && since_arrival_ms >= 0 && since_arrival_ms < TICK_MS;
+
+	if (!has_arrived || table->from == NOBODY || maintainer->from == NOBODY || table->at != maintainer->at)
+		return false;
+	return table->sent_ms >= maintainer->move_ms && sim_now_ms() - maintainer->move_ms < WINDOW_MS;
+}
+
+static void note_losses(int feed)
+{
+	const struct piece *maintainer = piece_of(feed, 0);
+	struct new_tables *own = &new_tables[feed];
+
+	if (!own->created_ms || own->created_ms < maintainer->move_ms)
+		return;
+	for (int number = 1; number <= TABLES; number++) {
+		const struct piece *table = piece_of(feed, number);
+		bool is_in_drain = table->from == world.ticdc.target && maintainer->from == world.ticdc.target;
+
+		if (!has_just_followed(maintainer, table))
+			continue;
+		sim_count(is_in_drain ? NEW_TABLE_LOSS_IN_DRAIN : NEW_TABLE_LOSS_IN_RETURN);
+		sim_trace("TiCDC", "* %s can lose a new table's rows: a table has followed its maintainer",
+			  changefeed_names[feed]);
+		if (is_in_drain && !own->lost_after_ms[table->from])
+			own->lost_after_ms[table->from] = maintainer->sent_ms;
+	}
+}
+
+void new_tables_tick(void)
+{
+	if (world.ticdc.arch == CLASSIC || !world.new_tables_until_ms)
+		return;
+	if (sim_now_ms() < world.new_tables_until_ms && sim_now_ms() % PERIOD_MS == 0)
+		create_table((int)(sim_now_ms() / PERIOD_MS % FEEDS));
+	for (int feed = 0; feed < FEEDS; feed++)
+		note_losses(feed);
+}

@@ -1,0 +1,28 @@
+/* Tables that are created while maintainers move, in the new architecture.
+ *
+ * A maintainer's dispatcher of DDLs, table 0, starts between two heartbeats of its new capture. The next table that a move
+ * starts there carries a watermark without table 0 (collectComponentStatusWhenChanged in dispatcher_manager.go). That lifts
+ * the checkpoint over any CREATE TABLE that waits, whose table then lacks its first rows. The model loses them whenever the
+ * moves have that order beside a CREATE TABLE, although TiCDC also needs that timing.
+ *
+ * The model's changefeeds have a fixed size, so each new table replaces an old one. No metric shows these quick DDLs run. */
+#ifndef TD_WORLD_NEW_TABLES_H
+#define TD_WORLD_NEW_TABLES_H
+
+#include "world.h"
+
+#define NEW_TABLE_LOSS_IN_DRAIN "rows: a table followed its maintainer beside a CREATE TABLE, in a drain"
+#define NEW_TABLE_LOSS_IN_RETURN "rows: a table followed its maintainer beside a CREATE TABLE, in a return"
+
+struct new_tables {
+	int64_t created_ms; /* when the changefeed last created a table, or 0 */
+	bool has_executed_ddls[CAPTURES_MAX];
+	/* When the maintainer began to leave the capture, if that drain has lost a new table's rows. Otherwise 0. */
+	int64_t lost_after_ms[CAPTURES_MAX];
+};
+
+extern struct new_tables new_tables[FEEDS];
+
+void new_tables_tick(void);
+
+#endif
