@@ -73,6 +73,16 @@ static bool needs_checkpoints(const struct td_core *core)
 	return is_concerned && td_elapsed(core, listed_ms, CHECKPOINTS_POLL_MS);
 }
 
+/* Returns the interval of the lists while the checkpoints must pass a moment. The quick lists are
+ * kept for the time in which healthy changefeeds do so. */
+static int64_t checkpoint_poll_ms(const struct td_core *core, int64_t moment_ms)
+{
+	bool is_due = td_elapsed(core, moment_ms, TD_SECOND_LIST_MS) &&
+		      !td_elapsed(core, moment_ms, PASSING_MS);
+
+	return is_due ? POLL_FAST_MS : POLL_MEDIUM_MS;
+}
+
 /* Schedules the reads that end a wait for the sinks. A healthy changefeed needs a second or two.
  * Only the resolved times show whether a lag is the sink's, and they are costly for TiCDC. */
 static void watch_sinks(struct td_core *core)
@@ -85,7 +95,7 @@ static void watch_sinks(struct td_core *core)
 	if (!td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
 		return;
 	if (!has_lag) {
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, checkpoint_poll_ms(core, since_ms));
 		return;
 	}
 	td_poll_every(core, TD_REQUEST_CHECKPOINTS,
@@ -331,7 +341,8 @@ static void watch_holds(struct td_core *core)
 	else if (!core->guard.resolved_ms)
 		core->guard.resolved_ms = core->clock.now_ms;
 	if (td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP) && may_have_passed_last_move)
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS,
+			      checkpoint_poll_ms(core, core->health.emptied_ms));
 	if (needs_last_inventory(core))
 		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_SLOW_MS);
 	if (td_core_waits_for_tikv(core)) {

@@ -356,6 +356,14 @@ static void watch_family(struct td_core *core)
 		detect_family(core);
 }
 
+/* True if the capture's last tables may close at any moment. */
+static bool is_last_table_near(const struct td_core *core)
+{
+	bool has_few = core->counts.dispatchers && core->counts.dispatchers <= LAST_TABLES;
+
+	return has_few && !td_elapsed(core, core->last.progress_ms, USUAL_DRAIN_MS);
+}
+
 /* Polls TiCDC while work is moving. Polling is faster near the end of the drain, so that the pod
  * can stop as soon as its capture is empty. */
 static void poll_progress(struct td_core *core)
@@ -373,6 +381,9 @@ static void poll_progress(struct td_core *core)
 	 * remain, there is no point in polling before the first is done. */
 	if (is_last_batch || td_elapsed(core, core->entered_ms, BATCH_MS))
 		td_poll_every(core, TD_REQUEST_DRAIN, is_urgent ? POLL_FAST_MS : POLL_MEDIUM_MS);
+	/* The checkpoints must pass the time at which the last tables were seen to leave. */
+	if (will_await_checkpoints && is_last_table_near(core))
+		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	if (is_last_batch && core->remaining <= 1)
 		td_poll_now_and_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 	else if (td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS))

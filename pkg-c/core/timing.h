@@ -96,6 +96,8 @@ static_assert(REMIND_MS + FIRST_TIMEOUT_MS <= TD_DRAIN_REPEATED_MS, "an eviction
 #define MARK_MS SECOND
 /* Asking, Moving: most drains finish within this time. */
 #define USUAL_DRAIN_MS (2 * SECOND)
+/* Any state of a drain: a healthy changefeed's checkpoint passes a moment within this time. */
+#define PASSING_MS (4 * SECOND)
 /* Moving: TiCDC's first batch of moves takes at least this long. */
 #define BATCH_MS SECOND
 /* Moving: beside a still checkpoint, a classic pod waits this long for its next table to leave. */
@@ -254,6 +256,8 @@ static_assert(TD_ELECTION_MS < SILENT_AND_STUCK_MS, "a hung coordinator is repla
 /* The size of a batch in TiCDC's drain: this many changefeed maintainers, or this many tables per
  * changefeed. */
 #define BATCH_SIZE 10
+/* So many tables of a few changefeeds can be the last batch of a drain. */
+#define LAST_TABLES (4 * BATCH_SIZE)
 /* The backoff between resign requests grows to at most this multiple of its first pause. */
 #define RESIGN_BACKOFF_FACTOR_MAX 64
 

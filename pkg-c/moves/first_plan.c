@@ -43,7 +43,8 @@ static size_t earned_limit(const struct td_first_plan *plan, size_t unfinished, 
 		       (size_t)td_config_batch_size(plan->config));
 }
 
-/* Returns how many further moves may be requested now. */
+/* Returns how many further moves may be requested now. The other changefeeds' tables rest until the
+ * drain begins, so their part of TiCDC's pace is free. */
 static size_t find_room(const struct td_first_plan *plan, int64_t now_ms)
 {
 	size_t unfinished = 0;
@@ -51,10 +52,9 @@ static size_t find_room(const struct td_first_plan *plan, int64_t now_ms)
 
 	for (size_t i = 0; i < plan->known->count; i++) {
 		const struct td_known_changefeed *changefeed = &plan->known->at[i];
-		size_t moves = changefeed->operators.unfinished;
+		bool takes_part = may_send(plan, changefeed) || changefeed->first.accepted;
+		size_t moves = takes_part ? changefeed->operators.unfinished : 0;
 
-		if (!may_send(plan, changefeed) && !changefeed->first.accepted)
-			continue;
 		unfinished += moves;
 		own_pace += smaller(changefeed->first.unsent + moves, TD_BATCH_PART);
 	}

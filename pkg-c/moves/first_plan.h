@@ -1,7 +1,7 @@
 /* Chooses how many tables each pass sends away before their maintainers (core/tables_first.h). This
  * module does no I/O.
  *
- * The moves begin at the pace of TiCDC's own drain, which is ten tables of each changefeed. If they
+ * At first as many tables move as in TiCDC's own drain, which takes ten of each changefeed. If they
  * are quick, up to --max-batch-size may be unfinished. Changefeeds that would get a wave keep it.
  *
  * TiCDC's balancer returns the tables of a changefeed that has no unfinished move. So each pass

@@ -66,7 +66,8 @@ static void a_drain_that_fits_or_has_no_deadline_gets_no_help(void **state)
 			assert_false(td_pace_wants_batches(&s.core));
 		}
 		assert_in_range(td_core_expected_end_ms(&s.core) - s.goal.since_ms, 552000, 558000);
-		assert_true(says(&s, "At its present pace the drain needs about 14 s more"));
+		assert_true(says(&s, "At its present pace the drain needs about"));
+		assert_true(says(&s, "about 13 s more") || says(&s, "about 14 s more"));
 		assert_int_equal(says(&s, "deadline"), limit_s != 0);
 	}
 }

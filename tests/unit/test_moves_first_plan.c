@@ -16,6 +16,7 @@ static struct {
 	struct td_dispatcher_counts tables[FEEDS];
 	struct td_operator_counts operators[FEEDS];
 	struct td_capture_health health;
+	size_t maintainers; /* this capture runs those of the first changefeeds */
 	int64_t now_ms;
 	int64_t lag_ms;
 } test;
@@ -27,7 +28,7 @@ static void observe(void)
 		{.name = "default/large", .checkpoint_wall_ms = test.now_ms - test.lag_ms},
 		{.name = "default/small", .checkpoint_wall_ms = test.now_ms}};
 	const struct td_capture_load load = {.changefeeds = {names, names},
-					     .changefeed_counts = {FEEDS, FEEDS},
+					     .changefeed_counts = {test.maintainers, FEEDS},
 					     .dispatchers = test.tables,
 					     .operators = test.operators,
 					     .operator_count = FEEDS};
@@ -42,6 +43,7 @@ static void begin(uint32_t large, uint32_t small)
 	td_known_done(&test.known);
 	memset(&test, 0, sizeof(test));
 	test.now_ms = 1000000;
+	test.maintainers = FEEDS;
 	test.plan = (struct td_first_plan){.known = &test.known, .config = &test.config};
 	test.tables[0].all = large;
 	test.tables[1].all = small;
@@ -89,6 +91,14 @@ static void quick_moves_earn_more_and_all_changefeeds_end_together(void **state)
 	expect_pass(56, 0);
 	finish_moves_after(1000);
 	expect_pass(80, 4);
+}
+
+static void a_changefeed_whose_maintainer_is_elsewhere_lends_its_part_of_the_pace(void **state)
+{
+	(void)state;
+	begin(18, 30);
+	test.maintainers = 1;
+	expect_pass(18, 0);
 }
 
 static void slow_moves_keep_the_pace_of_ticdc(void **state)
@@ -176,6 +186,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(quick_moves_earn_more_and_all_changefeeds_end_together),
+		cmocka_unit_test(a_changefeed_whose_maintainer_is_elsewhere_lends_its_part_of_the_pace),
 		cmocka_unit_test(slow_moves_keep_the_pace_of_ticdc),
 		cmocka_unit_test(the_batch_size_limits_quick_moves),
 		cmocka_unit_test(a_changefeed_with_a_redo_log_leaves_whole_in_the_last_pass),
