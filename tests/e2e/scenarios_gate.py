@@ -58,12 +58,14 @@ def without_account(cluster):
 @alarms.expect("NotReady")
 def scenario_metrics_port_is_taken_in_the_middle():
     """Metrics are missing, and the drain goes on. The hook is not disturbed when the port is free again."""
-    with cluster_of("N1", grace=120, sim_args=SLOW) as cluster:
+    with cluster_of("N1", grace=120) as cluster:
+        cluster.fault("freeze")
         stop = Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop), 20)
         ip = stop.address.split(":")[0]
         with restart_daemon(cluster, stop.pod, lambda: take_port(ip, 8320)):
             stop.hold(5)
+            cluster.fault("freeze", enabled=False)
             assert "/readyz and /metrics are not served: listen on" in cluster.log_of(stop.pod)
         before = starts(cluster, stop.pod)
         wait_for("it is served again", lambda: cluster.ask_sidecar(stop.pod, "/healthz"), 10)

@@ -138,7 +138,8 @@ def scenario_leaving_hook_that_asks_again_is_no_fault():
 
 
 def scenario_leaving_hook_is_not_blamed_for_a_crash():
-    with Cluster("N1", pods=2, changefeeds=2, tables=4, sim_args=("--move-ms", "15000")) as cluster:
+    with Cluster("N1", pods=2, changefeeds=2, tables=4) as cluster:
+        cluster.fault("freeze", work="maintainers")
         stop = Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop), 20)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill")

@@ -6,6 +6,7 @@ import alarms
 import lost_rows
 from claims import Stop, cluster_of
 from harness import wait_for
+from scenarios_outages import fault_once_draining
 
 FIRST_THREE = [f"changefeed-{number:03}" for number in range(3)]
 
@@ -70,9 +71,10 @@ def scenario_tables_that_are_created_too_fast_make_a_request_wait():
 def scenario_tables_that_must_follow_are_marked_only_beside_a_new_table():
     with cluster_of("N1", changefeeds=6, tables=54, grace=600, sim_args=("--split", "6", "--parts", "2")) as cluster:
         stop = Stop(cluster)
-        cluster.configure("creates_tables", changefeeds=FIRST_THREE, every_ms=300)
         began_ms = time.time() * 1000
-        stop.delete().drained(60)
+        with fault_once_draining(stop, "creates_tables", changefeeds=FIRST_THREE, every_ms=300):
+            stop.delete()
+        stop.drained(60)
         followed = {name.split("/")[0] for name in followers_of(cluster, stop)}
         assert followed & set(FIRST_THREE) and followed - set(FIRST_THREE), followed
         wait_for("the report is finished", lambda: "completionTime" in stop.status())

@@ -49,6 +49,15 @@ def fault_once_draining(stop, name, **args):
     stop.cluster.fault("freeze", enabled=False)
 
 
+@contextlib.contextmanager
+def tables_following(stop):
+    """Refuses the moves that precede the drain that the block asks for, so that the tables follow their maintainers."""
+    stop.cluster.fault("http", method="POST", path_prefix="/api/v2/changefeeds/", action="status", status=500)
+    yield
+    wait_for("its drain has begun", lambda: is_moving(stop), 30)
+    stop.cluster.fault("http", enabled=False)
+
+
 def sim_events(cluster, name):
     return [event for event in cluster.judge()["timeline"] if event["event"] == name]
 

@@ -11,6 +11,7 @@ import time
 import alarms
 from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, holds, is_moving
 from harness import ROOT, call, wait_for
+from scenarios_single_moves import plain_stop
 
 SLOW = ("--move-ms", "1500")
 NOT_SANITIZED = os.environ.get("MODE", "release").replace("asan", "release")
@@ -90,8 +91,8 @@ def scenario_process_hangs():
 @alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
 def scenario_process_hangs_and_the_sidecar_restarts():
     """What the sidecar knew of it is enough to go on, through another capture."""
-    with cluster_of("N1", grace=300, sim_args=("--move-ms", "20000")) as cluster:
-        stop = Stop(cluster).delete()
+    with cluster_of("N1", changefeeds=1, tables=30, grace=300, sim_args=("--move-ms", "20000")) as cluster:
+        stop = plain_stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop), 20)
         cluster.fault("http", capture=stop.address, path_prefix="/", action="hang")
         os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)

@@ -6,7 +6,7 @@ tests/world/mixes has the rules. These scenarios add TiCDC's metrics as text, an
 import alarms
 from claims import PAUSE_OFF, Stop, cluster_of
 from harness import wait_for
-from scenarios_outages import SMALL, changefeed_of, fault_once_draining, lag_seconds
+from scenarios_outages import SMALL, changefeed_of, fault_once_draining, lag_seconds, tables_following
 
 SICK = "changefeed-000"
 KAFKA = ("--sink-uri", "kafka://broker:9092/orders?protocol=canal-json")
@@ -31,7 +31,9 @@ def scenario_stall_behind_a_blocked_queue():
         stop = Stop(cluster)
         changefeed = changefeed_of(stop)
         cluster.fault("queue_blocks", capture=stop.id, changefeeds=[changefeed])
-        is_let_go(stop.delete(), f"the lag of changefeed default/{changefeed} grew by ", 95)
+        with tables_following(stop):
+            stop.delete()
+        is_let_go(stop, f"the lag of changefeed default/{changefeed} grew by ", 95)
 
 
 def scenario_stall_in_a_ddl_is_named():

@@ -91,7 +91,7 @@ def scenario_grace_period_is_too_short():
     with cluster_of("N1", early_allowed=True) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete(grace=12)
-        stop.undrained("TimedOut", "10 changefeeds and 200 tables were not moved", timeout=20)
+        stop.undrained("TimedOut", "10 changefeeds and ", " tables were not moved", timeout=20)
         wait_for("it is told to stop", lambda: stop.event("sigterm"), 5)
         assert not stop.event("sigkill"), "the kubelet had to kill it"
         cluster.wait_replaced(stop.pod, stop.uid)

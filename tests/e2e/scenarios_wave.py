@@ -7,7 +7,7 @@ import signal
 
 from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, followers
 from harness import ROOT, wait_for
-from scenarios_outages import fault_once_draining
+from scenarios_outages import fault_once_draining, tables_following
 from scenarios_single_moves import (FIRST, MOVES_AT_A_TIME, SPLIT, events, first_move_requests, listings,
                                     move_requests, moves_until_a_stop, native_cluster, plain_stop)
 
@@ -44,7 +44,10 @@ def scenario_wave_outlasts_the_move_of_its_maintainer():
     with native_cluster(100, *LONG_SCANS, sidecar_args=ALL_AT_ONCE) as cluster:
         cluster.configure("slow_maintainer", closed_ms=3000, start_ms=3000)
         pod = next(pod for pod in cluster.pods if cluster.truth_of(pod)["maintainers"])
-        Stop(cluster, pod).delete().drained()
+        stop = Stop(cluster, pod)
+        with tables_following(stop):
+            stop.delete()
+        stop.drained()
         started_ms = next(move["t"] for move in events(cluster, "move_done") if move["work"] == "maintainers")
         refused = [request for request in move_requests(cluster) if request["t"] < started_ms]
         assert 0 < len(refused) <= 7 * MOVES_AT_A_TIME, f"{len(refused)} requests were refused in 6 s"
@@ -141,7 +144,7 @@ def scenario_wave_waits_only_for_its_own_maintainer():
         def requests(changefeed):
             return sum(request["changefeed"] == changefeed for request in events(cluster, "move_request"))
 
-        with fault_once_draining(stop, "long_ddl", changefeeds=[held]):
+        with fault_once_draining(stop, "long_ddl", changefeeds=[held]), tables_following(stop):
             stop.delete()
         wait_for("its tables have left", lambda: stop.id not in cluster.sim("GET", "/sim/work")[free]["tables"])
         assert requests(free) > 40 and not requests(held), (requests(free), requests(held))

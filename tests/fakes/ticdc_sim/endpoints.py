@@ -277,7 +277,10 @@ def _begin_move_table(cluster, capture, request, changefeed_id, table_id, wait):
         return None, False
     running = cluster.span_operators.get(span.key)
     if not running:
-        return cluster.move_span(changefeed, span, destination), False
+        operator = cluster.move_span(changefeed, span, destination)
+        is_before_drain = cluster.family.native_drain and capture.liveness == 0
+        operator.goes_first = is_before_drain and operator.origin == changefeed.maintainer
+        return operator, False
     if running.kind == "remove":
         raise errors.operator_is_nil("unexpected existing operator type: remove")
     if running.kind == "add" and not wait:

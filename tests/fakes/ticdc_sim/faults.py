@@ -79,7 +79,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "upgrade": set(),  # family C: processes that start while this is on campaign before they register, see election.py
     "broker_linger": {"ms"},
     "belief_empty": set(),
-    "freeze": {"work", "mode"},  # default: all but the new architecture's balancers; work: maintainers or dispatchers
+    # By default, all moves freeze but those of the new architecture's balancers, and those that precede a drain.
+    "freeze": {"work", "mode", "first"},  # work: maintainers or dispatchers; first: also the moves that precede a drain
     "dest_dies_mid_move": {"work", "phase"},  # maintainers or dispatchers; after_stop (default) or before_stop
     "flow_back": {"ms"},
     "basic_placement": {"work"},  # on unless enabled is false; work: of maintainers only

@@ -214,6 +214,8 @@ def frozen(cluster, operator):
 
 
 def _freezes(fault, operator):
+    if getattr(operator, "goes_first", False) and not fault.get("first"):
+        return False
     span = getattr(operator, "span", None)
     work = "dispatchers" if span else "maintainers"
     return fault.get("work", work) == work and ("mode" not in fault or bool(span) and span.mode == fault["mode"])

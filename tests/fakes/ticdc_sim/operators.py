@@ -50,6 +50,7 @@ class SpanOperator:
         self.finished = False
         self.stopped = self.kind == "add"
         self.balances = False  # TiCDC has begun it to even the load
+        self.goes_first = False  # a request sends it away from its maintainer's capture, before that capture's drain
         self.unrelated = False  # somebody else's, see incidents.py
         if self.stopped:
             span.node = self.destination

@@ -86,7 +86,7 @@ const struct life scripts_endings[] = {
 		.shows = "event: a drained pod that stays was named",
 		.traits = {.has_pause_off = true, .has_merged_sidecars = true, .latency_ms = 100},
 		.replicas = 4,
-		.incidents = {{INCIDENT_REQUEST, 2, AT(42), .has_timeout = true}},
+		.incidents = {{INCIDENT_REQUEST, 2, AT(42), .span_ms = SECONDS(3), .has_timeout = true}},
 	},
 	{
 		.name = "a helper that cannot drain reports the last numbers of a pod that stops soon",

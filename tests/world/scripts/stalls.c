@@ -2,8 +2,6 @@
  * queue. */
 #include "scripts.h"
 
-#define SPLIT_WITH_REDO {.split_tables = 3, .has_redo = true}
-
 const struct life scripts_stalls[] = {
 	{
 		.name = "a classic owner is not asked to resign beside a blocked Kafka sink",
@@ -111,10 +109,10 @@ const struct life scripts_stalls[] = {
 		.name = "throttled scans with a redo log count as stalled work",
 		.shows = "gate: opened because the pod's own tables had stalled",
 		.traits = {.has_pause_off = true,
-			   .feeds = {SPLIT_WITH_REDO, SPLIT_WITH_REDO, SPLIT_WITH_REDO, SPLIT_WITH_REDO},
+			   .feeds = {{.has_redo = true}, {.has_redo = true}, {.has_redo = true}, {.has_redo = true}},
 			   .has_merged_sidecars = true},
 		.replicas = 2,
-		.incidents = {{INCIDENT_SCANS_THROTTLED, 0, AT(80), .span_ms = SECONDS(120)},
+		.incidents = {{INCIDENT_SCANS_THROTTLED, 0, AT(80), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(80)}},
 	},
 	{
@@ -192,7 +190,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a request behind a blocked control queue shows a standstill",
 		.shows = "stall: a standstill showed its way out",
-		.traits = {.has_pause_off = true, .first_version = {FIRST_VERSION, FIRST_VERSION}},
+		.traits = {.has_pause_off = true, .first_version = {FIRST_VERSION, FIRST_VERSION}, ALL_SPLIT},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_QUEUE_BLOCKED, THE_QUEUED_MAINTAINER, AT(30), .span_ms = SECONDS(250)},

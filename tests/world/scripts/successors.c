@@ -9,7 +9,7 @@ const struct life scripts_successors[] = {
 		.traits = {.has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, 0, AT(40)},
-			      {INCIDENT_KUBELET_LOST, 0, AT(42), .span_ms = SECONDS(80)},
+			      {INCIDENT_KUBELET_LOST, 0, AT(46), .span_ms = SECONDS(80)},
 			      {INCIDENT_NEW_COORDINATOR, 1, AT(65)}},
 	},
 	{
