@@ -34,6 +34,10 @@ static bool is_held_up(const struct td_core *core)
 
 bool td_tables_first_wants_moves(const struct td_core *core)
 {
+	/* Each changefeed's balancer has its own timer. If its tables left again as soon as they
+	 * were back, those of all changefeeds would never be away together. */
+	if (core->health.has_foreign_moves)
+		return false;
 	return core->state == TD_STATE_ASKING && td_tables_first_is_under_way(core) &&
 	       td_core_has_destination(core) && !is_held_up(core);
 }

@@ -286,6 +286,9 @@ struct td_capture_health {
 	/* True if a maintainer here has unfinished moves, and the sidecar has requested them all.
 	 */
 	bool has_first_moves;
+	/* True if a running maintainer here has unfinished moves of another party, and no new
+	 * table. */
+	bool has_foreign_moves;
 	/* The changefeed whose lag has grown most during the drain, and by how much. */
 	char slowest[TD_NAME_MAX];
 	int64_t added_lag_ms;

@@ -28,11 +28,15 @@ static void add_figures(struct td_changefeed_facts facts, int64_t since_wall_ms,
 /* Adds the figures by which core/tables_first.h follows its moves. */
 static void add_followers(struct td_changefeed_facts facts, struct td_capture_health *health)
 {
+	const struct td_known_changefeed *changefeed = facts.changefeed;
 	uint32_t followers = td_changefeed_count_followers(facts);
+	bool has_moves = changefeed->has_moves && !changefeed->is_stopped;
+	bool has_first_moves = td_changefeed_has_first_moves(facts);
 
 	health->followers += followers;
 	health->has_unproven_followers |= followers && !td_changefeed_may_send_tables(facts);
-	health->has_first_moves |= td_changefeed_has_first_moves(facts);
+	health->has_first_moves |= has_first_moves;
+	health->has_foreign_moves |= has_moves && !has_first_moves && !changefeed->created_ms;
 }
 
 void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_capture_health *ret)

@@ -74,6 +74,23 @@ static void slow_scans_are_awaited_until_tables_have_returned(void **state)
 	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 9000, 11000);
 }
 
+static void returned_tables_leave_again_only_when_all_are_back(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 30);
+	script_delete(&s);
+	script_pass(&s, 2000);
+	s.health.has_foreign_moves = true;
+	script_pass(&s, 2000);
+	assert_int_equal(td_core_wanted_moves(&s.core), 0);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	s.health.has_foreign_moves = false;
+	script_pass(&s, 1100);
+	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_FIRST);
+}
+
 static void the_moves_leave_the_drain_half_of_its_time(void **state)
 {
 	struct script s;
@@ -186,6 +203,7 @@ int main(void)
 		cmocka_unit_test(moves_that_get_nowhere_delay_the_drain_by_ten_seconds),
 		cmocka_unit_test(moves_that_make_progress_go_on),
 		cmocka_unit_test(slow_scans_are_awaited_until_tables_have_returned),
+		cmocka_unit_test(returned_tables_leave_again_only_when_all_are_back),
 		cmocka_unit_test(the_moves_leave_the_drain_half_of_its_time),
 		cmocka_unit_test(a_pod_stops_beside_new_tables_only_when_no_move_is_unfinished),
 		cmocka_unit_test(a_request_waits_beside_new_tables_and_then_moves_the_tables),
