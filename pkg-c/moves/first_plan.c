@@ -37,8 +37,9 @@ static size_t earned_limit(const struct td_first_plan *plan, size_t unfinished, 
 	size_t finished = excess(plan->accepted, unfinished);
 	size_t elapsed_ms = (size_t)td_max_ms(now_ms - plan->began_ms, 1);
 
+	/* The other half remains for the waves, which begin while the last of these moves run. */
 	if (td_wave_is_allowed(plan->config, SIZE_MAX, false))
-		return TD_WAVE_MOVES_MAX;
+		return TD_WAVE_MOVES_MAX / 2;
 	return smaller(finished * QUEUE_MS / elapsed_ms,
 		       (size_t)td_config_batch_size(plan->config));
 }

@@ -132,6 +132,37 @@ static void skip_crowded_waves(struct td_wave_plan *plan)
 			plan->waves[i].dispatchers = 0;
 }
 
+/* Adds the changefeed's unfinished moves to *sum. Returns false if the metrics lack them. */
+static bool add_unfinished(const struct td_changefeed_wave *wave,
+			   const struct td_capture_load *load, size_t *sum)
+{
+	const char *name = strchr(wave->changefeed, '/') + 1;
+	bool has_metric = false;
+
+	for (size_t i = 0; i < load->operator_count; i++) {
+		if (strcmp(load->operators[i].changefeed, name) != 0)
+			continue;
+		*sum += load->operators[i].unfinished;
+		has_metric = true;
+	}
+	return has_metric && !(load->gaps.missing & TD_METRIC_MOVES);
+}
+
+/* The tables that leave before their maintainers (first_plan.h) use the same limit. The next
+ * maintainer's metrics do not show their scans, so the highest figure stays unless a wave begins.
+ */
+static void count_first_moves(struct td_wave_plan *plan, const struct td_capture_load *load)
+{
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
+		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
+		struct td_changefeed_wave *wave = find(plan, name);
+		size_t sum = 0;
+
+		if (wave && add_unfinished(wave, load, &sum) && sum > wave->unfinished)
+			wave->unfinished = sum;
+	}
+}
+
 void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *config,
 			  const struct td_capture_load *load)
 {
@@ -149,6 +180,7 @@ void td_wave_plan_observe(struct td_wave_plan *plan, const struct td_config *con
 			wave->has_maintainer = td_load_has(load, TD_WORK_MAINTAINERS, name);
 		}
 	}
+	count_first_moves(plan, load);
 	skip_crowded_waves(plan);
 }
 
@@ -206,7 +238,7 @@ void td_wave_plan_begin_count(struct td_wave_plan *plan)
 		struct td_changefeed_wave *wave = &plan->waves[i];
 
 		wave->uncounted = 0;
-		wave->awaits_count = !wave->has_redo && wave->unfinished;
+		wave->awaits_count = wave->begun_ms && !wave->has_redo && wave->unfinished;
 	}
 }
 
@@ -222,17 +254,9 @@ bool td_wave_plan_awaits_count(const struct td_wave_plan *plan)
  * which a stalled changefeed could take the whole limit. A missing metric is no zero. */
 static void count_moves(struct td_changefeed_wave *wave, const struct td_capture_load *peer)
 {
-	const char *name = strchr(wave->changefeed, '/') + 1;
 	size_t sum = wave->uncounted;
-	bool has_metric = false;
 
-	for (size_t i = 0; i < peer->operator_count; i++) {
-		if (strcmp(peer->operators[i].changefeed, name) != 0)
-			continue;
-		sum += peer->operators[i].unfinished;
-		has_metric = true;
-	}
-	if (has_metric && !(peer->gaps.missing & TD_METRIC_MOVES))
+	if (wave->begun_ms && add_unfinished(wave, peer, &sum))
 		wave->unfinished = smaller(wave->unfinished, sum);
 	wave->awaits_count = false;
 }

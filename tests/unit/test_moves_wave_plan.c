@@ -16,6 +16,7 @@ struct pod {
 	struct td_config config;
 	struct td_dispatcher_counts dispatchers[FEEDS];
 	bool has_maintainer_of_a;
+	struct td_operator_counts operators_of_a;
 	int64_t now_ms;
 };
 
@@ -29,7 +30,9 @@ static void pass(struct pod *pod)
 {
 	const struct td_capture_load load = {.changefeeds = {names, names},
 					     .changefeed_counts = {pod->has_maintainer_of_a, FEEDS},
-					     .dispatchers = pod->dispatchers};
+					     .dispatchers = pod->dispatchers,
+					     .operators = &pod->operators_of_a,
+					     .operator_count = 1};
 	struct td_strv listed = {0};
 
 	pod->now_ms += 1000;
@@ -283,6 +286,26 @@ static void a_count_waits_only_for_the_maintainers_of_unfinished_moves(void **st
 	td_wave_plan_done(&pod.plan);
 }
 
+static void tables_that_have_left_before_their_maintainer_use_the_limit(void **state)
+{
+	struct pod pod = pod_with(400, 1000, 0);
+
+	(void)state;
+	pod.has_maintainer_of_a = true;
+	pass(&pod);
+	pod.dispatchers[A].all = 0;
+	pod.operators_of_a = (struct td_operator_counts){"a", .unfinished = 400};
+	pass(&pod);
+	assert_int_equal(move(&pod, B), LIMIT - 400);
+	pod.has_maintainer_of_a = false;
+	td_wave_plan_begin_count(&pod.plan);
+	report(&pod, A, 0);
+	report(&pod, B, 0);
+	pass(&pod);
+	assert_int_equal(move(&pod, B), LIMIT - 400);
+	td_wave_plan_done(&pod.plan);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -295,6 +318,7 @@ int main(void)
 		cmocka_unit_test(an_old_or_missing_count_frees_no_move),
 		cmocka_unit_test(a_stalled_changefeed_keeps_only_its_share),
 		cmocka_unit_test(a_wave_with_a_redo_log_stays_whole_and_takes_no_share),
+		cmocka_unit_test(tables_that_have_left_before_their_maintainer_use_the_limit),
 		cmocka_unit_test(a_wave_that_trickles_ends_after_a_minute),
 		cmocka_unit_test(no_wave_is_due_while_its_share_would_be_ten_or_less),
 		cmocka_unit_test(a_count_waits_only_for_the_maintainers_of_unfinished_moves),
