@@ -58,9 +58,11 @@ static int compare_urgency(const void *left, const void *right)
 }
 
 /* Later sidecars rely on an open jump, so only a writer that has seen its end replaces it. */
-static bool replaces_reason(enum td_risk risk, enum td_risk before)
+static bool replaces_reason(const struct td_lagging_changefeed *newer, enum td_risk before)
 {
-	return before == TD_RISK_JUMP ? risk == TD_RISK_EARLIER_JUMP : risk != TD_RISK_NONE;
+	if (before == TD_RISK_JUMP)
+		return newer->risk == TD_RISK_EARLIER_JUMP;
+	return before == TD_RISK_NONE || (newer->risk != TD_RISK_NONE && !newer->is_undecided);
 }
 
 /* Appends a copy of the changefeed, unless it is among the list's first known_count entries. Such
@@ -78,7 +80,7 @@ static void put(struct td_lagging_list *list, size_t known_count,
 					    false);
 	if (changefeed->checkpoint_tso < entry->checkpoint_tso)
 		entry->checkpoint_tso = changefeed->checkpoint_tso;
-	if (replaces_reason(changefeed->risk, entry->risk))
+	if (replaces_reason(changefeed, entry->risk))
 		entry->risk = changefeed->risk;
 	entry->is_at_risk = changefeed->is_at_risk;
 	entry->is_undecided = changefeed->is_undecided;

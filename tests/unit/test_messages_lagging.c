@@ -131,6 +131,23 @@ static void only_its_end_replaces_an_open_jump_as_the_reason(void **state)
 	td_lagging_list_done(&list);
 }
 
+static void an_undecided_verdict_replaces_no_reason(void **state)
+{
+	struct td_lagging_list stored = {0};
+	struct td_lagging_list newer = {0};
+	struct td_lagging_list merged = {0};
+
+	(void)state;
+	td_lagging_list_add_risk(&stored, "default/orders", OLDEST_TSO, TD_RISK_HANG);
+	td_lagging_list_add_risk(&newer, "default/orders", OLDEST_TSO, TD_RISK_STOP_AMID_WORK);
+	newer.at[0].is_undecided = true;
+	td_lagging_list_merge(&stored, &newer, &merged);
+	assert_int_equal(merged.at[0].risk, TD_RISK_HANG);
+	td_lagging_list_done(&stored);
+	td_lagging_list_done(&newer);
+	td_lagging_list_done(&merged);
+}
+
 static void a_risk_that_is_kept_takes_the_newest_reason(void **state)
 {
 	struct td_lagging_list list = {0};
@@ -157,6 +174,7 @@ int main(void)
 		cmocka_unit_test(a_long_warning_keeps_the_oldest_checkpoint_and_its_advice),
 		cmocka_unit_test(a_cut_keeps_a_changefeed_at_risk_before_older_ones),
 		cmocka_unit_test(only_its_end_replaces_an_open_jump_as_the_reason),
+		cmocka_unit_test(an_undecided_verdict_replaces_no_reason),
 		cmocka_unit_test(a_risk_that_is_kept_takes_the_newest_reason),
 	};
 
