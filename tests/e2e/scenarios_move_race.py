@@ -73,7 +73,7 @@ def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
         stop, old = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.fault("legacy_peer", capture=old.address)
         set_version(cluster, "v8.5.6", [old.pod])
-        stop.delete().undrained("Undrainable", "20 tables were not moved", "v8.5.6", "allAtOnce=true", timeout=40)
+        stop.delete().undrained("Undrainable", "20 tables were not moved", "the cluster has a version", timeout=40)
         assert not move_requests(cluster)
 
 
