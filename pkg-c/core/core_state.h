@@ -280,6 +280,8 @@ struct td_tables_first {
 	/* The lowest count of those tables, and whether a later count was higher. */
 	uint32_t fewest_tables;
 	bool have_returned;
+	/* Since when the capture has had none of those tables, or 0. */
+	int64_t closed_ms;
 	/* True if the drain may begin although such tables are left. */
 	bool has_given_up;
 };

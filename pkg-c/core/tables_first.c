@@ -9,6 +9,10 @@
 #include "core/timing.h"
 #include "core/turn.h"
 
+/* A maintainer sends a move's next order only every 500 ms (operator_controller.go). If it leaves
+ * before it has started a closed table elsewhere, that table waits for the next maintainer. */
+#define START_ORDER_MS 500
+
 static bool has_followers(const struct td_core *core)
 {
 	return td_core_needs(core, TD_NEEDS_TABLES_FIRST);
@@ -68,6 +72,10 @@ void td_tables_first_observe(struct td_core *core)
 
 	if (!first->since_ms)
 		return;
+	if (tables)
+		first->closed_ms = 0;
+	else if (!first->closed_ms)
+		first->closed_ms = core->clock.now_ms;
 	first->have_returned |= tables > first->fewest_tables;
 	awaits_scans = core->health.has_first_moves && !first->have_returned;
 	if (tables < first->fewest_tables || awaits_scans)
@@ -100,6 +108,14 @@ static bool is_futile(const struct td_core *core)
 	if (deadline_ms && td_elapsed(core, first->since_ms, (deadline_ms - first->since_ms) / 2))
 		return true;
 	return td_elapsed(core, first->progress_ms, TD_TABLES_FIRST_MS);
+}
+
+static bool awaits_start_orders(const struct td_core *core)
+{
+	int64_t closed_ms = core->tables_first.closed_ms;
+
+	return closed_ms && core->health.has_first_moves &&
+	       !td_elapsed(core, closed_ms, START_ORDER_MS);
 }
 
 /* Lets passes and reads take turns, because each pass goes by the moves that are unfinished. */
@@ -137,6 +153,6 @@ void td_tables_first_run(struct td_core *core, bool is_due)
 		schedule_moves(core);
 	else if (awaits_read)
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
-	if (td_tables_first_is_under_way(core) || awaits_read)
+	if (td_tables_first_is_under_way(core) || awaits_read || awaits_start_orders(core))
 		core->polls[TD_REQUEST_DRAIN].wanted = false;
 }

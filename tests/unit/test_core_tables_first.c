@@ -35,6 +35,19 @@ static void the_drain_is_requested_as_soon_as_the_tables_have_closed(void **stat
 	assert_true(s.asked[TD_REQUEST_DRAIN]);
 }
 
+static void the_maintainer_gets_time_to_start_the_closed_tables_elsewhere(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	s.health.has_first_moves = true;
+	script_delete(&s);
+	script_pass(&s, 2000);
+	set_followers(&s, 0);
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 2000), 500, 900);
+}
+
 static void moves_that_get_nowhere_delay_the_drain_by_ten_seconds(void **state)
 {
 	struct script s;
@@ -200,6 +213,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_drain_is_requested_as_soon_as_the_tables_have_closed),
+		cmocka_unit_test(the_maintainer_gets_time_to_start_the_closed_tables_elsewhere),
 		cmocka_unit_test(moves_that_get_nowhere_delay_the_drain_by_ten_seconds),
 		cmocka_unit_test(moves_that_make_progress_go_on),
 		cmocka_unit_test(slow_scans_are_awaited_until_tables_have_returned),
