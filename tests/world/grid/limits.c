@@ -19,7 +19,7 @@ static const struct named_cells named[] = {
 	{"classic,*,delete-all,kafka-blocked,0,2", {95, 3}, .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The changefeeds stay paused while pod follows pod, also after the sick pod's restart. */
 	{"new,@(3-parallel,node-drains|[45]-parallel,@(node-drains|rolling-1s)),puller-hung,*,-20",
-	 {210, 2},
+	 {170, 2},
 	 .cause = "an-automatic-pause"},
 	/* The sick pod's hook first pauses its changefeed, whose resume then waits for the replacement. */
 	{"new,*,request,@(sink-hung|queue-blocked),*", {110, 3}, .cause = "an-automatic-pause"},
