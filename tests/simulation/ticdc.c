@@ -29,6 +29,13 @@ static bool is_led(const struct ticdc *t, int piece)
 	return feed->retry_ms <= t->now_ms && is_up(t, t->pieces[piece - piece % (1 + TABLES)].at);
 }
 
+/* A control queue is served in order, and a sink gives up opening in the end. Beside a MySQL sink that accepted connections
+ * and never responded, v8.5.8 started the three healthy changefeeds of that queue after 361 s. */
+static bool waits_in_queue(const struct ticdc *t, const struct feed *feed)
+{
+	return feed->is_queue_blocked && t->now_ms - feed->queued_ms < 365000;
+}
+
 /* ---- what runs where ---- */
 
 static int lingering(const struct ticdc *t, int capture)
@@ -142,6 +149,7 @@ bool ticdc_is_move_stuck(const struct ticdc *t, const struct piece *table)
 static void start_maintainer(struct ticdc *t, struct piece *maintainer, struct feed *feed)
 {
 	feed->cannot_start = feed->is_queue_blocked;
+	feed->queued_ms = t->now_ms;
 	feed->restored_move_ms = NEVER;
 	feed->begun_moves = feed->added_tables = 0;
 	for (struct piece *table = maintainer + 1; table <= maintainer + TABLES; table++) {
@@ -468,7 +476,7 @@ void ticdc_tick(struct ticdc *t, int64_t now_ms)
 			t->captures[c].gauge = ticdc_entries(t, c);
 	}
 	for (int feed = 0; feed < FEEDS; feed++)
-		t->feeds[feed].cannot_start &= t->feeds[feed].is_queue_blocked;
+		t->feeds[feed].cannot_start &= waits_in_queue(t, &t->feeds[feed]);
 	elect(t);
 	end_moves(t);
 	place(t);
