@@ -18,14 +18,13 @@
 	"%s has won TiCDC's election, but has not joined the cluster, so nothing replicates. In "  \
 	"an upgrade to the new architecture, it joins when all classic pods have stopped"
 
-/* What must follow any advice to pause a particular changefeed. After a jump, a pause by name
- * discards rows. */
-#define TD_UNLESS_JUMPED "unless the command changefeeds shows a jumped checkpoint"
+/* What must follow any advice to pause. After a jump, TiCDC's own commands would discard rows. */
+#define TD_WITH_PLUGIN "with the plugin"
 
 /* What must come before any advice that stops a pod whose hook will pause nothing. */
 #define TD_SAFE_ORDER                                                                              \
-	"To lose no rows, first pause any lagging changefeed that has not jumped "                 \
-	"(docs/operations.md#the-safe-order)"
+	"To lose no rows, first pause any lagging changefeed " TD_WITH_PLUGIN                      \
+	" (docs/operations.md#the-safe-order)"
 
 /* The way out for a terminating pod whose TiCDC may outlive SIGTERM. A kubelet that has begun to
  * stop a pod does not kill it sooner for a shorter grace period. The manual and the plugin have the

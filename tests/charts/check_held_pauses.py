@@ -119,7 +119,7 @@ class HeldPauses(AtOneMoment):
         for forbidden in set(), {"drainrequests"}:
             self.api.forbidden = forbidden
             said = self.call("explain ticdc-0")
-            self.assertRegex(said, "lags and still runs, unless .* has jumped: .* pause NAME\n")
+            self.assertRegex(said, "lags and still runs: .* pause NAME\n")
             self.assertNotIn("--lagging", said)
 
     def test_explain_shows_what_an_ended_pause_leaves_to_do(self):

@@ -4,9 +4,8 @@
 
 # SAFE_ORDER precedes all advice to stop a pod whose hook will pause nothing. It says "running",
 # because the command pause would take an automatic pause over, which then never ends.
-PAUSE_FIRST="If a running changefeed lags, and the command changefeeds shows no jumped checkpoint, \
-pause it before you stop a pod or repair anything, or TiCDC's new architecture can lose rows \
-(docs/operations.md#the-safe-order)."
+PAUSE_FIRST="If a running changefeed lags, pause it before you stop a pod or repair anything, or \
+TiCDC's new architecture can lose rows (docs/operations.md#the-safe-order)."
 AWAIT_SCAN="After a resume or a replay, wait for the changefeed's scan and its sink's next flush \
 instead, unless a pod must stop, because a pause begins that scan again."
 SAFE_ORDER="$PAUSE_FIRST $AWAIT_SCAN"
