@@ -149,8 +149,6 @@ struct td_known_changefeed {
 	struct {
 		uint32_t unfinished, begun, added;
 	} operators;
-	/* When a read last showed it, or 0. */
-	int64_t maintained_ms;
 	/* When it was last seen to create a table, or 0 once TD_TABLES_FIRST_MS have passed. */
 	int64_t created_ms;
 	/* True if the sink here is executing a DDL, with or without that maintainer. */

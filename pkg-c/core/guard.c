@@ -375,8 +375,9 @@ static void watch_followers(struct td_core *core)
 {
 	bool has_moved = core->state == TD_STATE_MOVING &&
 			 td_elapsed(core, core->entered_ms, STATUS_POLL_MS);
+	bool waits_to_stop = core->state == TD_STATE_ASKING && core->desired.pod_terminating;
 
-	if (has_moved && td_health_shows(&core->health, TD_RULE_FOLLOWED))
+	if ((has_moved || waits_to_stop) && td_health_shows(&core->health, TD_RULE_FOLLOWED))
 		td_poll_every(core, TD_REQUEST_INVENTORY, STATUS_POLL_MS);
 }
 

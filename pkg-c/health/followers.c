@@ -15,7 +15,6 @@ void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 		changefeed->created_ms = now_ms;
 	else if (now_ms - changefeed->created_ms >= TD_TABLES_FIRST_MS)
 		changefeed->created_ms = 0;
-	changefeed->maintained_ms = now_ms;
 	changefeed->operators.unfinished = counts->unfinished;
 	changefeed->operators.begun = counts->begun;
 	changefeed->operators.added = counts->added;
@@ -23,6 +22,15 @@ void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 		return;
 	changefeed->first.begun_at_rest = counts->begun;
 	changefeed->first.accepted = 0;
+}
+
+/* TiCDC's balancer can also take a maintainer away while the drain has yet to begin. */
+void td_followers_note_departure(struct td_known_changefeed *changefeed)
+{
+	bool has_left_tables = changefeed->has_maintainer_here && changefeed->has_tables_here;
+
+	changefeed->history.has_followers |= has_left_tables && !changefeed->is_stopped;
+	td_followers_forget_maintainer(changefeed);
 }
 
 void td_followers_forget_maintainer(struct td_known_changefeed *changefeed)
@@ -47,16 +55,13 @@ void td_followers_observe_tables(struct td_known_changefeed *changefeed,
 	changefeed->has_redo |= tables && tables->redo;
 }
 
-/* Tables also follow a maintainer that TiCDC's balancer has moved a moment before. */
-void td_followers_note_drain(struct td_known_changefeed *changefeed, int64_t now_ms)
+void td_followers_note_drain(struct td_known_changefeed *changefeed)
 {
 	struct td_changefeed_history *history = &changefeed->history;
-	bool has_just_left = changefeed->maintained_ms &&
-			     now_ms - changefeed->maintained_ms < TD_TABLES_FIRST_MS;
 
 	if (changefeed->is_stopped)
 		return;
-	history->had_maintainer_here |= changefeed->has_maintainer_here || has_just_left;
+	history->had_maintainer_here |= changefeed->has_maintainer_here;
 	history->has_followers |= history->had_maintainer_here && changefeed->has_tables_here;
 }
 

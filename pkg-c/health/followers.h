@@ -10,7 +10,10 @@
 void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 				     const struct td_operator_counts *counts, int64_t now_ms);
 
-/* Records that the maintainer is not here. */
+/* Records a read without the maintainer. Call it before has_maintainer_here is updated. */
+void td_followers_note_departure(struct td_known_changefeed *changefeed);
+
+/* Forgets all that is known of the maintainer here. */
 void td_followers_forget_maintainer(struct td_known_changefeed *changefeed);
 
 /* Records the tables here, after the maintainer of the same read. `tables` may be NULL. */
@@ -18,7 +21,7 @@ void td_followers_observe_tables(struct td_known_changefeed *changefeed,
 				 const struct td_dispatcher_counts *tables);
 
 /* Records that TiCDC's drain has begun, and so moves the work of the last read. */
-void td_followers_note_drain(struct td_known_changefeed *changefeed, int64_t now_ms);
+void td_followers_note_drain(struct td_known_changefeed *changefeed);
 
 /* Records what an inventory shows of the maintainer that tables have followed. */
 void td_followers_add_creations(struct td_known_changefeed *changefeed,

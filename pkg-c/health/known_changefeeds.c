@@ -201,7 +201,7 @@ static void observe_maintainer(struct td_known_changefeed *changefeed,
 	if (is_here)
 		td_followers_observe_maintainer(changefeed, operators, now_ms);
 	else
-		td_followers_forget_maintainer(changefeed);
+		td_followers_note_departure(changefeed);
 	changefeed->has_maintainer_here = is_here;
 	changefeed->has_moves = is_here && operators->unfinished;
 	changefeed->executes_ddl_here =
@@ -439,7 +439,7 @@ void td_known_note_progress(struct td_known_changefeeds *known, const struct td_
 	/* The end of the process moves its work, too, and so explains a lag that begins with it. */
 	known->drain.history.has_begun |= td_core_has_begun_drain(core) || has_ended;
 	for (size_t i = 0; i < known->count && td_core_has_begun_drain(core); i++)
-		td_followers_note_drain(&known->at[i], now_ms);
+		td_followers_note_drain(&known->at[i]);
 	if (!desired->pod_terminating)
 		return;
 	for (size_t i = 0; i < known->count; i++)

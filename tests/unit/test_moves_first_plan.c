@@ -182,6 +182,17 @@ static void an_added_table_is_new_only_beside_a_ddl(void **state)
 	assert_false(td_health_shows(&test.health, TD_RULE_NEW_TABLES));
 }
 
+static void tables_also_follow_a_maintainer_that_the_balancer_takes_before_the_drain(void **state)
+{
+	(void)state;
+	begin(5, 5);
+	observe();
+	assert_false(td_health_shows(&test.health, TD_RULE_FOLLOWED));
+	test.maintainers = 1;
+	observe();
+	assert_string_equal(test.health.subjects[TD_RULE_FOLLOWED], names[1]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -193,6 +204,7 @@ int main(void)
 		cmocka_unit_test(a_lagging_changefeed_keeps_its_tables),
 		cmocka_unit_test(a_changefeed_that_the_connections_cannot_pay_for_holds_up_no_drain),
 		cmocka_unit_test(only_the_sidecars_closed_moves_are_harmless),
+		cmocka_unit_test(tables_also_follow_a_maintainer_that_the_balancer_takes_before_the_drain),
 		cmocka_unit_test(an_added_table_is_new_only_beside_a_ddl),
 	};
 
