@@ -1,6 +1,7 @@
 /* A TSO is stored as a string, because many JSON tools round a number of its size. */
 #include "api/lagging_field.h"
 
+#include "api/repair_field.h"
 #include "base/hash.h"
 #include "base/json.h"
 
@@ -27,6 +28,29 @@ static enum td_risk read_reason(const json_t *entry)
 	return TD_RISK_NONE;
 }
 
+/* True if the report is closed, or if each entry that is not safe has been replayed. Risks are
+ * listed first, so a cut list that ends with one may omit more, which no replay is known to cover.
+ */
+static bool is_settled(const json_t *object)
+{
+	const json_t *entries = td_json_get_path(object, "status." LIST);
+	bool is_cut = td_json_get_path(object, "status." OMITTED) != NULL;
+	const json_t *entry;
+	size_t i;
+
+	if (td_repair_is_closed(object))
+		return true;
+	json_array_foreach (entries, i, entry) {
+		bool may_have_lost_rows = !json_is_false(json_object_get(entry, AT_RISK));
+		bool precedes_cut = is_cut && i + 1 == json_array_size(entries);
+		const char *name = td_json_get_string(entry, "changefeed");
+
+		if (may_have_lost_rows && (precedes_cut || !td_repair_has_replay(object, name)))
+			return false;
+	}
+	return true;
+}
+
 struct td_lagging_summary td_lagging_field_summarize(const json_t *object)
 {
 	struct td_lagging_summary summary = {0};
@@ -40,6 +64,7 @@ struct td_lagging_summary td_lagging_field_summarize(const json_t *object)
 		summary.has_risk |= json_is_true(verdict);
 		summary.has_undecided |= !json_is_boolean(verdict);
 	}
+	summary.is_settled = summary.has_entries && is_settled(object);
 	return summary;
 }
 

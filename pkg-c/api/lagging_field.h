@@ -13,6 +13,8 @@ struct td_lagging_summary {
 	/* True if an entry lacks its verdict. Its writer has not seen the pod stop, or the report
 	 * was stored without that field. */
 	bool has_undecided;
+	/* True if a repair (repair_field.h) has dealt with each entry that may have lost rows. */
+	bool is_settled;
 };
 
 struct td_lagging_summary td_lagging_field_summarize(const json_t *object);

@@ -235,7 +235,7 @@ void td_termination_start_limit(struct td_termination *termination, const struct
 				int64_t now_ms)
 {
 	if (!termination->limit.since_ms)
-		termination->limit = (struct td_drain_limit){config->max_drain_seconds, now_ms};
+		termination->limit = (struct td_drain_limit){td_config_drain_limit(config), now_ms};
 }
 
 bool td_termination_is_immediate(const struct td_termination *termination)

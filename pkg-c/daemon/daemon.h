@@ -10,6 +10,7 @@
 #include "api/pod_endpoint.h"
 #include "core/core.h"
 #include "daemon/endpoints.h"
+#include "daemon/off_switch.h"
 #include "remote/remote_drain.h"
 #include "api/termination.h"
 #include "kube/config.h"
@@ -24,6 +25,8 @@ struct td_shared_state {
 	uint64_t heartbeats;
 	struct td_termination termination;
 	bool was_ready;
+	/* The last position of the off switch. */
+	bool is_switched_off;
 	/* Which kind of drain API the local TiCDC has. The readiness check detects it. */
 	enum td_family family;
 	struct td_core_snapshot process;
@@ -81,7 +84,11 @@ enum td_daemon_part { TD_PART_ROLE_PORT, TD_PART_SERVICE_ACCOUNT, TD_PART_SERVER
 struct td_daemon {
 	struct td_daemon_args args;
 	struct td_context context;
+	/* The role starts it, when it knows its release. */
+	struct td_off_switch off_switch;
 
+	/* The context's configuration, into which the daemon writes the switch's position. */
+	struct td_config *config;
 	const struct td_daemon_role *role;
 	void *userdata;
 	struct td_pod_endpoint local_endpoint;
@@ -104,8 +111,8 @@ struct td_daemon {
 /* Sets up what the sidecar and the controller have in common, such as clients and caches. It calls
  * none of the callbacks in `role` yet. `config` must outlive the daemon. */
 bool td_daemon_init(struct td_daemon *daemon, const struct td_daemon_args *args,
-		    const struct td_config *config, const struct td_daemon_role *role,
-		    void *userdata, struct td_error *err);
+		    struct td_config *config, const struct td_daemon_role *role, void *userdata,
+		    struct td_error *err);
 
 /* Opens the ports, and starts the heartbeat that the watchdog monitors.
  *

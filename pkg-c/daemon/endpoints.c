@@ -152,7 +152,9 @@ struct stops {
 	} rows[32]; /* Enough for all reasons that ticdc-drain writes. Any excess is dropped. */
 	size_t count;
 	struct td_pause_tally pauses;
-	/* When the last pod stopped with rows at risk, or 0. */
+	bool has_had_risk;
+	/* When the last pod stopped with rows at risk that are neither replayed nor closed, or 0.
+	 */
 	int64_t risk_wall_ms;
 };
 
@@ -166,9 +168,11 @@ static void count_report(struct stops *stops, const struct td_drainrequest *repo
 	int64_t finished_s = report->finished_wall_ms / 1000;
 	int64_t duration_s = finished_s - report->created_wall_ms / 1000;
 	int64_t *figures;
+	bool warns = td_lagging_summary_warns(&report->lagging, report->is_drained);
 	size_t row = 0;
 
-	if (td_lagging_summary_warns(&report->lagging, report->is_drained))
+	stops->has_had_risk |= warns && report->is_finished;
+	if (warns && !report->lagging.is_settled)
 		stops->risk_wall_ms = td_max_ms(stops->risk_wall_ms, report->finished_wall_ms);
 	while (row < stops->count && !has_same_result(report, stops->rows[row].first))
 		row++;
@@ -250,16 +254,17 @@ static bool append_stopping(struct td_buf *out, const struct td_informer *drains
 	return fits;
 }
 
-/* The gauge has no sample unless a report has rows at risk. */
-static bool append_last_risk(struct td_buf *out, int64_t risk_wall_ms)
+/* The gauge has no sample unless a report has had rows at risk. Its 0 then ends the alert, which
+ * would otherwise go by the samples of the last hour. */
+static bool append_last_risk(struct td_buf *out, const struct stops *stops)
 {
 	static const char name[] = "ticdc_drain_last_rows_at_risk_timestamp_seconds";
-	static const char help[] =
-		"When a pod last stopped in a way that may have lost rows." SAME_EVERYWHERE;
+	static const char help[] = "When a pod last stopped with rows at risk that are still open, "
+				   "or 0." SAME_EVERYWHERE;
 
-	if (!risk_wall_ms)
+	if (!stops->has_had_risk)
 		return append_header(out, name, "gauge", help);
-	return append_metric(out, name, "gauge", help, (uint64_t)(risk_wall_ms / 1000));
+	return append_metric(out, name, "gauge", help, (uint64_t)(stops->risk_wall_ms / 1000));
 }
 
 static bool append_pauses(struct td_buf *out, const struct td_pause_tally *pauses, int64_t wall_ms)
@@ -321,6 +326,8 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 	    append_metric(&out, "ticdc_drain_settings_ok", "gauge",
 			  "0 while the settings file is wrong, or has an unknown key.",
 			  state.settings_are_valid) &&
+	    append_metric(&out, "ticdc_drain_switched_off", "gauge",
+			  "1 while the command off is in force.", state.is_switched_off) &&
 	    append_protection(&out, &state) && append_state(&out, state.core) &&
 	    append_remaining(&out, "ticdc_drain_changefeeds_left",
 			     "Changefeeds that this pod's process runs, at its last answer.",
@@ -335,8 +342,7 @@ static void metrics(struct td_http_exchange *exchange, void *userdata)
 			 "When the last of these pods stopped." SAME_EVERYWHERE) &&
 	    append_stops(&out, &stops, LONGEST_S, "ticdc_drain_longest_seconds",
 			 "Duration of the longest drain of these pods." SAME_EVERYWHERE) &&
-	    append_stopping(&out, state.drains, state.wall_ms) &&
-	    append_last_risk(&out, stops.risk_wall_ms) &&
+	    append_stopping(&out, state.drains, state.wall_ms) && append_last_risk(&out, &stops) &&
 	    append_pauses(&out, &stops.pauses, state.wall_ms) &&
 	    append_metric(&out, "ticdc_drain_kube_failures_total", "counter",
 			  "Failed lists and watches of the Kubernetes API.", state.kube_failures))

@@ -22,7 +22,7 @@ struct td_endpoints_state {
 	const struct td_informer *drains;
 	int64_t wall_ms;
 	uint64_t kube_failures;
-	bool hook_waits, is_kept, settings_are_valid;
+	bool hook_waits, is_kept, settings_are_valid, is_switched_off;
 	/* The members below are exported only if knows_protection is true. */
 	bool knows_protection;
 	bool protection_lost;

@@ -114,6 +114,26 @@ struct td_note td_notes_get(const struct td_notes *notes, enum td_note_kind kind
 		      td_invocation_wall_ms(notes->run));
 }
 
+void td_notes_visit_replays(const struct td_notes *notes, td_replay_fn visit, void *userdata)
+{
+	static const char prefix[] = KEY_PREFIX "replay-";
+	json_t *annotations = annotations_of(notes);
+	const json_t *annotation;
+	const char *key;
+
+	json_object_foreach (annotations, key, annotation) {
+		const struct td_note note = decode(annotation, td_invocation_wall_ms(notes->run));
+		bool is_replay = strncmp(key, prefix, strlen(prefix)) == 0;
+		json_t *object;
+
+		if (!is_replay || !note.has_begun || !note.from_tso || td_note_gives_up(&note))
+			continue;
+		object = json_loads(json_string_value(annotation), 0, NULL);
+		visit(td_json_get_string_or(object, "changefeed", ""), &note, userdata);
+		json_decref(object);
+	}
+}
+
 void td_notes_set(struct td_notes *notes, enum td_note_kind kind, const struct td_pause *subject,
 		  const struct td_note *note)
 {

@@ -56,6 +56,10 @@ void td_notes_done(struct td_notes *notes);
 struct td_note td_notes_get(const struct td_notes *notes, enum td_note_kind kind,
 			    const struct td_pause *subject);
 
+/* Calls `visit` for each replay that is proven to have begun, and has not given a repair up. */
+typedef void (*td_replay_fn)(const char *changefeed, const struct td_note *replay, void *userdata);
+void td_notes_visit_replays(const struct td_notes *notes, td_replay_fn visit, void *userdata);
+
 /* Sets a note, or removes it if `note` is NULL. That takes effect with the next save. */
 void td_notes_set(struct td_notes *notes, enum td_note_kind kind, const struct td_pause *subject,
 		  const struct td_note *note);

@@ -20,8 +20,11 @@ bool td_reports_have_paused(const struct td_pause_record *open,
  * daemon that is just sending a request for any of them. */
 void td_reports_take_over(struct td_invocation *run, const struct td_strv *changefeeds);
 
+/* Returns the names of the reports with rows at risk that are neither replayed nor closed. */
+struct td_strv td_reports_with_open_risks(const struct td_invocation *run);
+
 /* Names those of the changefeeds that may have lost rows from before before_tso, in a stop of the
- * last day. */
+ * last day, and have not been repaired. */
 struct td_name_list td_reports_find_risks(struct td_invocation *run,
 					  const struct td_strv *changefeeds, uint64_t before_tso);
 

@@ -239,14 +239,21 @@ static void start_call(struct td_informer *informer, const struct td_reflector_a
 	bool is_watch = action->kind == TD_REFLECT_WATCH;
 	const char *selector = options->label_selector ? options->label_selector : "";
 	char timeout_s[16];
-	const char *list_query[] = {"labelSelector", selector, NULL};
+	/* Without a field selector, this key ends the query. */
+	const char *fields_key = options->field_selector ? "fieldSelector" : NULL;
 	/* clang-format off */
+	const char *list_query[] = {
+		"labelSelector", selector,
+		fields_key, options->field_selector,
+		NULL,
+	};
 	const char *watch_query[] = {
 		"labelSelector", selector,
 		"watch", "1",
 		"allowWatchBookmarks", "true",
 		"resourceVersion", action->version,
 		"timeoutSeconds", timeout_s,
+		fields_key, options->field_selector,
 		NULL,
 	};
 	/* clang-format on */

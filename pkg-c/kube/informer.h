@@ -24,6 +24,8 @@ struct td_informer_options {
 	const char *namespace_;
 	/* NULL or "" selects all objects. */
 	const char *label_selector;
+	/* NULL selects all objects. */
+	const char *field_selector;
 
 	/* The size of the struct that transform() fills in. */
 	size_t value_size;

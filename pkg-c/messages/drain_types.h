@@ -85,6 +85,10 @@ struct td_drain_status {
 	bool is_kept;
 	/* The changefeed for which the guard withholds the drain, or "". */
 	char awaited_changefeed[TD_NAME_MAX];
+	/* True while the pod waits for TiKV. */
+	bool awaits_tikv;
+	/* True if the drain has ended, and its pod gets no work until it restarts. */
+	bool needs_restart;
 	enum td_hook_fault hook_fault;
 	uint32_t hook_checksum;
 	/* What is happening, and what the user can do about it. */

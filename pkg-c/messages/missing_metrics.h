@@ -1,5 +1,5 @@
 /* The sentence about metrics that TiCDC has renamed or removed, for reports and for the
- * SidecarTemplate. The plugin recognizes it by its first words. */
+ * SidecarTemplate. */
 #ifndef TD_MESSAGES_MISSING_METRICS_H
 #define TD_MESSAGES_MISSING_METRICS_H
 

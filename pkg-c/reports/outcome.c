@@ -311,8 +311,8 @@ static void name_limit(const struct td_outcome_input *input, struct td_drain_sta
 {
 	if (td_termination_is_immediate(input->termination))
 		set_message(status,
-			    "%s stops UNDRAINED: the setting maxDrainSeconds is 0, so no pod "
-			    "waits for a drain. " TD_UNDRAINED_EFFECT,
+			    "%s stops UNDRAINED: the drains are switched off, by the command off "
+			    "or by maxDrainSeconds=0. " TD_UNDRAINED_EFFECT,
 			    input->pod_name);
 	else
 		append(status, ". The setting maxDrainSeconds limits a drain to %lld s",
@@ -463,6 +463,7 @@ static void add_advice(const struct td_outcome_input *input, struct td_drain_sta
 					    input->slot_pod_request, status->message);
 	else if (status->advises_deletion)
 		td_marked_pod_append_request(input->request, status->message);
+	status->needs_restart = must_restart;
 	if (must_restart)
 		td_marked_pod_append_own_advice(core, input->pod_name, input->request,
 						is_restart_planned(input), status->message);

@@ -361,12 +361,12 @@ static void the_note_on_the_race_fits_the_version_and_the_values(void **state)
 	td_dry_run_advise_upgrade(test.run, "None\n");
 	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC of an unreadable version cannot be drained");
 	td_dry_run_advise_upgrade(test.run, "v9.0.0");
-	assert_result(TD_STATUS_TRUE, "DryRun", "They are off, so large drains take longer");
+	assert_result(TD_STATUS_TRUE, "RiskyVersion", "They are off, so large drains take longer");
 	test.config.quick_drain = true;
 	td_dry_run_advise_upgrade(test.run, "v8.5.7");
-	assert_result(TD_STATUS_TRUE, "DryRun", "Your values accept that risk. Upgrade TiCDC");
+	assert_result(TD_STATUS_TRUE, "RiskyVersion", "Your values accept that risk. Upgrade TiCDC");
 	td_dry_run_advise_upgrade(test.run, "v9.0.0");
-	assert_result(TD_STATUS_TRUE, "DryRun", "not known to be in TiCDC v9.0.0. Your values accept that risk");
+	assert_result(TD_STATUS_TRUE, "RiskyVersion", "not known to be in TiCDC v9.0.0. Your values accept that risk");
 	assert_null(strstr(td_dry_run_condition(test.run)->message, "Upgrade"));
 	test.config.max_batch_size = (struct td_limit){.is_set = true, .value = 0};
 	td_dry_run_advise_upgrade(test.run, "v8.5.7");

@@ -17,6 +17,11 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # The release's ConfigMap has the off switch.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ include "ticdc-drain.fullname" . | quote }}]
+    verbs: [list, watch]
   # Where ticdc-drain moves the work itself, one sidecar at a time does it.
   - apiGroups: [coordination.k8s.io] # create cannot be limited by name
     resources: [leases]

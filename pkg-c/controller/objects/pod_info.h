@@ -6,9 +6,6 @@
 
 #include "api/pod.h"
 
-/* The value of this pod annotation is copied from the SidecarTemplate's spec.madeWith. It
- * identifies the version of the sidecar that the pod got. */
-#define TD_MADE_WITH "drain.ticdc.dev/made-with"
 /* When the controller changes a sidecar's image, it writes the sidecar's restart count into this
  * pod annotation. Once the count is higher, the sidecar has restarted with the new image. */
 #define TD_RENEWED "drain.ticdc.dev/renewed-after-restarts"

@@ -210,7 +210,8 @@ bool td_restart_waits_for_slot(const struct td_pod_snapshot *pod,
 static bool hinders_rollout(const struct td_snapshot *snapshot, const struct td_pod_snapshot *kept)
 {
 	const struct td_pod_snapshot *next = td_plan_next_pod(snapshot);
-	bool replaces_pods = snapshot->is_current && snapshot->mode != TD_ROLLOUT_LOOK;
+	bool replaces_pods = snapshot->is_current && snapshot->mode != TD_ROLLOUT_LOOK &&
+			     !snapshot->is_switched_off;
 
 	if (!next || next == kept)
 		return false;

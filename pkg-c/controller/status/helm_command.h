@@ -26,9 +26,7 @@ void td_helm_derive_name(char into[TD_LABEL_MAX], const char *prefix, const char
 			 const char *taken);
 
 /* Appends " Run: " and a `helm upgrade` command that sets these values. Returns false if nothing
- * was appended.
- *
- * Keep that wording: the kubectl plugin searches for " Run: helm " to strip the command. */
+ * was appended. */
 bool td_helm_append_upgrade(struct td_buf *message, const struct td_helm_release *release,
 			    const char *namespace_, const struct td_helm_values *values);
 

@@ -32,6 +32,7 @@ class Resource:
 PODS = Resource("", "v1", "pods", "Pod", has_status=True, selectable=("spec.nodeName", "status.phase", "status.podIP"))
 EVENTS = Resource("", "v1", "events", "Event", selectable=(
     "involvedObject.kind", "involvedObject.name", "involvedObject.namespace", "involvedObject.uid", "reason", "type"))
+CONFIGMAPS = Resource("", "v1", "configmaps", "ConfigMap")
 LEASES = Resource("coordination.k8s.io", "v1", "leases", "Lease", update_needs_version=True)
 DRAINREQUESTS = Resource("drain.ticdc.dev", "v1alpha1", "drainrequests", "DrainRequest", has_status=True, custom=True,
                          update_needs_version=True)
@@ -47,7 +48,7 @@ CLUSTERS = Resource("core.pingcap.com", "v1alpha1", "clusters", "Cluster", has_s
 TOKENREVIEWS = Resource("authentication.k8s.io", "v1", "tokenreviews", "TokenReview", namespaced=False)
 ACCESSREVIEWS = Resource("authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False)
 
-STORED = (PODS, EVENTS, LEASES, DRAINREQUESTS, SIDECARTEMPLATES, QUOTAS, SERVICES, BUDGETS, STATEFULSETS, DEPLOYMENTS, GROUPS, CLUSTERS)
+STORED = (PODS, EVENTS, CONFIGMAPS, LEASES, DRAINREQUESTS, SIDECARTEMPLATES, QUOTAS, SERVICES, BUDGETS, STATEFULSETS, DEPLOYMENTS, GROUPS, CLUSTERS)
 REVIEWS = (TOKENREVIEWS, ACCESSREVIEWS)
 _BY_URL = {(r.group, r.version, r.plural): r for r in STORED + REVIEWS}
 
