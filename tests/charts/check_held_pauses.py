@@ -84,7 +84,7 @@ class HeldPauses(AtOneMoment):
         add_report(self.api, entry("Ended", reason="TakenOver"))
         self.add_lease()
         report = self.api.objects["drainrequests"][-1]["metadata"]["name"]
-        self.api.add("events", "left", reason="ChangefeedsPaused", involvedObject={"name": report},
+        self.api.add("events", "left", reason="PauseTakenOver", involvedObject={"name": report},
                      message="ticdc-drain leaves the changefeed default/orders paused, because TiCDC shows that")
         self.assertRegex(self.call("status"), "(?s)default/orders was paused by a user.*resume NAME")
 

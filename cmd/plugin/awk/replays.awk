@@ -1,5 +1,5 @@
-# Finds the replay that covers a recorded checkpoint. It is a part of incidents.awk, and needs
-# note_field.awk. It reads these rows:
+# Finds the noted replay that covers a checkpoint whose report records none, as after a replay by
+# 0.16.0. It is a part of incidents.awk, and needs note_field.awk. It reads these rows:
 #
 #   lease|LEASE                  a Lease of ticdc-drain
 #   replay|LEASE|JSON            the note of the last replay of a changefeed

@@ -58,6 +58,15 @@ report_open_pauses() (
   done
 )
 
+# Prints what precedes the advice to stop a pod whose hook will pause nothing.
+advise_pause() (
+  selection=--lagging
+  # With --lagging, the command would take the automatic pauses over, which then never end.
+  [ -z "$(rows pause)" ] || selection=NAME
+  say "If a running changefeed lags, pause it before a pod stops, or TiCDC's new architecture can" \
+    "lose rows (docs/operations.md#the-safe-order): $plugin pause $selection"
+)
+
 # Like report_open_pauses, but reads the reports again. With pods in its list, load accepts a
 # cluster that lacks the CRD.
 report_current_pauses() (

@@ -1,14 +1,6 @@
 # Prints messages, and works on words, lines and rows.
 #
-# Sets these shared variables: AWAIT_SCAN, BREAK, PAUSE_FIRST, SAFE_ORDER.
-
-# SAFE_ORDER precedes all advice to stop a pod whose hook will pause nothing. It says "running",
-# because the command pause would take an automatic pause over, which then never ends.
-PAUSE_FIRST="If a running changefeed lags, pause it before you stop a pod or repair anything, or \
-TiCDC's new architecture can lose rows (docs/operations.md#the-safe-order)."
-AWAIT_SCAN="After a resume or a replay, wait for the changefeed's scan and its sink's next flush \
-instead, unless a pod must stop, because a pause begins that scan again."
-SAFE_ORDER="$PAUSE_FIRST $AWAIT_SCAN"
+# Sets these shared variables: BREAK.
 
 # Continues a message on an indented line, so that each of several commands ends its own line.
 BREAK='
@@ -47,11 +39,6 @@ has_word() {
 
 is_one_line() {
   [ "$(say "$1" | grep -c .)" = 1 ]
-}
-
-# without_lines LINES: prints the lines of stdin that are not among LINES.
-without_lines() {
-  unwanted=$1 awk '!index("\n" ENVIRON["unwanted"] "\n", "\n" $0 "\n")'
 }
 
 # replace_all TEXT OLD NEW: OLD and NEW are plain strings, not patterns.
