@@ -264,7 +264,7 @@ tests:
               description: >-
                 First hold TiDB's garbage collection: SET GLOBAL tidb_gc_life_time = '24h', unless it is longer.
                 Its default 10 minutes count from the lagging checkpoint, so after a long hang they are over soon after the changefeed advances.
-                This alert ends after an hour, with or without a repair.
+                This alert ends with a replay, when you close the incident, or after an hour.
                 To see the changefeeds and their checkpoints: kubectl ticdc-drain explain -n db
       - {alertname: TicdcRowsAtRisk, eval_time: 25m, exp_alerts: *rows_at_risk}
       - {alertname: TicdcRowsAtRisk, eval_time: 69m, exp_alerts: *rows_at_risk}
