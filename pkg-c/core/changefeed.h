@@ -145,9 +145,9 @@ struct td_known_changefeed {
 	bool has_redo;
 	/* True if that maintainer has unfinished moves. */
 	bool has_moves;
-	/* Its counts of struct td_operator_counts. */
+	/* Its counts of struct td_operator_counts. That of the DDLs is from the first read. */
 	struct {
-		uint32_t unfinished, begun, added;
+		uint32_t unfinished, begun, added, ddls;
 	} operators;
 	/* When it was last seen to create a table, or 0 once TD_TABLES_FIRST_MS have passed. */
 	int64_t created_ms;

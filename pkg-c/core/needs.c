@@ -271,19 +271,29 @@ static bool may_hide_new_table(struct td_changefeed_facts facts)
 	       !facts.changefeed->is_stopped;
 }
 
-/* True if a hold that is too young to lag may have met the drain. A moved table's start can make
- * the checkpoint jump, but only to the time at which that table has left. */
-bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts)
+/* A moved table's start can make the checkpoint jump, but only to the time at which that table has
+ * left. */
+bool td_changefeed_has_passed_last_move(struct td_changefeed_facts facts)
 {
 	const struct td_checkpoint *listed = &facts.changefeed->listed;
 	const struct td_known_drain *drain = facts.drain;
 
-	if (!drain->emptied_ms || !is_running(facts) || td_checkpoint_lag_ms(listed) > TD_LAG_MS)
+	if (!drain->emptied_ms || !facts.changefeed->is_listed)
 		return false;
 	/* Without a common clock, only an advance after the last possible jump is evidence. */
 	if (drain->is_clock_behind)
-		return listed->advanced_after_ms < drain->emptied_ms + LAST_JUMP_MS;
-	return listed->value_wall_ms <= drain->emptied_wall_ms;
+		return listed->advanced_after_ms >= drain->emptied_ms + LAST_JUMP_MS;
+	return listed->value_wall_ms > drain->emptied_wall_ms;
+}
+
+/* True if a hold that is too young to lag may have met the drain. */
+bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts)
+{
+	bool lags = td_checkpoint_lag_ms(&facts.changefeed->listed) > TD_LAG_MS;
+
+	if (!facts.drain->emptied_ms || !is_running(facts) || lags)
+		return false;
+	return !td_changefeed_has_passed_last_move(facts);
 }
 
 /* True if the drain has gone ahead beside a hold that was too old to wait for, and no read has

@@ -56,6 +56,9 @@ bool td_tables_may_be_still(struct td_changefeed_facts facts, const struct td_ch
 /* True if the changefeed runs, and may have tables here. */
 bool td_changefeed_may_run_here(struct td_changefeed_facts facts);
 
+/* True if the pod is empty, and a list has shown the checkpoint pass its last move. */
+bool td_changefeed_has_passed_last_move(struct td_changefeed_facts facts);
+
 /* True if the pod is empty, and no list has shown the checkpoint either lag or pass its last move.
  */
 bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts);

@@ -105,6 +105,19 @@ static void store_counts(struct td_core *core, const struct td_work_counts *read
 	core->initial_known = true;
 }
 
+static void store_family(struct td_core *core, enum td_family family)
+{
+	bool is_found_managed = core->family == TD_FAMILY_UNKNOWN && family == TD_FAMILY_MANAGED;
+
+	/* Earlier zeros came from TiCDC's drain call, which a managed drain does not use. */
+	if (is_found_managed && core->since.zero_ms)
+		core->since.zero_ms = core->clock.now_ms;
+	core->family = family;
+	core->is_drain_forgone = family == TD_FAMILY_NATIVE && td_move_race_forbids_drain(core);
+	if (core->is_drain_forgone)
+		core->family = TD_FAMILY_UNDRAINABLE;
+}
+
 static void store_peers(struct td_core *core, const struct td_peers *listed)
 {
 	struct td_peers *peers = &core->peers;
@@ -121,6 +134,9 @@ static void store_peers(struct td_core *core, const struct td_peers *listed)
 	td_marks_carry_over(core, &next);
 	td_guard_carry_over(core, &next);
 	*peers = next;
+	/* A rollback can bring an unsafe version while the drain waits. */
+	if (core->family == TD_FAMILY_NATIVE)
+		store_family(core, TD_FAMILY_NATIVE);
 	if (td_turn_is_helper_late(core))
 		peers->has_drained = false;
 	core->since.stuck_ms = 0;
@@ -199,19 +215,6 @@ static void store_remaining(struct td_core *core, int64_t remaining)
 	track_since(core, TD_REQUEST_DRAIN, &core->since.blocked_ms, is_slot_taken(core));
 	track_since(core, TD_REQUEST_DRAIN, &core->since.uncounted_ms,
 		    core->since.blocked_ms || td_single_moves_is_count_too_low(core));
-}
-
-static void store_family(struct td_core *core, enum td_family family)
-{
-	bool is_found_managed = core->family == TD_FAMILY_UNKNOWN && family == TD_FAMILY_MANAGED;
-
-	/* Earlier zeros came from TiCDC's drain call, which a managed drain does not use. */
-	if (is_found_managed && core->since.zero_ms)
-		core->since.zero_ms = core->clock.now_ms;
-	core->family = family;
-	core->is_drain_forgone = family == TD_FAMILY_NATIVE && td_move_race_forbids_drain(core);
-	if (core->is_drain_forgone)
-		core->family = TD_FAMILY_UNDRAINABLE;
 }
 
 static void store_moves(struct td_core *core, const struct td_response *response)

@@ -4,6 +4,7 @@
 #include "core/tables_first.h"
 
 #include "core/facts.h"
+#include "core/guard.h"
 #include "core/needs.h"
 #include "core/polling.h"
 #include "core/timing.h"
@@ -25,13 +26,25 @@ bool td_tables_first_is_under_way(const struct td_core *core)
 	return first->since_ms && !first->has_given_up && has_followers(core);
 }
 
-/* True if the moves wait for a DDL, for the end of a migration, or for moves that another party
- * had begun before them. */
+/* True if a changefeed has fallen sick since the attempt began. While the sidecar's own moves are
+ * unfinished, a checkpoint that stands still is no sign of that. */
+static bool waits_for_sick_changefeed(const struct td_core *core)
+{
+	if (core->health.has_first_moves)
+		return false;
+	return td_core_waits_for_tikv(core) || td_core_waits_for_lag(core) ||
+	       td_core_guarding_checkpoint(core).changefeed;
+}
+
+/* True if the moves wait for a DDL, for the end of a migration, for a sick changefeed, or for moves
+ * that another party had begun before them. */
 static bool is_held_up(const struct td_core *core)
 {
 	bool has_begun = core->last.moved_ms >= core->tables_first.since_ms;
 
 	if (td_core_subject(core, TD_RULE_DDL) || td_core_subject(core, TD_RULE_NEW_TABLES))
+		return true;
+	if (waits_for_sick_changefeed(core))
 		return true;
 	return !has_begun && td_core_subject(core, TD_RULE_MOVES);
 }
@@ -84,11 +97,18 @@ void td_tables_first_observe(struct td_core *core)
 		first->fewest_tables = tables;
 }
 
+/* Measures the progress from now on. While the moves wait, the balancer may return all tables. */
+static void restart_progress(struct td_core *core)
+{
+	core->tables_first.progress_ms = core->clock.now_ms;
+	core->tables_first.fewest_tables = core->health.followers;
+	core->tables_first.have_returned = false;
+}
+
 static void begin_attempt(struct td_core *core)
 {
-	core->tables_first = (struct td_tables_first){.since_ms = core->clock.now_ms,
-						      .progress_ms = core->clock.now_ms,
-						      .fewest_tables = core->health.followers};
+	core->tables_first = (struct td_tables_first){.since_ms = core->clock.now_ms};
+	restart_progress(core);
 }
 
 static bool is_attempt_over(const struct td_core *core)
@@ -146,12 +166,12 @@ void td_tables_first_run(struct td_core *core, bool is_due)
 	if (!first->since_ms)
 		return;
 	if (is_held_up(core))
-		first->progress_ms = core->clock.now_ms;
+		restart_progress(core);
 	first->has_given_up |= has_followers(core) && is_futile(core);
 	awaits_read = !has_read_after_pass(core) && !td_core_lacks_metrics(core);
 	if (td_tables_first_wants_moves(core))
 		schedule_moves(core);
-	else if (awaits_read)
+	else if (awaits_read || awaits_start_orders(core))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	if (td_tables_first_is_under_way(core) || awaits_read || awaits_start_orders(core))
 		core->polls[TD_REQUEST_DRAIN].wanted = false;

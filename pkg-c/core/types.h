@@ -174,8 +174,8 @@ struct td_operator_counts {
 	uint32_t begun;
 	/* The tables that it has started without a move: new tables, and those that ran nowhere. */
 	uint32_t added;
-	/* True if the changefeed's sink in this process has executed any DDL. */
-	bool has_executed_ddls;
+	/* The DDLs that the changefeed's sink in this process has executed. */
+	uint32_t ddls;
 };
 
 /* The table with the oldest checkpoint of a changefeed, as a classic owner has last seen it. */

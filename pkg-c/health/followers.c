@@ -11,10 +11,13 @@ void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 	bool has_added =
 		changefeed->has_maintainer_here && counts->added > changefeed->operators.added;
 
-	if (has_added && counts->has_executed_ddls)
+	if (has_added && counts->ddls > changefeed->operators.ddls)
 		changefeed->created_ms = now_ms;
 	else if (now_ms - changefeed->created_ms >= TD_TABLES_FIRST_MS)
 		changefeed->created_ms = 0;
+	/* The first read has the old DDLs. A new one can show a read before its table does. */
+	if (!changefeed->has_maintainer_here || counts->ddls < changefeed->operators.ddls)
+		changefeed->operators.ddls = counts->ddls;
 	changefeed->operators.unfinished = counts->unfinished;
 	changefeed->operators.begun = counts->begun;
 	changefeed->operators.added = counts->added;
@@ -79,6 +82,6 @@ void td_followers_add_creations(struct td_known_changefeed *changefeed,
 		return;
 	if (creations.has_created_table || (creations.executes_ddl && lags))
 		history->has_new_table = true;
-	else if (drain->emptied_ms && !td_changefeed_may_hide_hold(facts))
+	else if (td_changefeed_has_passed_last_move(facts))
 		history->has_no_new_table = true;
 }

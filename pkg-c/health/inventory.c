@@ -338,8 +338,7 @@ struct td_creations td_inventory_find_creations(const struct td_inventory *inven
 		    !contains(&capture->maintainers, changefeed))
 			continue;
 		return (struct td_creations){.is_read = true,
-					     .has_created_table =
-						     counts->added && counts->has_executed_ddls,
+					     .has_created_table = counts->added && counts->ddls,
 					     .executes_ddl = contains(&capture->ddls, changefeed)};
 	}
 	return (struct td_creations){0};

@@ -21,7 +21,7 @@ static void add_counts(struct td_operator_counts *sum, const struct td_operator_
 	sum->unfinished += counts->unfinished;
 	sum->begun += counts->begun;
 	sum->added += counts->added;
-	sum->has_executed_ddls |= counts->has_executed_ddls;
+	sum->ddls += counts->ddls;
 }
 
 void td_operators_init(struct td_operators *operators, const struct td_capture_load *load)

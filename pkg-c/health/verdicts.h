@@ -20,8 +20,9 @@ bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struc
 bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 				   const struct td_checkpoints *tables);
 
-/* Replaces *ret with the changefeeds for the report, sorted and cut. The list is empty unless the
- * pod is terminating, and its TiCDC can lose rows. */
+/* Replaces *ret with the changefeeds for the report, sorted and cut. The list is empty unless
+ * TiCDC can lose rows. Until the pod terminates, it has only those whose followers met a new table.
+ */
 void td_verdicts_list_risks(const struct td_known_changefeeds *known, const struct td_core *core,
 			    struct td_lagging_list *ret);
 

@@ -97,12 +97,16 @@ def of_new_tables(cluster):
 
 
 def unmarked_new_tables(cluster):
-    """Returns the changefeeds with such a loss that no report marks as at risk."""
+    """Returns the changefeeds with such a loss that no report marks as at risk. A request has only its Warning."""
     damaged = {event["changefeed"] for event in of_new_tables(cluster)}
     if not damaged:
         return damaged
-    entries = [entry for drain in cluster.kube_sim("GET", "/sim/drainrequests")
-               for entry in drain.get("status", {}).get("laggingChangefeeds", ())]
+    drains = cluster.kube_sim("GET", "/sim/drainrequests")
+    entries = [entry for drain in drains for entry in drain.get("status", {}).get("laggingChangefeeds", ())]
+    stopped = {drain["spec"].get("podUID") for drain in drains}
+    warnings = " ".join(event["message"] for event in cluster.events()
+                        if event["reason"] == "RowsAtRisk" and event["involvedObject"]["uid"] not in stopped)
+    damaged = {name for name in damaged if name not in warnings}
     return damaged - {entry["changefeed"].split("/")[1] for entry in entries if entry.get("atRisk")}
 
 

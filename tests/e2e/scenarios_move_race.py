@@ -45,6 +45,18 @@ def scenario_race_forbids_the_drain_only_in_versions_that_may_have_it():
             assert bool(drain_requests(cluster)) == (phase == "Drained"), version
 
 
+def scenario_race_forbids_a_waiting_drain_after_a_rollback():
+    with cluster_of("N1", changefeeds=6, tables=54) as cluster:
+        stop, peer = (Stop(cluster, pod) for pod in followers(cluster))
+        cluster.fault("connection_hangs", changefeeds=["changefeed-000"], ago_ms=20000)
+        cluster.apply("maintenance", podName=stop.pod)
+        wait_for("the request waits", lambda: "changefeed-000" in cluster.status("maintenance").get("message", ""))
+        set_version(cluster, RACY, [peer.pod])
+        cluster.fault("connection_hangs", enabled=False)
+        cluster.wait_phase("maintenance", "Undrained")
+        assert not move_requests(cluster) and not drain_requests(cluster)
+
+
 def scenario_race_is_named_by_the_controller_until_the_upgrade():
     with rollout_of(changefeeds=1, tables=2 * 20) as cluster:
         def drainable():

@@ -6,7 +6,7 @@ import alarms
 import lost_rows
 from claims import Stop, cluster_of
 from harness import wait_for
-from scenarios_outages import fault_once_draining
+from scenarios_outages import fault_once_draining, warning_about
 
 FIRST_THREE = [f"changefeed-{number:03}" for number in range(3)]
 
@@ -24,6 +24,10 @@ def followers_of(cluster, stop: Stop) -> list[str]:
             followers.append(event["name"])
     assert departed, "no maintainer has left the pod"
     return followers
+
+
+def count_departures(cluster, stop: Stop) -> int:
+    return sum(event["event"] == "move_start" and event["origin"] == stop.id for event in cluster.judge()["timeline"])
 
 
 def scenario_tables_leave_before_their_maintainers():
@@ -83,3 +87,41 @@ def scenario_tables_that_must_follow_are_marked_only_beside_a_new_table():
         assert marks.keys() == followed & set(FIRST_THREE), marks
         for entry in marks.values():
             assert entry["reason"] == "NewTable" and int(entry["checkpointTs"]) >> 18 <= began_ms, entry
+
+
+@alarms.expect_risk()
+def scenario_tables_that_must_follow_raise_a_warning_when_a_request_ends():
+    for has_sidecar in (True, False):
+        with cluster_of("N1", changefeeds=6, tables=54, sim_args=("--split", "6", "--parts", "2")) as cluster:
+            stop = Stop(cluster)
+            if not has_sidecar:
+                cluster.break_sidecar(stop.pod)
+            with fault_once_draining(stop, "creates_tables", changefeeds=FIRST_THREE, every_ms=300):
+                cluster.apply("maintenance", podName=stop.pod)
+            cluster.wait_phase("maintenance", "Drained", timeout=120)
+            followed = {name.split("/")[0] for name in followers_of(cluster, stop)}
+            warning = warning_about(stop, "RowsAtRisk")
+            assert {name for name in followed if name in warning} == followed & set(FIRST_THREE), warning
+
+
+@alarms.expect("DrainStalled")
+def scenario_tables_of_a_sink_that_has_begun_to_hang_are_not_sent_away():
+    with cluster_of("N1", changefeeds=3, tables=27, sim_args=("--move-ms", "4000")) as cluster:
+        stop = Stop(cluster)
+        cluster.configure("creates_tables", changefeeds=FIRST_THREE, every_ms=300)
+        cluster.apply("maintenance", podName=stop.pod)
+
+        def says(words):
+            return words in cluster.status("maintenance").get("message", "")
+
+        wait_for("the request waits for the new tables", lambda: says("is creating tables"), 40)
+        wait_for("the moves have ended", lambda: not cluster.sim("GET", "/sim/state")["moving"]["dispatchers"])
+        cluster.configure("creates_tables", enabled=False)
+        cluster.fault("connection_hangs", capture=stop.id, changefeeds=FIRST_THREE, ago_ms=12000)
+        departures = count_departures(cluster, stop)
+        wait_for("the request waits for the sink", lambda: says("stands still"), 40)
+        time.sleep(15)  # The wait for the new tables ends after 10 s.
+        assert count_departures(cluster, stop) == departures
+        cluster.fault("connection_hangs", enabled=False)
+        cluster.wait_phase("maintenance", "Drained", timeout=120)
+        assert not followers_of(cluster, stop)

@@ -165,16 +165,18 @@ static void only_the_sidecars_closed_moves_are_harmless(void **state)
 	assert_string_equal(test.health.subjects[TD_RULE_MOVES], names[1]);
 }
 
-static void an_added_table_is_new_only_beside_a_ddl(void **state)
+static void an_added_table_is_new_only_beside_a_new_ddl(void **state)
 {
 	(void)state;
 	begin(5, 5);
+	test.operators[0].ddls = 7;
 	observe();
 	test.operators[0].added++;
 	observe();
 	assert_false(td_health_shows(&test.health, TD_RULE_NEW_TABLES));
+	test.operators[0].ddls++;
+	observe();
 	test.operators[0].added++;
-	test.operators[0].has_executed_ddls = true;
 	observe();
 	assert_true(td_health_shows(&test.health, TD_RULE_NEW_TABLES));
 	test.now_ms += 10000;
@@ -205,7 +207,7 @@ int main(void)
 		cmocka_unit_test(a_changefeed_that_the_connections_cannot_pay_for_holds_up_no_drain),
 		cmocka_unit_test(only_the_sidecars_closed_moves_are_harmless),
 		cmocka_unit_test(tables_also_follow_a_maintainer_that_the_balancer_takes_before_the_drain),
-		cmocka_unit_test(an_added_table_is_new_only_beside_a_ddl),
+		cmocka_unit_test(an_added_table_is_new_only_beside_a_new_ddl),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -280,7 +280,7 @@ static void a_maintainers_totals_and_a_sinks_ddls_are_read(void **state)
 	td_ticdc_metrics_feed(&metrics, text, strlen(text));
 	lines = (const void *)metrics.operators.data;
 	assert_int_equal(metrics.operators.len, 3 * sizeof(*lines));
-	assert_true(lines[0].has_executed_ddls);
+	assert_int_equal(lines[0].ddls, 4);
 	assert_int_equal(lines[1].added, 3);
 	assert_int_equal(lines[2].begun, 2);
 	td_ticdc_metrics_done(&metrics);

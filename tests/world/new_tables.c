@@ -40,7 +40,7 @@ static void create_table(int feed)
 	if (!capture_runs(maintainer->at) || has_operator(maintainer) || is_paused(feed) || capture == NOBODY)
 		return;
 	new_tables[feed].created_ms = sim_now_ms();
-	new_tables[feed].has_executed_ddls[maintainer->at] = true;
+	new_tables[feed].executed_ddls[maintainer->at]++;
 	world.ticdc.feeds[feed].added_tables++;
 	if (table->at != NOBODY && !has_operator(table) && !table->is_held)
 		table->at = capture;

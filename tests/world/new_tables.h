@@ -16,7 +16,7 @@
 
 struct new_tables {
 	int64_t created_ms; /* when the changefeed last created a table, or 0 */
-	bool has_executed_ddls[CAPTURES_MAX];
+	uint32_t executed_ddls[CAPTURES_MAX];
 	/* When the maintainer began to leave the capture, if that drain has lost a new table's rows. Otherwise 0. */
 	int64_t lost_after_ms[CAPTURES_MAX];
 };

@@ -56,7 +56,7 @@ static bool has_follower(const struct pod *pod, int feed, int64_t since_ms)
 static bool is_creating_tables(const struct pod *pod, int64_t span_ms)
 {
 	for (int feed = 0; feed < FEEDS; feed++)
-		if (new_tables[feed].has_executed_ddls[pod->capture] && is_recent(new_tables[feed].created_ms, span_ms))
+		if (new_tables[feed].executed_ddls[pod->capture] && is_recent(new_tables[feed].created_ms, span_ms))
 			return true;
 	return false;
 }
