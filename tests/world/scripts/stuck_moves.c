@@ -69,7 +69,7 @@ const struct life scripts_stuck_moves[] = {
 		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
-			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, .at_ms = 61500, .span_ms = SECONDS(300)},
+			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, .at_ms = 63800, .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_THIRD_POD, AT(70)}},
 	},
 	{
