@@ -2,7 +2,11 @@
  *
  * If TiDB Operator made the pod, TiCDC always listens on the container port named "ticdc". In other
  * pods the declared port can be wrong, because Kubernetes never checks it. For those pods, TiCDC's
- * default port 8300 is tried first, and the declared port second. */
+ * default port 8300 is tried first, and the declared port second.
+ *
+ * On the host network, Kubernetes reserves only the declared ports for the pod, and another
+ * cluster's TiCDC can answer at any other. Nothing in its responses would show that. So no port is
+ * guessed there, and without a declared or configured port no request is sent. */
 #include "api/pod_endpoint.h"
 
 #include "base/text.h"
@@ -20,12 +24,16 @@ uint16_t td_pod_ticdc_port(const struct td_config *config, const struct td_ticdc
 {
 	if (config->ticdc_address[0])
 		return td_ticdc_address_port(config->ticdc_address);
+	if (!hints->is_known && !td_pod_has_own_host_name(config->pod_name))
+		return 0;
+	if (hints->on_host_network)
+		return hints->port;
 	return hints->is_from_operator && hints->port ? hints->port : TD_TICDC_DEFAULT_PORT;
 }
 
 uint16_t td_pod_fallback_port(const struct td_config *config, const struct td_ticdc_hints *hints)
 {
-	if (config->ticdc_address[0] || hints->on_host_network)
+	if (config->ticdc_address[0])
 		return 0;
 	return hints->port == td_pod_ticdc_port(config, hints) ? 0 : hints->port;
 }
@@ -41,6 +49,7 @@ static void set_fallbacks(const struct td_config *config, const struct td_ticdc_
 {
 	*ret = (struct td_ticdc_fallbacks){.port = td_pod_fallback_port(config, hints)};
 	ret->is_guess = !hints->is_known && needs_pod(config);
+	ret->lacks_port = td_pod_ticdc_port(config, hints) == 0;
 	if (!config->ticdc_server_name[0])
 		(void)td_strlcpy_utf8(ret->host, sizeof(ret->host), hints->host);
 }

@@ -16,7 +16,8 @@ struct td_pod_endpoint {
 	struct td_ticdc_fallbacks fallbacks;
 };
 
-/* Returns the port that is tried first for the pod's TiCDC. */
+/* Returns the port that is tried first for the pod's TiCDC. Returns 0 if the pod may be on the host
+ * network, and neither its spec nor the configuration tells the port. */
 uint16_t td_pod_ticdc_port(const struct td_config *config, const struct td_ticdc_hints *hints);
 
 /* Returns the port to try if the first port refuses the connection, or 0. A pod on the host

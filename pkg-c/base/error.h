@@ -41,6 +41,8 @@ enum td_error_cause {
 	TD_ERROR_CAUSE_SILENCE,
 	/* The request had to stay inside the pod, and would have left it. */
 	TD_ERROR_CAUSE_OUTSIDE_POD,
+	/* The request was not sent, because a pod on the host network does not tell its port. */
+	TD_ERROR_CAUSE_UNDECLARED_PORT,
 
 	/* The client's CA, certificate or key cannot be loaded. */
 	TD_ERROR_CAUSE_CERTIFICATE_FILE,

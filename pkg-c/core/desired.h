@@ -56,6 +56,9 @@ struct td_desired {
 	/* True while the sidecar has not read the pod's spec, and so has to guess TiCDC's port
 	 * (8300) or the name in its certificate (127.0.0.1). */
 	bool endpoint_is_guess;
+	/* True if the pod is on the host network, and does not tell TiCDC's port. No request can
+	 * then be sent to its TiCDC. */
+	bool lacks_port;
 	/* When the drain or the dry run was requested. */
 	int64_t since_ms;
 	/* When the drain times out, or 0 for never. */

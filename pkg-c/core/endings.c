@@ -47,6 +47,11 @@ static bool may_be_misaddressed(const struct td_core *core)
 	return core->desired.endpoint_is_guess && !core->status.id[0];
 }
 
+static bool lacks_port(const struct td_core *core)
+{
+	return core->desired.lacks_port;
+}
+
 /* If this sidecar drains another pod and gets no response, its own network may be at fault. So it
  * checks whether the API server is reachable. */
 static void watch_network(struct td_core *core)
@@ -426,6 +431,8 @@ static const struct ending {
 		{"successor_late", UNTIL_MOVED, is_new_pod_late, TD_STATE_NOWHERE_TO_GO, NULL},
 	[TD_ENDING_DEADLINE] =
 		{"deadline", ALWAYS, is_past_deadline, TD_STATE_TIMED_OUT, NULL},
+	[TD_ENDING_PORT_UNDECLARED] =
+		{"port_undeclared", ALWAYS, lacks_port, TD_STATE_UNRESPONSIVE, NULL},
 	[TD_ENDING_PROCESS_SILENT] =
 		{"process_silent", ALWAYS, is_unresponsive, TD_STATE_UNRESPONSIVE, watch_network},
 	[TD_ENDING_COORDINATOR_STUCK] =
@@ -497,12 +504,14 @@ enum td_core_state td_ending_result(enum td_ending ending)
 }
 
 /* True if the ending must wait for another pod to stop, for a pause or for TiKV (guard.h). Waiting
- * cannot help once the time is up, or the capture has gone. */
+ * cannot help once the time is up, or if the capture has gone or cannot be asked. */
 static bool is_put_off(const struct td_core *core, enum td_ending ending)
 {
 	enum td_core_state result = td_ending_result(ending);
 
 	if (result == TD_STATE_TIMED_OUT || result == TD_STATE_GONE || result == TD_STATE_DIED)
+		return false;
+	if (ending == TD_ENDING_PORT_UNDECLARED)
 		return false;
 	if (td_guard_keeps_pod(core))
 		return true;

@@ -24,6 +24,10 @@ static const struct td_advice table[] = {
 			"with TiCDC's port. If there is no such key, correct the sidecar's "
 			"argument --ticdc-address",
 		.blames_settings = true},
+	[TD_ERROR_CAUSE_UNDECLARED_PORT] = {
+		.fact = "the pod has hostNetwork, and does not declare which port is TiCDC's",
+		.cure = "Set the Helm value ticdc.port (with the sidecar alone, --ticdc-address)",
+		.blames_settings = true},
 	[TD_ERROR_CAUSE_CERTIFICATE_FILE] = {
 		.fact = "a certificate or key for TiCDC is missing or unusable",
 		.cure = "Check that " TLS_SECRET " exists, with ca.crt, tls.crt and tls.key",

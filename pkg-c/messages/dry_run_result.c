@@ -13,9 +13,15 @@ void td_drain_describe_failed_dry_run(const struct td_core *core, const char *po
 				      struct td_drain_status *ret)
 {
 	const struct td_core_status drain = td_core_status(core);
+	const struct td_advice *no_port = td_advice_for(TD_ERROR_CAUSE_UNDECLARED_PORT, false);
 
 	ret->phase = TD_PHASE_FAILED;
 	ret->is_fault = true;
+	if (drain.ending == TD_ENDING_PORT_UNDECLARED) {
+		set_message(ret, "the dry run for %s failed: %s. %s", pod, no_port->fact,
+			    no_port->cure);
+		return;
+	}
 	if (drain.state == TD_STATE_GONE)
 		set_message(ret,
 			    "the dry run for %s failed: TiCDC has no capture in this pod. Check "

@@ -6,11 +6,9 @@
 #include "base/text.h"
 #include "net/http_server.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define PROGRESS_MS 2000
 #define TEXT_MAX 1024
@@ -101,12 +99,9 @@ static bool names_this_pod(const struct td_http_exchange *exchange, const struct
  * unknown, unless the host name equals the pod's name. That rules out the host network. */
 static enum td_network find_network(const struct td_gate *gate)
 {
-	char host[HOST_NAME_MAX + 1] = "";
-
 	if (*gate->network != TD_NETWORK_UNKNOWN)
 		return *gate->network;
-	(void)gethostname(host, sizeof(host) - 1);
-	return strcmp(host, gate->pod_name) == 0 ? TD_NETWORK_POD : TD_NETWORK_UNKNOWN;
+	return td_pod_has_own_host_name(gate->pod_name) ? TD_NETWORK_POD : TD_NETWORK_UNKNOWN;
 }
 
 static void on_ticdc(struct td_http_exchange *exchange, void *userdata)

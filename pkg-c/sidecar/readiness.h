@@ -20,7 +20,7 @@ struct td_readiness *td_readiness_new(const struct td_context *context, bool *wa
 /* Returns what is missing and what to do about it, or NULL if the pod is ready. */
 const char *td_readiness_not_ready_reason(const struct td_readiness *readiness);
 
-/* True once the local TiCDC process has responded. */
+/* True once the local TiCDC process has responded, or if only a new setting could reach it. */
 bool td_readiness_ticdc_responds(const struct td_readiness *readiness);
 
 /* Returns why a drain of this pod would fail now, or NULL. The result feeds the metric

@@ -1,10 +1,15 @@
-/* Reads and replaces the port of "host:port". */
+/* Implements endpoint.h. */
 #include "ticdc/endpoint.h"
 
 #include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+bool td_ticdc_port_is_undeclared(const struct td_ticdc_fallbacks *fallbacks)
+{
+	return fallbacks && fallbacks->lacks_port && !fallbacks->is_guess;
+}
 
 void td_ticdc_address_set_port(char address[TD_ADDRESS_MAX], uint16_t port)
 {

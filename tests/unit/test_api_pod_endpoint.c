@@ -3,10 +3,16 @@
 
 #include "json_format.h"
 
+#include <limits.h>
+#include <unistd.h>
+
 #define V1 "'app.kubernetes.io/managed-by':'tidb-operator'"
 #define V2 "'pingcap.com/managed-by':'tidb-operator'"
 #define HELM "'app.kubernetes.io/managed-by':'Helm'"
 #define NAMED(port) "{'name':'ticdc','containerPort':" #port "}"
+#define OTHER(port) "{'containerPort':" #port "}"
+#define HOST "'hostNetwork':true,"
+#define NO_PORT "127.0.0.1:0 10.0.0.7:0 0 "
 #define DNS "'hostname':'cdc-1','subdomain':'peer',"
 
 static const struct row {
@@ -20,10 +26,17 @@ static const struct row {
 	{V1, "", "", "", "", "127.0.0.1:8300 10.0.0.7:8300 0 "},
 	/* A hand-written pod may declare a port that TiCDC does not use. */
 	{HELM, "", NAMED(8301), "", "", "127.0.0.1:8300 10.0.0.7:8300 8301 "},
-	{HELM, "'hostNetwork':true,", NAMED(8301), "", "", "127.0.0.1:8300 10.0.0.7:8300 0 "},
 	{"", "", NAMED(8300), "", "", "127.0.0.1:8300 10.0.0.7:8300 0 "},
 	{"", "", "{'name':'metrics','containerPort':9090}", "", "", "127.0.0.1:8300 10.0.0.7:8300 0 "},
 	{V1, "", NAMED(65536), "", "", "127.0.0.1:8300 10.0.0.7:8300 0 "},
+	/* On the host network, any port that the pod does not declare may be a neighbour's. */
+	{HELM, HOST, NAMED(8301), "", "", "127.0.0.1:8301 10.0.0.7:8301 0 "},
+	{HELM, HOST, OTHER(8300) "," NAMED(8301), "", "", "127.0.0.1:8301 10.0.0.7:8301 0 "},
+	{HELM, HOST, OTHER(8301), "", "", "127.0.0.1:8301 10.0.0.7:8301 0 "},
+	{HELM, HOST, OTHER(8300) "," OTHER(8301), "", "", NO_PORT},
+	{HELM, HOST, "", "", "", NO_PORT},
+	{V1, HOST, "", "", "", NO_PORT},
+	{HELM, HOST, "", "127.0.0.1:8300", "", "127.0.0.1:8300 10.0.0.7:8300 0 "},
 	/* A configured address wins, also if it has the default port. */
 	{V1, "", NAMED(8301), "127.0.0.1:8300", "", "127.0.0.1:8300 10.0.0.7:8300 0 "},
 	{"", "", NAMED(8301), "10.0.0.6:7000", "", "10.0.0.7:7000 10.0.0.7:7000 0 "},
@@ -70,6 +83,7 @@ static void another_pod_is_reached_as_its_spec_and_the_options_say(void **state)
 			       endpoint.fallbacks->host);
 		assert_string_equal(got, rows[i].wanted);
 		assert_false(endpoint.fallbacks->is_guess);
+		assert_int_equal(td_ticdc_port_is_undeclared(endpoint.fallbacks), strcmp(got, NO_PORT) == 0);
 		json_decref(json);
 	}
 }
@@ -81,8 +95,17 @@ static void the_local_port_is_a_guess_until_the_pod_is_read(void **state)
 	struct td_config config = config_of("", "");
 	struct td_pod_endpoint storage;
 	const struct td_ticdc_endpoint endpoint = td_local_endpoint(&config, &unknown, "", &storage);
+	char host[HOST_NAME_MAX + 1] = "";
 
 	(void)state;
+	/* Under another host name than its own, the pod may be on the host network. */
+	assert_true(endpoint.fallbacks->lacks_port);
+	assert_false(td_ticdc_port_is_undeclared(endpoint.fallbacks));
+
+	assert_int_equal(gethostname(host, sizeof(host) - 1), 0);
+	config.pod_name = host;
+	(void)td_local_endpoint(&config, &unknown, "", &storage);
+	assert_false(endpoint.fallbacks->lacks_port);
 	assert_string_equal(endpoint.connect_to, "127.0.0.1:8300");
 	assert_non_null(endpoint.require_local_ip);
 	assert_true(endpoint.fallbacks->is_guess);

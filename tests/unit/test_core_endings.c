@@ -49,6 +49,9 @@ static void arrange(struct script *s, enum td_ending ending)
 	case TD_ENDING_DEADLINE:
 		s->goal.deadline_ms = s->now_ms + 30000;
 		break;
+	case TD_ENDING_PORT_UNDECLARED:
+		s->goal.lacks_port = true;
+		break;
 	case TD_ENDING_PROCESS_SILENT:
 		s->silent[TD_REQUEST_STATUS] = s->silent[TD_REQUEST_COUNTS] = true;
 		break;
