@@ -139,6 +139,32 @@ void td_stalls_watch(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
 }
 
+bool td_core_has_listed_changefeeds(const struct td_core *core)
+{
+	return core->polls[TD_REQUEST_CHECKPOINTS].received_ms >= core->desired.since_ms;
+}
+
+bool td_stalls_delay_dry_run(const struct td_core *core)
+{
+	int64_t deadline_ms = core->desired.deadline_ms;
+	bool is_undecided = td_health_shows(&core->health, TD_RULE_STILL) &&
+			    !td_health_shows(&core->health, TD_RULE_STALL);
+
+	if (td_core_can_lose_rows(core) || td_core_looks_empty(core))
+		return false;
+	if (td_elapsed(core, core->entered_ms, DRY_RUN_STALL_WATCH_MS))
+		return false;
+	if (deadline_ms && td_elapsed(core, deadline_ms - POLL_MEDIUM_MS, 0))
+		return false;
+	return !td_core_has_listed_changefeeds(core) || is_undecided;
+}
+
+void td_stalls_watch_dry_run(struct td_core *core)
+{
+	if (td_stalls_delay_dry_run(core))
+		td_poll_now_and_every(core, TD_REQUEST_CHECKPOINTS, POLL_SLOW_MS);
+}
+
 void td_stalls_observe_peers(struct td_core *core)
 {
 	if (!core->peers.available && core->peers.coordinator[0])

@@ -49,4 +49,14 @@ const char *td_core_stall(const struct td_core *core);
  * They end at the latest with that process, so a report that awaits them delays no stop. */
 bool td_core_awaits_checkpoints(const struct td_core *core);
 
+/* True if TiCDC has listed its changefeeds since the drain or the dry run was requested. */
+bool td_core_has_listed_changefeeds(const struct td_core *core);
+
+/* True while a classic dry run waits for the lists to show or rule out a stall. In the new
+ * architecture, the guard does that. */
+bool td_stalls_delay_dry_run(const struct td_core *core);
+
+/* Schedules those lists. */
+void td_stalls_watch_dry_run(struct td_core *core);
+
 #endif

@@ -105,14 +105,17 @@ static void begin_drain(struct td_core *core)
 		td_core_become(core, TD_STATE_ASKING);
 }
 
-/* Enters the state DryRun, once the work and the guard's verdict are known. */
+/* Enters the state DryRun, once the work is known, and whether a drain would have to wait. */
 static void finish_dry_run(struct td_core *core)
 {
 	detect_family(core);
 	if (!is_detection_over(core) || !td_core_is_fresh(core, TD_REQUEST_COUNTS))
 		return;
 	td_guard_watch_dry_run(core);
-	if (!td_guard_delays_dry_run(core) && !td_missing_metrics_cast_doubt(core))
+	td_stalls_watch_dry_run(core);
+	if (td_guard_delays_dry_run(core) || td_stalls_delay_dry_run(core))
+		return;
+	if (!td_missing_metrics_cast_doubt(core))
 		td_core_become(core, TD_STATE_DRY_RUN);
 }
 

@@ -164,6 +164,9 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 #define LAST_LOOK_MS (TD_YOUNG_HOLD_MS + 2 * TD_INVENTORY_MS)
 /* Identifying: how long a dry run waits for a still checkpoint, a move or a DDL to pass. */
 #define DRY_RUN_WATCH_MS (10 * SECOND)
+/* Identifying: how long a classic dry run waits for the lists to show or rule out a stall. */
+#define DRY_RUN_STALL_WATCH_MS (15 * SECOND)
+static_assert(DRY_RUN_STALL_WATCH_MS > TD_STILL_MS + POLL_SLOW_MS, "the lists show an old stall");
 /* MovingOwnership: the first backoff between two requests that the local capture resign. */
 #define FIRST_RESIGN_MS (2 * SECOND)
 /* Asking to Proving, HandingOff: the same for any later resignation. */

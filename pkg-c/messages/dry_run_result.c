@@ -1,9 +1,11 @@
 /* A dry run moves nothing, so its messages say what a drain would do. */
 #include "messages/dry_run_result.h"
 
+#include "base/text.h"
 #include "core/facts.h"
 #include "core/guard.h"
 #include "core/needs.h"
+#include "core/stalls.h"
 #include "core/status.h"
 #include "core/wait_reason.h"
 #include "messages/advice.h"
@@ -72,6 +74,25 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 	}
 }
 
+/* A classic drain begins beside a stall, and waits only when the healthy tables have left. */
+static void append_classic_stall(const struct td_core *core, struct td_drain_status *ret)
+{
+	const char *stalled = td_core_status(core).health->subjects[TD_RULE_STALL];
+
+	if (!td_core_has_listed_changefeeds(core)) {
+		set_message(ret,
+			    "%s. TiCDC has not listed its changefeeds, so a stall would go unseen",
+			    ret->message);
+	} else if (stalled[0]) {
+		set_message(ret,
+			    "%s. Changefeed %s is stalled, so a request or a rollout would have to "
+			    "wait, and could leave the pod half drained. Check TiKV and its sink",
+			    ret->message, stalled);
+		(void)td_strlcpy_utf8(ret->awaited_changefeed, sizeof(ret->awaited_changefeed),
+				      stalled);
+	}
+}
+
 static void describe_needless_drain(const struct td_core *core, const char *pod,
 				    struct td_drain_status *ret)
 {
@@ -84,7 +105,10 @@ static void describe_possible_drain(const struct td_core *core, const char *pod,
 				    struct td_drain_status *ret)
 {
 	set_message(ret, "a drain would move %s off %s. This dry run moved nothing", work, pod);
-	append_dry_run_warnings(core, ret);
+	if (td_core_can_lose_rows(core))
+		append_dry_run_warnings(core, ret);
+	else
+		append_classic_stall(core, ret);
 }
 
 void td_drain_describe_dry_run(const struct td_core *core, const char *pod,

@@ -4,6 +4,7 @@ import os
 
 import alarms
 from certificates import make_authority, sign
+from claims import cluster_of
 from harness import DRAINS, wait_for
 from rollout import condition
 from scenarios_rollout import is_complete, own_drains, rollout_of, untouched
@@ -64,6 +65,40 @@ def scenario_dry_run_of_a_look_names_a_classic_stall_before_any_advice():
 
         cluster.fault("connection_hangs", capture=stalled, enabled=False)
         wait_for("the warning ends", lambda: "Do not roll out" not in cluster.template()["status"]["message"], 30)
+
+
+def scenario_dry_run_of_a_look_advises_no_rollout_while_lists_fail():
+    """Neither one failed list nor many hide a stall, and neither does the first list after them."""
+    def await_warning(words):
+        def has_words():
+            message = cluster.template()["status"]["message"]
+            assert "Do not roll out yet" in message, message
+            return words in message
+        wait_for(words, has_words, 60)
+
+    with rollout_of("C", changefeeds=3, tables=24) as cluster:
+        stalled = cluster.capture_of("ticdc-0")["id"]
+        cluster.fault("connection_hangs", capture=stalled, changefeeds=["changefeed-001"], ago_ms=600000)
+        cluster.release(rollout="Look")
+        cluster.wait_reason("Looking")
+        cluster.fault("http", method="GET", path_prefix="/api/v2/changefeeds", action="status", status=500)
+        await_warning("does not list its changefeeds")
+        cluster.fault("http", enabled=False)
+        await_warning("changefeed default/changefeed-001")
+
+
+def scenario_dry_run_of_a_request_names_a_classic_stall():
+    """The other changefeed only lags."""
+    with cluster_of("C", pods=2, changefeeds=3, tables=24) as cluster:
+        stalled, lagging = (cluster.capture_of(pod)["id"] for pod in cluster.pods)
+        cluster.fault("connection_hangs", capture=lagging, changefeeds=["changefeed-000"], ago_ms=900000, rate=1)
+        cluster.apply("before", podName="ticdc-0", dryRun=True)
+        assert condition(cluster.wait_phase("before", "DryRun"), "AwaitsChangefeed")[0] is None
+        cluster.fault("connection_hangs", capture=stalled, changefeeds=["changefeed-001"], ago_ms=600000)
+        cluster.apply("beside", podName="ticdc-0", dryRun=True)
+        status = cluster.wait_phase("beside", "DryRun")
+        assert condition(status, "AwaitsChangefeed") == ("True", "default/changefeed-001"), status
+        assert "default/changefeed-001 is stalled" in status["message"], status
 
 
 def scenario_dry_run_names_a_stalled_changefeed_after_the_rollout():

@@ -228,7 +228,7 @@ static void a_dry_run_names_the_changefeed_that_would_hold_a_request(void **stat
 	}
 }
 
-static void a_dry_run_names_no_risk_that_passes_and_none_in_classic(void **state)
+static void a_dry_run_names_no_risk_that_passes(void **state)
 {
 	struct script s;
 
@@ -239,12 +239,43 @@ static void a_dry_run_names_no_risk_that_passes_and_none_in_classic(void **state
 	script_until(&s, TD_STATE_DRY_RUN, 1100);
 	compute_status(&s);
 	assert_null(strstr(status.message, ORDERS));
+}
 
-	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){STALL(ORDERS)});
-	script_until(&s, TD_STATE_DRY_RUN, 100);
+static void a_classic_dry_run_names_only_a_stall(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){STILL(ORDERS)});
+	script_pass(&s, 11000);
+	s.health = (struct td_capture_health){STALL(ORDERS)};
+	script_until(&s, TD_STATE_DRY_RUN, 1100);
 	compute_status(&s);
-	assert_string_equal(read_report(&s).awaited_changefeed, "");
-	assert_int_equal(s.asked[TD_REQUEST_CHECKPOINTS], 0);
+	expect("Changefeed " ORDERS " is stalled");
+	assert_string_equal(read_report(&s).awaited_changefeed, ORDERS);
+
+	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){STILL(ORDERS)});
+	script_until(&s, TD_STATE_DRY_RUN, 15100);
+	compute_status(&s);
+	assert_null(strstr(status.message, ORDERS));
+
+	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){0});
+	script_until(&s, TD_STATE_DRY_RUN, 100);
+	assert_int_equal(s.asked[TD_REQUEST_CHECKPOINTS], 1);
+}
+
+static void a_classic_dry_run_without_a_list_rules_out_no_stall(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_CLASSIC);
+	s.fails[TD_REQUEST_CHECKPOINTS] = "500";
+	s.goal = (struct td_desired){.dry_run = true, .since_ms = s.now_ms};
+	script_want(&s);
+	script_until(&s, TD_STATE_DRY_RUN, 15100);
+	compute_status(&s);
+	expect("a stall would go unseen");
 }
 
 static void a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is(void **state)
@@ -276,7 +307,9 @@ int main(void)
 		cmocka_unit_test(a_drain_beside_a_ddl_names_it_although_the_changefeed_stands_still),
 		cmocka_unit_test(a_release_without_a_stall_names_what_has_withheld_the_drain),
 		cmocka_unit_test(a_dry_run_names_the_changefeed_that_would_hold_a_request),
-		cmocka_unit_test(a_dry_run_names_no_risk_that_passes_and_none_in_classic),
+		cmocka_unit_test(a_dry_run_names_no_risk_that_passes),
+		cmocka_unit_test(a_classic_dry_run_names_only_a_stall),
+		cmocka_unit_test(a_classic_dry_run_without_a_list_rules_out_no_stall),
 		cmocka_unit_test(a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is),
 	};
 
