@@ -33,6 +33,11 @@ struct td_pod_trial {
 	const char *selector;
 	/* True if a pod of ticdc-drain's webhook is in the release's namespace. */
 	bool namespace_has_webhook;
+	/* True if any new pod would lose the user's own preStop hook, and the Helm value ticdc.hook
+	 * is not set. */
+	bool drops_own_hook;
+	/* True if there are TiCDC pods, and none of them has a sidecar. */
+	bool is_first_rollout;
 };
 
 /* Decides whether a problem calls for a control experiment: a second dry run that differs in one

@@ -147,6 +147,7 @@ struct td_prechecks {
 	/* From when on a PodDisruptionBudget counts all of those pods. */
 	int64_t budget_current_ms;
 	bool sidecar_is_left_out;
+	bool has_sidecars;
 
 	/* The JSON of the pod being checked. It is kept after that pod is deleted, as the basis for
 	 * the dry-run create. */

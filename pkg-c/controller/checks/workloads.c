@@ -174,13 +174,37 @@ json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const
 	return td_json_get_path(workload, "spec.selector.matchLabels");
 }
 
+/* ---- the pod templates ---- */
+
+/* Returns the part of the workload's pods that its user writes. */
+static const json_t *template_of(const json_t *workload, enum td_workload_kind kind)
+{
+	return td_json_get_path(workload,
+				kind == TD_WORKLOAD_GROUPS ? GROUP_OVERLAY : "spec.template");
+}
+
+bool td_workloads_would_lose_hook(const struct td_workload_cache *cache,
+				  const struct td_workload_filter *filter)
+{
+	const json_t *workload;
+	size_t i;
+
+	for (enum td_workload_kind kind = 0; kind < TD_WORKLOAD_KIND_COUNT; kind++) {
+		json_array_foreach (cache->lists[kind], i, workload) {
+			if (match(workload, kind, filter) == MATCH_YES &&
+			    read_replicas(workload) != 0 &&
+			    td_pod_would_lose_hook(template_of(workload, kind), filter->container))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* ---- summing up the workloads' replica counts and settings ---- */
 
 static bool opts_out(const json_t *workload, enum td_workload_kind kind)
 {
-	const char *template = kind == TD_WORKLOAD_GROUPS ? GROUP_OVERLAY : "spec.template";
-
-	return td_pod_opts_out(td_json_get_path(workload, template));
+	return td_pod_opts_out(template_of(workload, kind));
 }
 
 static void add_workload(struct td_workloads *summary, const json_t *workload,

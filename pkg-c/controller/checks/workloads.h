@@ -66,6 +66,10 @@ struct td_workloads {
 void td_workloads_summarize(struct td_workloads *ret, const struct td_workload_cache *cache,
 			    const struct td_workload_filter *filter);
 
+/* True if td_pod_would_lose_hook() holds for the pods of any selected workload. */
+bool td_workloads_would_lose_hook(const struct td_workload_cache *cache,
+				  const struct td_workload_filter *filter);
+
 /* Returns labels to suggest to a user whose selector matches no pod: the matchLabels of a workload
  * that runs TiCDC's container. Returns NULL if there is no such workload. */
 json_t *td_workloads_suggest_labels(const struct td_workload_cache *cache, const char *container);

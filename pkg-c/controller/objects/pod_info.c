@@ -284,6 +284,43 @@ bool td_pod_opts_out(const json_t *object)
 	return inject && strcmp(inject, "false") == 0;
 }
 
+/* True of the hook [sh, -c, "true"], which only shows that the image has a shell for the exit
+ * timer.
+ */
+static bool does_nothing(const json_t *command)
+{
+	const char *option = json_string_value(json_array_get(command, 1));
+	const char *script = json_string_value(json_array_get(command, 2));
+
+	return option && script && strcmp(option, "-c") == 0 && strcmp(script, "true") == 0;
+}
+
+/* The hook of TiDB Operator v2 runs its prestop-checker, which only drains TiCDC. v1 makes no hook.
+ * Both let a user set one, so the operator's labels alone do not show whose it is. */
+static bool is_hook_of_operator(const json_t *object, const json_t *command)
+{
+	const json_t *word;
+	size_t i;
+
+	json_array_foreach (command, i, word)
+		if (json_is_string(word) && strstr(json_string_value(word), "/prestop-checker"))
+			return td_pod_is_from_operator(object);
+	return false;
+}
+
+bool td_pod_would_lose_hook(const json_t *object, const char *container)
+{
+	const json_t *ticdc =
+		td_json_find_by_name(td_json_get_path(object, "spec.containers"), container);
+	const json_t *hook = td_json_get_path(ticdc, "lifecycle.preStop");
+	const json_t *command = td_json_get_path(hook, "exec.command");
+
+	if (td_pod_opts_out(object) || td_pod_is_meant_to_end(object) ||
+	    td_pod_find_sidecar(object))
+		return false;
+	return hook && !does_nothing(command) && !is_hook_of_operator(object, command);
+}
+
 bool td_pod_info_tls_differs(const struct td_pod_info *pod, bool sidecar_uses_tls)
 {
 	bool is_merged = pod->pod.sidecar != TD_SIDECAR_NONE && !pod->made_with[0];

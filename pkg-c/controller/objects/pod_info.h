@@ -117,6 +117,10 @@ void td_hash_pull_secrets(const json_t *secrets, uint64_t into[TD_PULL_SECRETS_M
 bool td_pod_opts_out(const json_t *object);
 bool td_pod_is_meant_to_end(const json_t *object);
 
+/* True if injection would replace a preStop hook that the user has given to this container, in a
+ * pod or a pod template. */
+bool td_pod_would_lose_hook(const json_t *object, const char *container);
+
 /* Returns the pod's ownerReference with `controller: true`, or else its first ownerReference.
  * Returns NULL if the pod has no owner. */
 const json_t *td_pod_owner_reference(const json_t *object);

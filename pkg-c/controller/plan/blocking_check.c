@@ -14,6 +14,9 @@ static bool check_matters(const struct td_snapshot *snapshot, const struct td_po
 	 * even if the new pod gets no working sidecar. */
 	bool is_emergency = td_stop_is_emergency(snapshot, pod);
 
+	/* The refusal turns injection off, so a drained pod's replacement keeps its own hook. */
+	if (snapshot->checks.conditions[type]->cause == TD_CAUSE_OWN_HOOK)
+		return !td_replacement_started(pod);
 	if (type == TD_CONDITION_POD_ADMITTED)
 		return !(is_emergency && only_lacks_sidecar);
 	if (type == TD_CONDITION_SIDECARS_AUTHORIZED)
