@@ -158,7 +158,10 @@ static void describe(char *into, size_t size, const struct td_kube_request *requ
 	const char *subresource = request->subresource ? request->subresource : "";
 	const char *slash = subresource[0] ? "/" : "";
 
-	if (request->name)
+	if (request->is_cluster_scoped)
+		(void)snprintf(into, size, "%s %s %.64s", verb, plural,
+			       request->name ? request->name : "in the cluster");
+	else if (request->name)
 		(void)snprintf(into, size, "%s %s%s%s %.64s/%.64s", verb, plural, slash,
 			       subresource, request->namespace_, request->name);
 	else
@@ -178,7 +181,8 @@ static bool append_path(struct td_buf *url, const struct td_kube_request *reques
 
 	if (!td_buf_append_format(url, "%s%s/%s", root, resource->group, resource->version))
 		return false;
-	if (!append_escaped(url, "/namespaces/", request->namespace_))
+	if (!request->is_cluster_scoped &&
+	    !append_escaped(url, "/namespaces/", request->namespace_))
 		return false;
 	if (!append_escaped(url, "/", resource->plural))
 		return false;
@@ -214,10 +218,11 @@ static bool is_unsafe_segment(const char *name)
 static char *build_url(const char *server, const struct td_kube_request *request,
 		       struct td_error *err)
 {
+	const char *namespace_ = request->is_cluster_scoped ? NULL : request->namespace_;
 	struct td_buf url;
 	bool fits;
 
-	if (is_unsafe_segment(request->namespace_) || is_unsafe_segment(request->name)) {
+	if (is_unsafe_segment(namespace_) || is_unsafe_segment(request->name)) {
 		(void)td_error_set(err, TD_ERR_INVALID,
 				   "the name of the object or of its namespace is not valid");
 		return NULL;

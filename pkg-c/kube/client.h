@@ -50,6 +50,8 @@ struct td_kube_request {
 	const struct td_kube_resource *resource;
 	/* The object's namespace, or NULL for the namespace of this pod. */
 	const char *namespace_;
+	/* True if the resource has no namespaces, so that namespace_ does not count. */
+	bool is_cluster_scoped;
 	/* The object's name. NULL for a list, a watch, and a create without a subresource. */
 	const char *name;
 	/* "status", "eviction" or NULL. */

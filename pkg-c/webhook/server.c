@@ -3,6 +3,9 @@
  * webhook several times, so the next entry acts as a retry. If all entries fail, the API server
  * admits the pod as is (failurePolicy: Ignore).
  *
+ * Only the API server gets a response that depends on a SidecarTemplate (caller.h). Any other
+ * response holds nothing but what its request has held.
+ *
  * Any client can send large reviews on many connections. So reviews wait in a queue, the smallest
  * first, and each iteration of the event loop parses a limited number of bytes. Large reviews
  * therefore cannot starve those of real pods, the kubelet's probes or the watchdog's timer. */
@@ -14,6 +17,7 @@
 #include "base/watchdog.h"
 #include "kube/client.h"
 #include "net/http_server.h"
+#include "webhook/caller.h"
 #include "webhook/review.h"
 
 #include <signal.h>
@@ -38,9 +42,9 @@ static const struct td_kube_resource sidecartemplates = {"drain.ticdc.dev", "v1a
  * restart, it serves paginated LISTs from etcd and rejects the others. */
 static const char *const list_query[] = {"limit", "500", NULL};
 
-/* An AdmissionReview that has no response yet. It waits either in the queue, or for the LIST of
- * SidecarTemplates. Only the raw body is kept while it waits, because parsed JSON can take 60 times
- * as much memory. */
+/* An AdmissionReview that has no response yet. It waits in the queue, for the check of its caller,
+ * or for the LIST of SidecarTemplates. Only the raw body is kept while it waits, because parsed
+ * JSON can take 60 times as much memory. */
 struct pending_review {
 	TAILQ_ENTRY(pending_review) link;
 	struct webhook *webhook;
@@ -48,6 +52,7 @@ struct pending_review {
 	/* The request's body, borrowed from exchange. */
 	const char *body;
 	size_t len;
+	struct td_caller caller;
 	struct td_kube_call *list_call;
 	/* The SidecarTemplates of the pod's namespace, or NULL until they are listed. */
 	json_t *templates;
@@ -58,6 +63,7 @@ TAILQ_HEAD(review_queue, pending_review);
 struct webhook {
 	struct td_loop *loop;
 	struct td_kube_client *kube;
+	struct td_callers callers;
 	/* The reviews that are ready to be processed, sorted by ascending size. */
 	struct review_queue queue;
 	/* The timer that processes the queue. It is armed whenever the queue is not empty. */
@@ -116,8 +122,7 @@ static void log_mutation(const struct td_mutate_request *request, enum td_mutati
 		td_log(TD_LOG_WARN, "sidecar_left_out", "namespace", request->namespace_, "pod",
 		       request->name, "why",
 		       "this pod is created without the drain sidecar, so it may stop undrained. "
-		       "The API server refuses pods with the sidecar, or a Helm value is missing. "
-		       "To see which: kubectl describe sidecartemplates",
+		       "To see why: kubectl describe sidecartemplates",
 		       NULL);
 }
 
@@ -162,8 +167,32 @@ static void list_templates(struct pending_review *pending, const char *namespace
 	pending->list_call = td_kube_start(pending->webhook->kube, &list, on_templates, pending);
 }
 
+/* A stranger's request costs no pod its sidecar, so it is no failed review. */
+static void refuse(struct pending_review *pending)
+{
+	static const char message[] =
+		"the request's path is not that of the MutatingWebhookConfiguration";
+
+	td_log(TD_LOG_WARN, "review_refused", "error", message, NULL);
+	td_http_reply(pending->exchange, 403, "text/plain", message, strlen(message));
+	pending_free(pending);
+}
+
+static void on_caller_checked(const struct td_error *err, void *userdata)
+{
+	struct pending_review *pending = userdata;
+
+	if (td_caller_is_known(&pending->caller))
+		enqueue(pending);
+	else if (err->code == TD_OK)
+		refuse(pending);
+	else
+		respond_with_error(pending, 500, err->text);
+}
+
 /* Responds to a review. If the response depends on SidecarTemplates that are not listed yet, starts
- * that LIST instead. The review is queued again when the LIST has succeeded. */
+ * the check of the caller, or else that LIST. The review is queued again when either has succeeded.
+ */
 static void process_review(struct pending_review *pending)
 {
 	struct td_review review;
@@ -173,10 +202,12 @@ static void process_review(struct pending_review *pending)
 		respond_with_error(pending, 400, err.text);
 		return;
 	}
-	if (!pending->templates && td_review_needs_templates(&review))
+	if (pending->templates || !td_review_needs_templates(&review))
+		respond(pending, &review);
+	else if (td_caller_is_known(&pending->caller))
 		list_templates(pending, review.request.namespace_);
 	else
-		respond(pending, &review);
+		td_caller_check(&pending->caller);
 	td_review_done(&review);
 }
 
@@ -202,6 +233,8 @@ static void on_client_gone(void *userdata)
 
 	if (pending->list_call)
 		td_kube_cancel(pending->list_call);
+	else if (pending->caller.call)
+		td_caller_cancel(&pending->caller);
 	else
 		TAILQ_REMOVE(&pending->webhook->queue, pending, link);
 	pending_free(pending);
@@ -210,8 +243,14 @@ static void on_client_gone(void *userdata)
 static void on_review(struct td_http_exchange *exchange, void *userdata)
 {
 	struct pending_review *pending = td_alloc(sizeof(*pending));
+	size_t secret_len;
+	const char *secret = td_http_parameter(exchange, &secret_len);
 
 	pending->webhook = userdata;
+	pending->caller = (struct td_caller){.callers = &pending->webhook->callers,
+					     .done = on_caller_checked,
+					     .userdata = pending};
+	td_caller_set_secret(&pending->caller, secret, secret_len);
 	pending->exchange = exchange;
 	pending->body = td_http_body(exchange, &pending->len);
 	/* Close the connection after each review. The API server's next connection can then reach
@@ -260,8 +299,8 @@ int td_webhook_run(const struct td_config *config, uint64_t *heartbeats)
 						       .body_max = TD_REVIEW_BYTES_MAX};
 	struct webhook webhook = {.loop = td_loop_new(), .heartbeats = heartbeats};
 	struct td_kube_config kube;
-	/* td_kube_config_load() needs this buffer, but the webhook never reads it. Each LIST uses
-	 * the namespace of the pod under review. */
+	/* td_kube_config_load() needs this buffer, but no request of the webhook is for its own
+	 * namespace. Each LIST uses that of the pod under review. */
 	char own_namespace[TD_NAMESPACE_MAX] = "";
 	struct td_http_server *server = NULL;
 	struct td_error err;
@@ -275,10 +314,11 @@ int td_webhook_run(const struct td_config *config, uint64_t *heartbeats)
 	}
 	webhook.kube = td_kube_client_new(td_http_client_new(webhook.loop), &kube,
 					  "User-Agent: ticdc-drain-webhook");
+	webhook.callers = (struct td_callers){.loop = webhook.loop, .kube = webhook.kube};
 	TAILQ_INIT(&webhook.queue);
 	webhook.worker = td_timer_new(webhook.loop, process_queue, &webhook);
 	webhook.heartbeat_timer = td_timer_new(webhook.loop, on_heartbeat, &webhook);
-	td_http_server_route(server, "POST", "/", on_review, &webhook);
+	td_http_server_route(server, "POST", "/{}", on_review, &webhook);
 	td_http_server_route(server, "GET", "/healthz", on_healthz, NULL);
 	td_loop_on_signal(webhook.loop, SIGTERM, on_signal, &webhook);
 	td_loop_on_signal(webhook.loop, SIGINT, on_signal, &webhook);

@@ -10,7 +10,7 @@ from scenarios_plugin import plugin
 from scenarios_pods import roll_out, scenario_pods_of_a_controller, sidecars
 from scenarios_rollout import Rollout
 from scenarios_stops import delete, evict, expect_drained
-from scenarios_system import EveryPodGetsASidecar, install_as_readme, install_last_system_chart, run_documented, wait_until_old_webhook_is_gone, webhook_pods
+from scenarios_system import EveryPodGetsASidecar, install_as_readme, install_last_system_chart, run_documented, upgrade_from_last_release, webhook_pods
 from schedule import OWN_CLUSTER, runs
 from world import SYSTEM, SYSTEM_NAMESPACE, World, kubectl, wait_for
 
@@ -60,9 +60,8 @@ def scenario_webhook(name):
     with World(name, pods=2, rollout="Look", start=False) as world:
         world.deploy_bare()
         world.upgrade_release("--set=sidecarTemplate.rollout=NewPods")
-        with EveryPodGetsASidecar(world, "upgrade of the system chart"):
+        with upgrade_from_last_release(world):
             install_as_readme()
-            wait_until_old_webhook_is_gone()
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             operator = pool.submit(scenario_pods_of_a_controller, "webhook-operator")
             roll_out_and_evict(world)

@@ -1,5 +1,5 @@
 """What the webhook must survive, on an API server of alike.py: other injectors, a cloud that edits its configuration,
-a cold cache, calls that fail, and clients with large reviews.
+a cold cache, calls that fail, clients that are not the API server, and clients with large reviews.
 
 Each check takes the cluster of alike.py and its function that returns a TiCDC pod, and yields what is wrong.
 """
@@ -172,26 +172,68 @@ def check_asked_pods(cluster, new_pod):
     cluster.wait_until("the webhook is back", lambda: cluster.adds() == "webhook")
 
 
+def secret_path(cluster):
+    path, = {webhook["clientConfig"]["service"]["path"] for item in cluster.must("GET", CONFIGURATIONS)["items"]
+             for webhook in item["webhooks"]}
+    return path
+
+
+def post(cluster, path, body):
+    """Calls the webhook without the API server. Returns the response's status and body."""
+    service = cluster.must("GET", "/api/v1/namespaces/ticdc-drain/services/ticdc-drain-system")
+    context = ssl.create_default_context(cafile=cluster.folder / "first.crt")
+    context.check_hostname = False
+    connection = http.client.HTTPSConnection(service["spec"]["clusterIP"], context=context, timeout=120)
+    with contextlib.closing(connection):
+        connection.request("POST", path, body)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+
+def check_strangers(cluster, new_pod):
+    """Only a client that knows the path gets a patch, also just after the API server has got one."""
+    path = secret_path(cluster)
+    request = {"uid": "1", "operation": "CREATE", "namespace": cluster.pods.split("/")[4], "object": new_pod()}
+    body = json.dumps({"request": request})
+    if '"patch"' not in post(cluster, path, body)[1]:
+        yield "a client that knows the path gets no patch"
+    for guess in "/", "//", "/mutate", "/" + "0" * 40, path[:-1], path + "0", path + "/x", path + "0" * 100, "/%00":
+        status, response = post(cluster, guess, body)
+        if status not in (403, 404) or '"patch"' in response:
+            yield f"a client gets {status} {response[:100]} at the path {guess}"
+    if path[1:-1] in (cluster.folder / "webhook.log").read_text():
+        yield "the webhook logs its path"
+
+
+def check_new_paths(cluster, new_pod):
+    """An upgrade keeps the path. Argo CD draws a new path, and writes one configuration after the other."""
+    def set_path(name, path):
+        count = len(cluster.must("GET", f"{CONFIGURATIONS}/{name}")["webhooks"])
+        patch = [{"op": "replace", "path": f"/webhooks/{i}/clientConfig/service/path", "value": path}
+                 for i in range(count)]
+        cluster.must("PATCH", f"{CONFIGURATIONS}/{name}", patch, JSON_PATCH)
+
+    old = secret_path(cluster)
+    cluster.upgrade_system_chart()
+    if secret_path(cluster) != old:
+        yield "an upgrade changes the path"
+    for name in "00-ticdc-drain-system", "ticdc-drain-system":
+        set_path(name, "/" + "1" * 40)
+        if not all("ticdc-drain" in container_names(dry_run(cluster, new_pod())) for _ in range(10)):
+            yield f"a pod gets no sidecar after {name} has got a new path"
+
+
 def check_large_reviews(cluster, new_pod):
     """Many clients send a review whose parsed tree has 14 MiB. Pods get their sidecar meanwhile.
 
     Outside a pod the webhook has a quarter of the chart's memory, so these reviews are not the largest possible.
     """
-    service = cluster.must("GET", "/api/v1/namespaces/ticdc-drain/services/ticdc-drain-system")
+    path = secret_path(cluster)
     request = {"operation": "CREATE", "namespace": "other", "object": new_pod(volumes=[{}] * 60000)}
     body = json.dumps({"request": request}, separators=(",", ":"))
-    context = ssl.create_default_context(cafile=cluster.folder / "first.crt")
-    context.check_hostname = False
-
-    def send():
-        connection = http.client.HTTPSConnection(service["spec"]["clusterIP"], context=context, timeout=120)
-        with contextlib.closing(connection):
-            connection.request("POST", "/", body)
-            connection.getresponse()
-
     bare = 0
     with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
-        clients = [pool.submit(send) for _ in range(CLIENTS)]
+        clients = [pool.submit(post, cluster, path, body) for _ in range(CLIENTS)]
         while concurrent.futures.wait(clients, timeout=0.2).not_done:
             bare += "ticdc-drain" not in container_names(dry_run(cluster, new_pod()))
     if bare:
@@ -217,6 +259,6 @@ def check_edited_selectors(cluster, _):
 
 
 def check_webhook(cluster, new_pod):
-    for check in (check_mesh, check_retries, check_cold_cache, check_large_reviews, check_failing_calls,
-                  check_edited_selectors):
+    for check in (check_mesh, check_retries, check_cold_cache, check_strangers, check_new_paths, check_large_reviews,
+                  check_failing_calls, check_edited_selectors):
         yield from check(cluster, new_pod)

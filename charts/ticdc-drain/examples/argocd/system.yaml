@@ -25,6 +25,13 @@ spec:
   destination:
     server: https://kubernetes.default.svc
     namespace: ticdc-drain
+  # Each rendering draws a new secret path for the webhook, and any of them works. Do not add the sync option
+  # RespectIgnoreDifferences, which would bring a removed entry of `pods` back as a broken webhook.
+  ignoreDifferences:
+    - group: admissionregistration.k8s.io
+      kind: MutatingWebhookConfiguration
+      jqPathExpressions:
+        - .webhooks[].clientConfig.service.path
   syncPolicy:
     automated:
       prune: true
