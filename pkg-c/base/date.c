@@ -1,10 +1,12 @@
 /* Formats and parses RFC 3339 timestamps. Any input is safe, and nothing is allocated. */
 #include "base/date.h"
 
-#include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#define DAY_S 86400L
 
 /* Converts wall_ms, which may be negative, to a date. Returns the remaining milliseconds. */
 static int split_ms(int64_t wall_ms, struct tm *tm)
@@ -58,47 +60,28 @@ bool td_time_parse(const char *text, int64_t *ret_wall_ms)
 	return true;
 }
 
-/* Parses an optional fraction such as ".25", and returns the text after it. */
+/* Parses an optional fraction such as ".25", and returns the text after it. strptime() has no
+ * conversion for it. */
 static const char *parse_fraction(const char *text, int64_t *ret_ms)
 {
-	int64_t ms_of_digit = 100;
+	size_t digit_count = text[0] == '.' ? strspn(text + 1, "0123456789") : 0;
+	char ms[] = "000";
 
-	*ret_ms = 0;
-	if (text[0] != '.' || !isdigit((unsigned char)text[1]))
-		return text;
-	for (text++; isdigit((unsigned char)*text); text++) {
-		*ret_ms += (*text - '0') * ms_of_digit;
-		ms_of_digit /= 10;
-	}
-	return text;
-}
-
-/* Returns the number of the first two characters, or -1 if they are no digits. */
-static int parse_two_digits(const char *text)
-{
-	if (!isdigit((unsigned char)text[0]) || !isdigit((unsigned char)text[1]))
-		return -1;
-	return (text[0] - '0') * 10 + (text[1] - '0');
+	memcpy(ms, text + 1, digit_count < 3 ? digit_count : 3);
+	*ret_ms = strtol(ms, NULL, 10);
+	return digit_count ? text + 1 + digit_count : text;
 }
 
 static bool parse_zone(const char *text, int64_t *ret_offset_ms)
 {
-	const char *rest;
-	int hours, minutes;
+	struct tm tm = {0};
+	/* Unlike RFC 3339, strptime() knows only the capital Z, and takes offsets of up to 99
+	 * hours. */
+	const char *end = strptime(strcmp(text, "z") == 0 ? "Z" : text, "%z", &tm);
 
-	*ret_offset_ms = 0;
-	if (strcmp(text, "Z") == 0 || strcmp(text, "z") == 0)
-		return true;
-	if (text[0] != '+' && text[0] != '-')
+	if (!end || *end || labs(tm.tm_gmtoff) >= DAY_S)
 		return false;
-	hours = parse_two_digits(text + 1);
-	if (hours < 0 || hours > 23)
-		return false;
-	rest = text[3] == ':' ? text + 4 : text + 3;
-	minutes = parse_two_digits(rest);
-	if (minutes < 0 || minutes > 59 || rest[2] != '\0')
-		return false;
-	*ret_offset_ms = (int64_t)(hours * 60 + minutes) * (text[0] == '-' ? -60000 : 60000);
+	*ret_offset_ms = (int64_t)tm.tm_gmtoff * 1000;
 	return true;
 }
 

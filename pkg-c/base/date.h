@@ -16,7 +16,7 @@ void td_time_format_micro(int64_t wall_ms, char into[TD_TIME_TEXT_MAX]);
 bool td_time_parse(const char *text, int64_t *ret_wall_ms);
 
 /* Parses a time of RFC 3339 as users write it: "2027-01-02T03:04:05Z", also with a space for the T,
- * with a fraction, which is cut to milliseconds, and with a zone such as +08:00 or -0500. */
+ * with a fraction, which is cut to milliseconds, and with a zone such as +08:00, -0500 or +08. */
 bool td_time_parse_zoned(const char *text, int64_t *ret_wall_ms);
 
 #endif

@@ -1,7 +1,7 @@
 # Prints the TSO for $value, which is a TSO or a time with its zone. It needs unix_time.awk.
 # For any other value, it prints the problem and its fix, and exits with 1.
 #
-# The option --from of the program takes the same times.
+# The option --from of the program takes these times too.
 
 function refuse(problem) {
   print problem
