@@ -3,12 +3,14 @@
  * which costs little compared with the handshake. */
 #include "net/tls.h"
 
-#include "base/file.h"
 #include "base/memory.h"
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <stdlib.h>
+#include <string.h>
+
+#define CERTIFICATE_HINT "it must be a certificate in PEM, saved as UTF-8"
+#define KEY_HINT "it must be the certificate's key in PEM, without a password, saved as UTF-8"
 
 struct td_tls_server {
 	char *certificate_file;
@@ -19,70 +21,38 @@ struct td_tls_server {
 
 /* Sets *err from OpenSSL's error queue, and clears the queue. An error that stayed there would be
  * taken for a failure of the next connection. */
-static void take_openssl_error(struct td_error *err, const char *path)
+static void take_openssl_error(struct td_error *err, const char *path, const char *hint)
 {
-	const char *reason = ERR_reason_error_string(ERR_peek_error());
+	unsigned long error = ERR_peek_error();
+	const char *reason = ERR_reason_error_string(error);
 
-	(void)td_error_set(err, TD_ERR_INVALID, "%s: %s", path,
-			   reason ? reason : "not a usable certificate or key");
+	if (ERR_SYSTEM_ERROR(error))
+		(void)td_error_set(err, TD_ERR_SYSTEM, "%s: %s", path,
+				   strerror(ERR_GET_REASON(error)));
+	else
+		(void)td_error_set(err, TD_ERR_INVALID, "%s: %s: %s", path,
+				   reason ? reason : "not usable", hint);
 	ERR_clear_error();
-}
-
-/* Loads the server's certificate, and the intermediate certificates that follow it. */
-static bool load_chain(SSL_CTX *ctx, BIO *text)
-{
-	X509 *certificate = PEM_read_bio_X509_AUX(text, NULL, NULL, NULL);
-	bool is_valid = certificate && SSL_CTX_use_certificate(ctx, certificate) == 1;
-
-	X509_free(certificate);
-	while (is_valid && (certificate = PEM_read_bio_X509(text, NULL, NULL, NULL))) {
-		is_valid = SSL_CTX_add1_chain_cert(ctx, certificate) == 1;
-		X509_free(certificate);
-	}
-	if (!is_valid)
-		return false;
-	/* PEM_R_NO_START_LINE is the end of the file. Any other error is a damaged certificate. */
-	if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-		return false;
-	ERR_clear_error();
-	return true;
-}
-
-static bool load_key(SSL_CTX *ctx, BIO *text)
-{
-	/* Pass an empty password. Otherwise OpenSSL would prompt on the terminal if the key is
-	 * encrypted. */
-	static char no_password[] = "";
-	EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, NULL, no_password);
-	bool is_valid =
-		key && SSL_CTX_use_PrivateKey(ctx, key) == 1 && SSL_CTX_check_private_key(ctx) == 1;
-
-	EVP_PKEY_free(key);
-	return is_valid;
-}
-
-static bool load_file(SSL_CTX *ctx, const char *path, bool (*load)(SSL_CTX *ctx, BIO *text),
-		      struct td_error *err)
-{
-	char *text = td_file_read(path, TD_PEM_MAX, err);
-	BIO *bio = text ? BIO_new_mem_buf(text, -1) : NULL;
-	bool is_valid = bio && load(ctx, bio);
-
-	if (text && !is_valid)
-		take_openssl_error(err, path);
-	BIO_free(bio);
-	td_secret_free(text);
-	return is_valid;
 }
 
 static SSL_CTX *new_context(const struct td_tls_server *tls, struct td_error *err)
 {
+	/* Without a password, OpenSSL would prompt on the terminal if the key is encrypted. */
+	static char no_password[] = "";
 	SSL_CTX *ctx = SSL_CTX_new(TLS_server_method());
 
-	if (!ctx || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1)
-		take_openssl_error(err, "TLS");
-	else if (load_file(ctx, tls->certificate_file, load_chain, err) &&
-		 load_file(ctx, tls->key_file, load_key, err))
+	if (!ctx || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1) {
+		take_openssl_error(err, "TLS", "check OpenSSL's configuration");
+		SSL_CTX_free(ctx);
+		return NULL;
+	}
+	SSL_CTX_set_default_passwd_cb_userdata(ctx, no_password);
+	if (SSL_CTX_use_certificate_chain_file(ctx, tls->certificate_file) != 1)
+		take_openssl_error(err, tls->certificate_file, CERTIFICATE_HINT);
+	else if (SSL_CTX_use_PrivateKey_file(ctx, tls->key_file, SSL_FILETYPE_PEM) != 1 ||
+		 SSL_CTX_check_private_key(ctx) != 1)
+		take_openssl_error(err, tls->key_file, KEY_HINT);
+	else
 		return ctx;
 	SSL_CTX_free(ctx);
 	return NULL;

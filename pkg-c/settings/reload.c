@@ -28,23 +28,23 @@ struct td_settings_file {
 	bool is_valid;
 };
 
-/* A missing file counts as an empty file. */
+/* A missing file counts as an empty file. libyaml decodes UTF-8 and UTF-16 itself. It skips only
+ * one byte order mark, but a file in UTF-8 gets a second if a program takes the first for text. */
 static enum td_error_code read_text(struct td_settings_text *ret, const char *path,
 				    struct td_error *err)
 {
-	char *text;
+	struct td_buf bytes;
+	const char *text;
 
 	td_error_clear(err);
-	text = path[0] ? td_file_read(path, TD_FILE_MAX, err) : NULL;
-	if (err->sys_errno == ENOENT)
+	td_buf_init(&bytes, TD_FILE_MAX);
+	if (path[0] && td_file_read_bytes(&bytes, path, err) != TD_OK && err->sys_errno == ENOENT)
 		td_error_clear(err);
-	/* A UTF-16 file is converted to UTF-8 when read, which can make it larger than the
-	 * limit. */
-	if (!td_strlcpy_utf8(ret->text, sizeof(ret->text), text))
-		(void)td_error_set(err, TD_ERR_TOO_LARGE, "%s: larger than %d bytes", path,
-				   TD_FILE_MAX);
-	ret->len = strlen(ret->text);
-	td_secret_free(text);
+	text = td_skip_bom(td_buf_str(&bytes));
+	ret->len = bytes.len - (size_t)(text - td_buf_str(&bytes));
+	memcpy(ret->text, text, ret->len);
+	ret->text[ret->len] = '\0';
+	td_buf_done(&bytes);
 	return err->code;
 }
 

@@ -11,8 +11,9 @@
 
 #include <stddef.h>
 
-/* Settings in the form of a file. {0} means no settings. The supervisor process keeps the text in
- * use while it restarts the daemon, in case the file is invalid or has an unknown key by then. */
+/* Settings in the form of a file, which has NUL bytes if it is UTF-16. {0} means no settings. The
+ * supervisor process keeps the text in use while it restarts the daemon, in case the file is
+ * invalid or has an unknown key by then. */
 struct td_settings_text {
 	size_t len;
 	char text[TD_FILE_MAX + 1];

@@ -47,15 +47,12 @@ static void text_is_read_as_it_was_meant(void **state)
 		{BYTES(""), ""},
 		{BYTES("\xEF\xBB\xBFsecret\r\n"), "secret"},
 		{BYTES("\xEF\xBB\xBF"), ""},
-		{BYTES("\xFF\xFEs\0\"\0\\\0\r\0\n\0"), "s\"\\"},
-		{BYTES("\xFE\xFF\0s\0e\0\n"), "se"},
-		{BYTES("\xFF\xFE\xE4\0\xAC\x20\x3D\xD8\x00\xDE"), "\u00e4\u20ac\U0001F600"},
-		{BYTES("\xFF\xFE"), ""},
-		{BYTES("\xFF\xFE\x3D\xD8s\0"), NULL}, /* half of a character */
-		{BYTES("\xFF\xFEs\0e"), NULL},
-		{BYTES("\xFF\xFEs\0\0\0"), NULL},
-		{BYTES("s\0e\0"), NULL},  /* UTF-16 that does not say so */
-		{BYTES("p\xE4ss"), NULL}, /* an older code page */
+		{BYTES("p\u00e4ss \u20ac\n"), "p\u00e4ss \u20ac"},
+		{BYTES("\xFF\xFEs\0e\0\r\0\n\0"), NULL}, /* UTF-16, as PowerShell 5 writes it */
+		{BYTES("\xFE\xFF\0s\0e\0\n"), NULL},
+		{BYTES("\xFF\xFE\xC6\x5B\x01\x78"), NULL}, /* Chinese in UTF-16, which has no NUL byte */
+		{BYTES("s\0e\0"), NULL},		   /* UTF-16 that does not say so */
+		{BYTES("p\xE4ss"), NULL},		   /* an older code page */
 	};
 
 	(void)state;
@@ -75,7 +72,6 @@ static void text_is_read_as_it_was_meant(void **state)
 			assert_non_null(strstr(err.text, "save it as UTF-8"));
 		}
 		td_secret_free(text);
-		assert_int_equal(td_file_has_bom(path), cases[i].len && (unsigned char)cases[i].bytes[0] > 0x7F);
 	}
 }
 
@@ -90,7 +86,6 @@ static void file_that_cannot_be_read_is_an_error(void **state)
 	assert_int_equal(err.code, TD_ERR_SYSTEM);
 	assert_null(td_file_read_trimmed("/nope", &err));
 	assert_int_equal(err.sys_errno, ENOENT);
-	assert_false(td_file_has_bom("/nope"));
 	memset(large, 'x', sizeof(large));
 	write_bytes(large, sizeof(large));
 	assert_null(td_file_read_trimmed(path, &err));

@@ -291,21 +291,65 @@ static void port_without_tls_is_called_so(void **state)
 	secure_done(&secure);
 }
 
-/* As PowerShell writes it: UTF-16 behind its mark, and line ends of Windows. */
+/* As Notepad writes it: UTF-8 behind its mark, and line ends of Windows. */
 static void write_for_windows(const char *from, const char *to)
 {
 	FILE *in = fopen(from, "r"), *out = fopen(to, "w");
 
 	assert_non_null(in);
 	assert_non_null(out);
-	fputs("\xFF\xFE", out);
+	fputs("\xEF\xBB\xBF", out);
 	for (int c; (c = fgetc(in)) != EOF;) {
 		if (c == '\n')
-			(void)fwrite("\r", 1, 2, out);
-		(void)fwrite((char[]){(char)c, 0}, 1, 2, out);
+			fputc('\r', out);
+		fputc(c, out);
 	}
 	fclose(in);
 	fclose(out);
+}
+
+/* As PowerShell 5 writes it. */
+static void write_as_utf16(const char *from, const char *to)
+{
+	FILE *in = fopen(from, "r"), *out = fopen(to, "w");
+
+	assert_non_null(in);
+	assert_non_null(out);
+	fputs("\xFF\xFE", out);
+	for (int c; (c = fgetc(in)) != EOF;)
+		(void)fwrite((char[]){(char)c, 0}, 1, 2, out);
+	fclose(in);
+	fclose(out);
+}
+
+static void assert_server_refuses(const char *certificate_file, const char *key_file, const char *named, const char *words)
+{
+	struct td_error err;
+
+	assert_null(td_tls_server_new(certificate_file, key_file, &err));
+	if (!strstr(err.text, named) || !strstr(err.text, words))
+		fail_msg("%s", err.text);
+}
+
+static void unusable_file_of_the_server_gets_its_cause(void **state)
+{
+	char path[128];
+	FILE *file;
+
+	(void)state;
+	snprintf(path, sizeof(path), "%s/unusable.pem", all.dir);
+	assert_server_refuses(path, all.server.key_file, path, "No such file");
+	assert_server_refuses(all.server.certificate_file, path, path, "No such file");
+	write_as_utf16(all.server.certificate_file, path);
+	assert_server_refuses(path, all.server.key_file, path, "saved as UTF-8");
+	write_as_utf16(all.server.key_file, path);
+	assert_server_refuses(all.server.certificate_file, path, path, "saved as UTF-8");
+	file = fopen(path, "w");
+	assert_non_null(file);
+	assert_int_equal(PEM_write_PrivateKey(file, all.server.key, EVP_aes_256_cbc(), NULL, 0, NULL, "secret"), 1);
+	fclose(file);
+	assert_server_refuses(all.server.certificate_file, path, path, "without a password");
+	unlink(path);
 }
 
 static void certificates_may_come_from_windows(void **state)
@@ -473,6 +517,7 @@ int main(void)
 		cmocka_unit_test(unusable_certificate_at_the_start_is_an_error_that_names_the_file),
 		cmocka_unit_test(silent_handshake_is_a_connect_error),
 		cmocka_unit_test(port_without_tls_is_called_so),
+		cmocka_unit_test(unusable_file_of_the_server_gets_its_cause),
 		cmocka_unit_test(certificates_may_come_from_windows),
 		cmocka_unit_test(client_shows_its_certificate),
 		cmocka_unit_test(client_without_the_right_certificate_is_refused),

@@ -401,6 +401,53 @@ static void file_is_refused_if_the_kept_keys_do_not_fit_beside_it(void **state)
 	run(keep_too_much);
 }
 
+/* Replaces the mounted file with text in an encoding, behind its byte order mark. */
+static void mount_encoded(struct test *test, const char *encoding, const char *text)
+{
+	char command[256];
+
+	mount_text(test, text);
+	(void)snprintf(command, sizeof(command),
+		       "cd %s/..data && printf '\\357\\273\\277' | cat - settings.yaml | iconv -f UTF-8 -t %s >new && "
+		       "mv new settings.yaml",
+		       test->folder, encoding);
+	assert_int_equal(system(command), 0);
+}
+
+static void read_encodings(struct test *test)
+{
+	static const char *const encodings[] = {"UTF-8", "UTF-16LE", "UTF-16BE"};
+
+	for (size_t i = 0; i < COUNT(encodings); i++) {
+		mount_encoded(test, encodings[i], "log-level: debug\r\nmax-drain-seconds: 90\r\n");
+		assert_string_equal(start(test), "debug");
+		assert_int_equal(test->limit, 90);
+		run_for(test, 60000);
+		says(test, 0, 0, true);
+
+		/* The keys in use survive a file with an unknown key. */
+		mount_encoded(test, encodings[i], UNKNOWN "max-drain-seconds: 0\r\n");
+		run_for(test, 2000);
+		says(test, 1, 0, false);
+		assert_string_equal(start(test), "debug");
+		assert_int_equal(test->limit, 0);
+
+		mount_encoded(test, encodings[i], "# a comment\r\n" WRONG);
+		run_for(test, 2000);
+		says(test, 0, 1, false);
+		assert_non_null(strstr(test->refusal, "line 2: log-level"));
+	}
+	/* A program that takes the mark for text writes a second one. */
+	mount_encoded(test, "UTF-8", "\xEF\xBB\xBFlog-level: error\nmax-drain-seconds: 90\n");
+	assert_string_equal(start(test), "error");
+}
+
+static void file_from_windows_is_read_in_utf8_and_utf16(void **state)
+{
+	(void)state;
+	run(read_encodings);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -412,6 +459,7 @@ int main(void)
 		cmocka_unit_test(absent_key_keeps_its_value_until_the_file_is_corrected),
 		cmocka_unit_test(wrong_value_beside_an_unknown_key_refuses_the_whole_file),
 		cmocka_unit_test(file_is_refused_if_the_kept_keys_do_not_fit_beside_it),
+		cmocka_unit_test(file_from_windows_is_read_in_utf8_and_utf16),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
