@@ -66,6 +66,7 @@ FORMATS = {
     "JSON with more escapes": lambda log: as_json(log).replace("/", r"\/").replace("=", r"\u003d"),
     "JSON in one line": lambda log: json.dumps(log.splitlines()),
     "gzip": lambda log: gzip.compress(as_cri(log).encode()),
+    "Notepad": lambda log: log.replace("\n", "\r\n").encode("utf-8-sig"),
     "PowerShell": lambda log: log.replace("\n", "\r\n").encode("utf-16"),
     "with a panic": lambda log: log + "panic: closed\n\ngoroutine 1 [running]:\n"}
 
@@ -216,10 +217,16 @@ class CheckLogs(unittest.TestCase):
         log = job(7, sql=sql).replace("t7", "\033[2J") + line("Execute DDL succeeded", f"[query={json.dumps(sql)}]")
         self.assertRegex(self.check(log, started(7, TSO + 5)), r"^.* 7 \(shop.\?\[2J\).*\n1 of 1 .* late.\n$")
 
-    def test_a_name_keeps_its_letters_in_each_format(self):
+    def test_a_name_shows_question_marks_for_what_is_not_ascii_in_each_format(self):
         log = job(7).replace("t7", "订单_café\u202e\x9b") + started(7, TSO + 1)
         for name in "plain", "Docker", "JSON in JSON", "gzip":
-            self.assertIn("(shop.订单_café??)", self.check(FORMATS[name](log)), name)
+            self.assertRegex(self.check(FORMATS[name](log)), r"table 7 \(shop\.\?+_caf\?+\) .*\n1 of 1 ", name)
+
+    def test_the_logs_begin_at_the_same_moment_in_each_zone(self):
+        for time in "2027/01/01 10:00:00.000 +00:00", "2026/12/31 23:30:00.000 -10:30", "2027/01/01 18:00:00.9 +08:00":
+            for age_s, result in (9, "1 of 2"), (11, "0 of 1"):
+                log = HEALTHY + job(7, TSO - age_s * SECOND) + started(7)
+                self.assertIn(result, self.check(log.replace(TIME, time), code=int(age_s == 9)), time)
 
     def test_wrong_arguments(self):
         for args in [], [self.root / "missing"], [PLUGIN], [self.root, "--since", "10m"], [self.root, "--yes"]:

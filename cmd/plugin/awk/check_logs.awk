@@ -10,7 +10,7 @@
 # "unreadable" follows one that could not be read to its end, and "end" follows all of them.
 # $since is a TSO or empty, $max_bytes is where lines were cut, and $spool is a temporary file.
 # Each line of the output begins with a digit by which to sort it. The exit code is 0 for a pass,
-# 3 for readable logs without a new table, and otherwise 1.
+# 3 for readable logs without a new table, and otherwise 1. This program needs unix_time.awk.
 
 BEGIN {
   BOUNDARY = ENVIRON["boundary"]
@@ -23,7 +23,6 @@ BEGIN {
   MAX_NAMED_LINES = 5
   MAX_NAMED_CHANGEFEEDS = 5
   DOCKER_PIECE_BYTES = 16384
-  FOUR_HEX_DIGITS = "^[0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f]"
   # A running capture logs a job within about this time.
   JOB_DELAY_SECONDS = 10
 
@@ -161,18 +160,17 @@ function read_start(record,    span, table, tso, changefeed) {
 }
 
 # Lowers logs_begin, a Unix time, to the time at the end of the text: 2027/01/02 03:04:05.678 +08:00
-function note_time(text,    part, year, days, offset, time) {
+function note_time(text,    part, zone, time) {
   if (!match(text, /[0-9]+\/[0-9]+\/[0-9]+ [0-9]+:[0-9]+:[0-9.]+ [-+][0-9]+:[0-9]+$/)) {
     lacks_times = 1
     return
   }
   text = substr(text, RSTART)
-  split(text, part, "[/ :]")
-  year = part[2] < 3 ? part[1] - 1 : part[1] # counted from March, so that a leap day comes last
-  days = 365 * year + int(year / 4) - int(year / 100) + int(year / 400) - 719469
-  days += int((153 * ((part[2] + 9) % 12) + 2) / 5) + part[3]
-  offset = part[7] * 3600 + (part[7] ~ /^-/ ? -60 : 60) * part[8]
-  time = days * 86400 + part[4] * 3600 + part[5] * 60 + part[6] - offset
+  split(text, part, " ")
+  gsub(/\//, "-", part[1])
+  split(part[3], zone, ":")
+  time = unix_time(part[1] "T" part[2] "Z")
+  time -= zone[1] * 3600 + (zone[1] ~ /^-/ ? -60 : 60) * zone[2]
   if (logs_begin == "" || time < logs_begin) {
     logs_begin = time
     logs_begin_text = text
@@ -186,38 +184,16 @@ function names_a_message(text) {
     index(text, "add new table")
 }
 
-# Returns the UTF-8 of four hexadecimal digits, for a character beyond ASCII.
-function utf8(digits,    i, code, last_byte) {
-  for (i = 1; i <= 4; i++)
-    code = code * 16 + index("123456789abcdef", tolower(substr(digits, i, 1)))
-  last_byte = sprintf("%c", 128 + code % 64)
-  if (code < 2048)
-    return sprintf("%c", 192 + int(code / 64)) last_byte
-  return sprintf("%c%c", 224 + int(code / 4096), 128 + int(code / 64) % 64) last_byte
-}
-
-# JSON can write the letters of a name as escapes.
-function with_letters(line,    pieces, count, i) {
-  count = split(line, pieces, /\\u/)
-  line = pieces[1]
-  for (i = 2; i <= count; i++) {
-    if (pieces[i] ~ FOUR_HEX_DIGITS && pieces[i] !~ /^00[0-7]/)
-      line = line utf8(pieces[i]) substr(pieces[i], 5)
-    else
-      line = line "\\u" pieces[i]
-  }
-  return line
-}
-
-# Without its quotes and escapes, a record is the same in any depth of JSON.
+# Without its quotes and escapes, a record is the same in any depth of JSON. An escaped letter of a
+# name becomes a question mark, like all output that is not ASCII.
 function unquoted(line) {
   if (index(line, "\\")) {
-    if (index(line, "handle a ddl job"))
-      line = with_letters(line)
     gsub(/\\u003[dD]/, "=", line)
     gsub(/\\u002[bB]/, "+", line)
+    gsub(/\\u00(22|60)/, "", line)
+    gsub(/\\u[0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f]/, "?", line)
     gsub(/\\[nrt]/, " ", line)
-    gsub(/\\(u0022|u0060)?/, "", line)
+    gsub(/\\/, "", line)
   }
   gsub(/"/, "", line)
   return line

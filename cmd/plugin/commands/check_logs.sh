@@ -5,7 +5,7 @@
 # Longer lines are cut and reported, which bounds the memory of awk.
 MAX_LOG_LINE_BYTES=4000000
 
-CHECK_LOGS=$(cat awk/check_logs.awk)
+CHECK_LOGS=$UNIX_TIME$(cat awk/check_logs.awk)
 
 run_check_logs() {
   refuse_rollout_options
@@ -18,7 +18,7 @@ run_check_logs() {
     boundary=$boundary since=$since_option max_bytes=$MAX_LOG_LINE_BYTES spool=$scratch/starts \
       awk "$CHECK_LOGS" >"$scratch/findings"
   exit_code=$?
-  sort "$scratch/findings" | cut -b 2- | checked_utf8_lines
+  sort "$scratch/findings" | cut -b 2- | checked_lines
   case $exit_code in
     0) ;;
     3) die_of_no_new_table ;;
