@@ -27,9 +27,7 @@ database=${6:-ticdc_drain_trial_$(date +%s)}
 QUERY_LIMIT_S=20
 FIRST_ROW_LIMIT_S=15
 WARNING_S=10
-INCLUDE_DEPTH_MAX=10
 FORM='the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
-INCLUDE_FORMS='!include FILE or !includedir FOLDER'
 export LC_ALL=C
 
 die() {
@@ -39,76 +37,28 @@ die() {
 
 # ---- The input ----
 
-# require_usable_file SOURCE FILE: SOURCE is the variable or the line that names the file.
-require_usable_file() {
-  if [ ! -f "$2" ] || [ ! -r "$2" ]; then
-    case $2 in
-      *[:@=]* | -* | *' -'*) shown='its value, which may hold a password,' ;;
-      *) shown="\"$2\"" ;;
-    esac
-    die "$1: $shown is not a readable file. Give the full path of a file with $FORM."
-  fi
-  if [ "$(tr -cd '\000' <"$2" | wc -c)" -gt 0 ]; then
-    die "$1: \"$2\" has NUL bytes, as UTF-16 and UTF-32 do. Save it as UTF-8."
-  fi
-  case $(ls -lL -- "$2") in
-    ????????w*) die "$1: all users may write to \"$2\", which is unsafe. Run chmod 600 on it." ;;
-  esac
-}
+# MariaDB's client reads these groups of an option file, too.
+case $(mysql --version 2>/dev/null) in
+  *MariaDB*) more_groups='client-server client-mariadb mariadb-client' ;;
+  *) more_groups= ;;
+esac
 
-# plain_lines FILE: prints it with Unix line ends, and without UTF-8's byte-order marks, which mysql
-# does not skip. It also leaves out the line verbose, which no option overrules.
-plain_lines() {
-  tr '\r' '\n' <"$1" | awk -v mark='\357\273\277' '
-    { sub("^" mark, "") }
-    sub(/^[ \t]*![ \t]*/, "!") { sub(/[ \t]+/, " ") }
-    !/^[ \t]*verbose/'
-}
-
-# expand_options NAME SOURCE FILE DEPTH: prints the file, with each include replaced by its options.
-# mysql would skip an included file that it cannot use, and log in with its defaults.
-expand_options() (
-  require_usable_file "$2" "$3"
-  if [ "$4" -gt "$INCLUDE_DEPTH_MAX" ]; then
-    die "$2: the includes are over $INCLUDE_DEPTH_MAX deep. Check that no file includes itself."
-  fi
-  group=
-  plain_lines "$3" | while read -r line; do
-    case $line in
-      '!include '* | '!includedir '*)
-        expand_include "$1" "$1: ${line%% *} in \"$3\"" "$line" $(($4 + 1)) || exit
-        line=$group
-        ;;
-      '!'*) die "$2: \"$3\" has a wrong line with \"!\". Write $INCLUDE_FORMS." ;;
-      '['*) group=$line ;;
-      '' | [#\;]*) ;;
-      *) [ -n "$group" ] || die "$2: \"$3\" begins with an option. Put [client] above it." ;;
-    esac
-    printf '%s\n' "$line"
-  done
-)
-
-# expand_include NAME SOURCE LINE DEPTH
-expand_include() {
-  target=${3#* }
-  if [ "${3%% *}" = '!include' ]; then
-    expand_options "$1" "$2" "$target" "$4"
-    return
-  fi
-  if [ ! -d "$target" ] || [ ! -r "$target" ]; then
-    die "$2: \"$target\" is not a readable folder. Correct that line, or remove it."
-  fi
-  for file in "$target"/.*.cnf "$target"/*.cnf; do
-    [ ! -e "$file" ] || expand_options "$1" "$2" "$file" "$4" || return
-  done
+# client_options NAME FILE: prints the file's options as the lines of an option file. It leaves out
+# verbose, which no option overrules.
+client_options() {
+  # shellcheck disable=SC2086 # more_groups is a list
+  options=$(sh "$(dirname "$0")/print_options.sh" "$1" "$2" $more_groups) || return
+  printf '%s\n' '[client]' "$options" | sed '/^verbose/d; s/[\\"]/\\&/g; s/=\(.*\)/="\1"/'
 }
 
 # require_option_file NAME FILE: without a host, mysql would choose a local server.
 require_option_file() {
-  options=$(expand_options "$1" "$1" "$2" 0) || exit
-  printf '%s\n' "$options" |
-    awk '/^\[/ { is_read = /\[(client|mysql)]/ } is_read && /^(host|socket)[ \t]*=/' |
-    grep -q '=[^#]*[[:alnum:]]' || die "$1: \"$2\" names no host. It needs $FORM."
+  options=$(client_options "$1" "$2" 2>&1) || die "$options"
+  case $(ls -lL -- "$2") in
+    ????????w*) die "$1: all users may write to \"$2\", which is unsafe. Run chmod 600 on it." ;;
+  esac
+  printf '%s\n' "$options" | grep -Eq '^(host|socket)=.*[[:alnum:]]' ||
+    die "$1: \"$2\" names no host. It needs $FORM."
 }
 
 # require_number NAME VALUE MAXIMUM
@@ -138,6 +88,7 @@ check_input() {
   if [ -z "$upstream" ] || [ -z "$downstream" ]; then
     print_usage >&2
   fi
+  command -v mysql >/dev/null || die "the program mysql is missing. Install MySQL's client."
   require_option_file UPSTREAM "$upstream"
   require_option_file DOWNSTREAM "$downstream"
   require_number DURATION "$duration_s" 86400
@@ -146,7 +97,6 @@ check_input() {
   if [ "$(printf %s "$database" | tr -cd a-z0-9_- | cut -c 1-64)" != "$database" ]; then
     die "DATABASE: \"$database\" is not valid. Use up to 64 of the characters a-z, 0-9, _ and -."
   fi
-  command -v mysql >/dev/null || die "the program mysql is missing. Install MySQL's client."
 }
 
 # ---- The databases ----
@@ -159,7 +109,7 @@ PLAIN_OUTPUT='--skip-table --skip-vertical --skip-auto-vertical-output --skip-ht
 
 # sql OPTION_FILE STATEMENTS: prints the result. After a failure, last_error says why.
 sql() (
-  options=$(expand_options "option file" "option file" "$1" 0 2>"$work/error") || exit
+  options=$(client_options "option file" "$1" 2>"$work/error") || exit
   # The login file, ~/.mylogin.cnf, would override the option file's host.
   # shellcheck disable=SC2086 # PLAIN_OUTPUT is a list
   MYSQL_TEST_LOGIN_FILE=$work/none mysql --defaults-file=/dev/stdin --batch $PLAIN_OUTPUT \

@@ -262,6 +262,24 @@ def test_bom_and_line_ends(trial):
     trial.expect(0, "rows lost: 0", "PASSED")
 
 
+def test_capital_names(trial):
+    files = {}
+    for name, server, option in ("UPSTREAM", trial.upstream, "port"), ("DOWNSTREAM", trial.downstream, "host"):
+        files[name] = trial.options_with(server, "")
+        files[name].write_text(files[name].read_text().replace(f"{option}=", f"{option.title()}="))
+    trial.start(DURATION=3, **files)
+    trial.expect(0, "rows lost: 0", "PASSED")
+
+
+def test_quoted_password(trial):
+    options = trial.options_of_user(trial.downstream, "SELECT")
+    trial.downstream.sql(rf"""SET sql_log_bin = 0; ALTER USER {trial.database} IDENTIFIED BY ' a="b#\\n\\'""")
+    with options.open("a") as file:
+        file.write(r"""password = ' a="b#\\n\\' # a comment""")
+    trial.start(DURATION=3, DOWNSTREAM=options)
+    trial.expect(0, "rows lost: 0", "PASSED")
+
+
 def test_utf16(trial):
     options = trial.options_with(trial.downstream, "")
     good = options.read_text()
@@ -276,7 +294,7 @@ def test_includes(trial):
     folder = trial.log.with_suffix(".d")
     folder.mkdir()
     inner, outer = folder / "a login.cnf", folder / "outer"
-    inner.write_text(trial.upstream.options.read_text() + "verbose\nport=1\n[mysqld]\n", "utf-8-sig")
+    inner.write_text(trial.upstream.options.read_text() + "verbose\nport=1\n[mysqld]\n")
     outer.write_text(f"[client]\n ! includedir\t{folder}\r\nport={trial.upstream.port}\n")
     trial.start(DURATION=3, UPSTREAM=outer)
     trial.expect(0, "rows lost: 0", "PASSED")
@@ -295,17 +313,18 @@ def test_bad_includes(trial):
     folder.mkdir()
     (folder / ".hidden.cnf").write_text("user=other")
     for text, encoding, message in ((f"!include {inner}.absent", "utf-8", "not a readable file"),
-                                    (f"!includedir {inner}.absent", "utf-8", "not a readable folder"),
+                                    (f"!includedir {inner}.absent", "utf-8", f"{inner}.absent"),
                                     (f"!include {outer}", "utf-8", "includes itself"),
                                     ("user=other", "utf-8", "Put [client]"),
                                     ("[client]\n!inlcude other.cnf", "utf-8", "!include FILE"),
-                                    ("[client]\n!include", "utf-8", "!include FILE"),
-                                    (f"!includedir {folder}", "utf-8", '.hidden.cnf" begins with an option'),
+                                    ("[client]\n!include", "utf-8", "not a readable file"),
+                                    (f"!includedir {folder}", "utf-8", ".hidden.cnf at line"),
+                                    ("[client]", "utf-8-sig", "without a BOM"),
                                     ("[client]", "utf-16", "Save it as UTF-8")):
-        inner.write_text(text, encoding)
+        inner.write_text(f"{text}\n", encoding)
         for shell in "sh", "busybox sh":
             trial.start(shell, UPSTREAM=outer)
-            trial.expect(2, "UPSTREAM: !include", message)
+            trial.expect(2, "UPSTREAM: ", message)
 
 
 def passes(test, trial):

@@ -24,11 +24,10 @@ def expect_refusal(words, function, *arguments):
     assert message.startswith("UPSTREAM: ") and words in message and SECRET not in message, message
 
 
-def test_a_bom_crlf_and_utf16_change_nothing(folder):
-    for text in (GOOD, GOOD.replace("\n", "\r\n"), GOOD.rstrip()):
-        expect("without a BOM", read(folder, text), LOGIN)
-        for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
-            expect(encoding, read(folder, "\ufeff" + text, encoding), LOGIN)
+def test_a_bom_and_line_ends_change_nothing(folder):
+    for text in (GOOD, GOOD.replace("\n", "\r\n"), GOOD.replace("\n", "\r"), GOOD.rstrip()):
+        for encoding in ("utf-8", "utf-8-sig"):
+            expect(encoding, read(folder, text, encoding), LOGIN)
 
 
 def test_quotes_comments_and_escapes_are_read_as_the_client_does(folder):
@@ -45,9 +44,13 @@ def test_names_are_read_in_any_case_and_values_keep_theirs(folder):
     expect("the login", login, Login("UPSTREAM", "TiDB", 4001, "Me", "New", ('ssl-ca="/CA.pem"',)))
 
 
-def test_utf16_that_was_cut_is_still_read(folder):
-    (folder / "up.cnf").write_bytes(GOOD.encode("utf-16") + b"#")
-    expect("the login", read_login("UPSTREAM", str(folder / "up.cnf")), LOGIN)
+def test_a_loose_port_counts(folder):
+    expect("the login", read(folder, GOOD.replace("port", "loose_port")), LOGIN)
+
+
+def test_a_line_that_is_no_option_is_refused(folder):
+    for line in ("port: 4000", "port 4000", f"password {SECRET}", rf"password=a\n{SECRET}"):
+        expect_refusal("not NAME=VALUE", read, folder, f"{GOOD}{line}\n")
 
 
 def test_a_bom_between_two_joined_files_changes_nothing(folder):
@@ -55,13 +58,13 @@ def test_a_bom_between_two_joined_files_changes_nothing(folder):
 
 
 def test_an_encoding_that_cannot_be_read_is_named(folder):
-    for encoding in ("utf-16-le", "utf-16-be", "utf-32"):
+    for encoding in ("utf-16", "utf-16-le", "utf-16-be", "utf-32"):
         expect_refusal("Save it as UTF-8", read, folder, GOOD, encoding)
 
 
 def test_an_include_is_followed_in_its_place(folder):
     (folder / "more").mkdir()
-    (folder / "more/login.cnf").write_text(GOOD.replace("4001", "1") + "[mysqld]\n", "utf-8-sig")
+    (folder / "more/login.cnf").write_text(GOOD.replace("4001", "1") + "[mysqld]\n")
     (folder / "more/notes.txt").write_text("[client]\nuser=other\n")
     for line in (f"!include {folder}/more/login.cnf", f" \t! includedir {folder}/more\r"):
         expect("the login", read(folder, f"[client]\nuser=other\n{line}\nport=4001\n"), LOGIN)
@@ -69,27 +72,47 @@ def test_an_include_is_followed_in_its_place(folder):
 
 def test_an_include_that_fails_is_named(folder):
     expect_refusal("!include in", read, folder, f"{GOOD}!include {folder}/absent.cnf")
-    expect_refusal("not a readable folder", read, folder, f"{GOOD}!includedir {folder}/absent")
-    expect_refusal("includes itself", read, folder, f"{GOOD}!includedir {folder}")
+    expect_refusal(f"{folder}/absent", read, folder, f"{GOOD}!includedir {folder}/absent")
+    expect_refusal("includes itself", read, folder, f"{GOOD}!includedir {folder}\n")
+
+
+def test_an_included_file_that_would_be_skipped_is_named(folder):
+    inner = folder / "inner"
+    for text, encoding, words in ((GOOD, "utf-8-sig", "without a BOM"), (GOOD, "utf-16", "Save it as UTF-8"),
+                                  (GOOD.replace("\n", "\r"), "utf-8", "Unix line ends"),
+                                  (f"!include {folder}/absent\n", "utf-8", "not a readable file"),
+                                  (f"!include {folder}/login", "utf-8", "Add a line break")):
+        inner.write_text(text, encoding)
+        expect_refusal(words, read, folder, f"{GOOD}!include {inner}")
+    inner.write_text(GOOD)
+    inner.chmod(0o666)
+    expect_refusal("chmod 600", read, folder, f"{GOOD}!include {inner}")
+
+
+def test_an_include_may_include_and_may_be_the_last_line(folder):
+    (folder / "login").write_text(GOOD, newline="\r\n")
+    (folder / "inner").write_text(f"!include {folder}/login\n", newline="\r\n")
+    expect("the login", read(folder, f"!include {folder}/inner"), LOGIN)
 
 
 def test_an_option_before_any_group_is_named(folder):
     """An included file does not inherit the group in which it is included."""
     (folder / "more").mkdir()
     inner = folder / "more/pw.cnf"
-    for encoding in ("utf-8", "utf-8-sig", "utf-16"):
-        inner.write_text(f"# a comment\npassword={SECRET}\nport=4000\n", encoding)
-        for line in (f"!include {inner}", f"!includedir {inner.parent}"):
-            expect_refusal(f'"{inner}" begins with an option. Put [client]', read, folder, f"{GOOD}{line}\n")
-    expect_refusal("begins with an option", read, folder, f"password={SECRET}\n{GOOD}")
+    inner.write_text(f"# a comment\npassword={SECRET}\nport=4000\n")
+    for line in (f"!include {inner}", f"!includedir {inner.parent}"):
+        expect_refusal(f"{inner} at line", read, folder, f"{GOOD}{line}\n")
+    expect_refusal("Put [client]", read, folder, f"password={SECRET}\n{GOOD}")
     inner.write_text(f"# a comment\n\n; another\n{GOOD}")
     expect("the login", read(folder, f"!include {inner}\n"), LOGIN)
 
 
 def test_a_misspelled_include_or_group_is_named(folder):
-    for line in ("!include", "!includedir ", f"!inlcude {SECRET}", "!include/pw.cnf", "!INCLUDE /pw.cnf"):
+    for line in (f"!inlcude {SECRET}", "!include/pw.cnf", "!INCLUDE /pw.cnf"):
         expect_refusal("!include FILE", read, folder, f"{GOOD}{line}\n")
-    expect_refusal('without "]"', read, folder, f"{GOOD}[mysqld]\n[client\nport=4000\n")
+    for line in ("!include", "!includedir "):
+        expect_refusal("!include", read, folder, f"{GOOD}{line}\n")
+    expect_refusal("like [client]", read, folder, f"{GOOD}[mysqld]\n[client\nport=4000\n")
 
 
 def test_a_comment_or_a_value_is_no_include(folder):
@@ -122,10 +145,9 @@ def test_a_bad_port_is_named_but_not_shown(folder):
         expect_refusal("is not a number from 1 to 65535", read, folder, f"{GOOD}port={port}\n")
 
 
-def test_an_unreadable_or_huge_file_is_named(folder):
+def test_an_unreadable_file_is_named(folder):
     for path in (folder / "absent.cnf", folder):
         expect_refusal("is not a readable file", read_login, "UPSTREAM", str(path))
-    expect_refusal("has over 65536 bytes", read, folder, GOOD * 2000)
 
 
 def test_a_login_in_the_place_of_a_path_is_not_shown():
