@@ -1,7 +1,7 @@
 #!/bin/sh
 # Measures lost and late rows while you restart TiCDC. `make trial` calls it.
 #
-#     trial.sh UPSTREAM DOWNSTREAM [DURATION [WAIT [TABLES [DATABASE]]]]
+#     trial.sh UPSTREAM DOWNSTREAM [DURATION [WAIT [TABLES [DATABASE [YES]]]]]
 #
 # UPSTREAM and DOWNSTREAM are option files of the mysql client, so no command line has a password.
 # The trial creates DATABASE upstream, and only reads downstream. For DURATION seconds, it writes
@@ -9,7 +9,7 @@
 # either time early. The exit code is 1 if a row is lost, and 2 if the trial cannot tell.
 #
 # Every changefeed with the default filter gets the trial's tables, not only the changefeed to
-# DOWNSTREAM. The trial warns of that, and leaves time for Ctrl-C before it creates anything.
+# DOWNSTREAM. The trial cannot see TiCDC, so it asks before it begins, unless YES is 1.
 #
 # Each write also changes row 0 of its table, and TiCDC keeps the order of transactions that change
 # the same row. So a missing row is lost if a later row of its table has arrived, and else late.
@@ -23,10 +23,10 @@ duration_s=${3:-300}
 wait_s=${4:-300}
 table_count=${5:-12}
 database=${6:-ticdc_drain_trial_$(date +%s)}
+yes=${7:-0}
 
 QUERY_LIMIT_S=20
 FIRST_ROW_LIMIT_S=15
-WARNING_S=10
 FORM='the lines [client], host=HOST, port=PORT, user=USER and password="PASSWORD"'
 export LC_ALL=C
 
@@ -80,6 +80,7 @@ usage: make trial UPSTREAM=up.cnf DOWNSTREAM=down.cnf [NAME=VALUE ...]
   WAIT        Then waits at most this many seconds for late rows. The default is 300.
   TABLES      Each table gets about a row a second. The default is 12.
   DATABASE    This database must not exist yet. The default is ticdc_drain_trial_TIME.
+  YES         With 1, the trial does not ask whether all changefeeds may get its tables.
 
 END
 }
@@ -97,6 +98,26 @@ check_input() {
   if [ "$(printf %s "$database" | tr -cd a-z0-9_- | cut -c 1-64)" != "$database" ]; then
     die "DATABASE: \"$database\" is not valid. Use up to 64 of the characters a-z, 0-9, _ and -."
   fi
+  case $yes in
+    0 | 1) ;;
+    *) die "YES: \"$yes\" is not valid. Use 1 to begin without a question." ;;
+  esac
+}
+
+require_consent() {
+  [ "$yes" != 1 ] || return 0
+  cat >&2 <<END
+Every changefeed with the default filter gets the tables of $database, whatever its sink is.
+That can fail a changefeed, such as one to Kafka with a wildcard rule that names a column.
+END
+  [ -t 0 ] || die "the input is no terminal, so the trial cannot ask. Exclude its database from" \
+    "the changefeeds that must not get it, and add YES=1."
+  printf 'May they all get these tables? [y/N] ' >&2
+  read -r answer || answer=
+  case $answer in
+    [Yy] | [Yy][Ee][Ss]) ;;
+    *) die "nothing was created. Choose a name with DATABASE, and exclude it from their filters." ;;
+  esac
 }
 
 # ---- The databases ----
@@ -186,17 +207,6 @@ require_two_servers() {
   if [ "$(cat "$work/lock")/$grant" != 1/1 ] || ! kill -0 "$holder" 2>/dev/null; then
     echo "GET_LOCK did not show whether UPSTREAM and DOWNSTREAM differ. Check that yourself."
   fi
-}
-
-warn_of_other_changefeeds() {
-  echo "WARNING: every changefeed with the default filter gets the tables of $database."
-  echo "That can fail a changefeed, such as one to Kafka with a wildcard rule that names a column."
-  echo "To exclude the tables from other changefeeds first, press Ctrl-C within $WARNING_S s."
-  deadline=$(($(date +%s) + WARNING_S))
-  while [ "$(date +%s)" -lt "$deadline" ]; do
-    sleep 1
-    is_interrupted && die "interrupted before the trial began."
-  done
 }
 
 # The first row is written like the later rows, so that a missing right shows before any restart.
@@ -349,6 +359,7 @@ report() {
 }
 
 check_input
+require_consent
 work=$(mktemp -d) || exit 2
 trap 'rm -rf "$work"' EXIT
 
@@ -359,7 +370,6 @@ trap ': >"$work/terminate"' TERM HUP
   trap '' INT TERM HUP PIPE
   check_servers
   require_two_servers
-  warn_of_other_changefeeds
   create_database
   measure
   await_missing_rows

@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
+import pty
 import re
 import signal
 import subprocess
@@ -25,19 +26,29 @@ class Trial:
         self.log = upstream.options.with_name(f"{database}.log")
         self.process = None
 
-    def start(self, shell=None, **changes):
+    def start(self, shell=None, stdin=subprocess.DEVNULL, **changes):
         """Starts make, or the script itself with `shell`, because make hides the exit code after Ctrl-C."""
         values = {"UPSTREAM": self.upstream.options, "DOWNSTREAM": self.downstream.options, "DURATION": 80,
-                  "WAIT": 80, "TABLES": 2, "DATABASE": self.database, **changes}
+                  "WAIT": 80, "TABLES": 2, "DATABASE": self.database, "YES": 1, **changes}
         command = ["make", "trial", *(f"{name}={value}" for name, value in values.items())]
         if shell:
             command = [*shell.split(), "cmd/trial/trial.sh", *map(str, values.values())]
         with self.log.open("w") as log:
-            self.process = subprocess.Popen(command, cwd=ROOT, stdout=log, stderr=log, start_new_session=True)
+            self.process = subprocess.Popen(command, cwd=ROOT, stdin=stdin, stdout=log, stderr=log,
+                                            start_new_session=True)
 
     def begin(self, shell="sh", **changes):
         self.start(shell, **changes)
         self.wait_until_it_says("Restart your")
+
+    @contextlib.contextmanager
+    def asking(self, shell=None):
+        """Starts the trial at a terminal. Yields the keyboard when the trial has asked its question."""
+        keyboard, terminal = pty.openpty()
+        with open(keyboard, "wb", buffering=0) as keys, open(terminal, "rb") as stdin:
+            self.start(shell, stdin, YES="", DURATION=1)
+            self.wait_until_it_says("[y/N]")
+            yield keys
 
     def wait_until_it_says(self, words):
         wait_for(words, lambda: words in self.log.read_text() or self.process.poll() is not None)
@@ -208,12 +219,32 @@ def test_no_update_right(trial):
     assert not trial.has_database()
 
 
-def test_warning_comes_in_time(trial):
-    trial.start("sh", DURATION=1)
-    trial.wait_until_it_says("default filter")
-    trial.send(signal.SIGINT)
-    trial.expect(2, "interrupted before the trial began")
-    assert "Creating" not in trial.log.read_text()
+def test_yes_at_a_terminal(trial):
+    with trial.asking() as keys:
+        assert not trial.has_database()
+        keys.write(b"Yes\n")
+        trial.expect(0, "default filter", "PASSED")
+
+
+def test_other_answers(trial):
+    for answer in b"\n", b"n\n", b"yes, later\n", b"\x04", b"y\x04\x04":
+        with trial.asking("sh") as keys:
+            keys.write(answer)
+            trial.expect(2, "nothing was created")
+    with trial.asking("sh"):
+        trial.send(signal.SIGINT)
+        trial.expect(-signal.SIGINT)
+    assert not trial.has_database()
+
+
+def test_no_terminal(trial):
+    answer = trial.log.with_suffix(".answer")
+    answer.write_text("yes\n")
+    for value in "", "0":
+        for path in os.devnull, answer:
+            with open(path) as stdin:
+                trial.start(stdin=stdin, YES=value)
+            trial.expect(2, "default filter", "no terminal", "YES=1")
     assert not trial.has_database()
 
 
@@ -233,7 +264,7 @@ def test_one_server(trial):
 
 def test_bad_values(trial):
     for name, value in (("UPSTREAM", ""), ("DOWNSTREAM", "absent.cnf"), ("DURATION", "5m"), ("WAIT", "08"),
-                        ("TABLES", "201"), ("DATABASE", "it's `a` $(error name)")):
+                        ("TABLES", "201"), ("YES", "no"), ("DATABASE", "it's `a` $(error name)")):
         trial.start(**{name: value})
         trial.expect(2, f'{name}: "{value}" is not')
     trial.start(UPSTREAM=f"mysql://trial:{PASSWORD}@127.0.0.1:{trial.upstream.port}")
@@ -303,7 +334,7 @@ def test_includes(trial):
 def test_usage(trial):
     for missing in ({"UPSTREAM": "", "DOWNSTREAM": ""}, {"UPSTREAM": ""}, {"DOWNSTREAM": ""}):
         trial.start("sh", **missing)
-        trial.expect(2, "usage: make trial", "DURATION", "WAIT", "TABLES", "DATABASE")
+        trial.expect(2, "usage: make trial", "DURATION", "WAIT", "TABLES", "DATABASE", "YES")
 
 
 def test_bad_includes(trial):

@@ -28,7 +28,9 @@ usage: make bench-restart CDC=path PD=host:port UPSTREAM=up.cnf [NAME=VALUE ...]
   RUNS        Plays so many rounds, however long they take.
               The default is 3, or 1 for {HEALTHY} with NEWARCH=1.
   OUT         The folder for the results and logs. The default is {_DEFAULT_OUT}.
-  KEEP        With 1, the logs of all runs stay."""
+  KEEP        With 1, the logs of all runs stay.
+  YES         With 1, the measurement also runs beside other changefeeds. Each of them with
+              the default filter gets its tables, and could fail because of them."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,6 +42,7 @@ class Arguments:
     sides: tuple[str, ...]
     rounds: int | None
     out: pathlib.Path
+    allows_other_changefeeds: bool = False
 
 
 def _read_case(text: str) -> str:
@@ -86,6 +89,9 @@ def read_arguments(words: list[str]) -> Arguments:
     newarch = values.get("NEWARCH", "0")
     if newarch not in ("0", "1"):
         raise Unusable(f"NEWARCH={newarch} is not 0 or 1. Give 1 for the new architecture.")
+    yes = values.get("YES", "0")
+    if yes not in ("0", "1"):
+        raise Unusable(f"YES={yes} is not 0 or 1. Give 1 to run beside other changefeeds.")
     case = _read_case(values.get("CASE", ""))
     return Arguments(
         case=case,
@@ -94,4 +100,5 @@ def read_arguments(words: list[str]) -> Arguments:
         upstream=read_login("UPSTREAM", values["UPSTREAM"]),
         downstream=read_login("DOWNSTREAM", values["DOWNSTREAM"]) if "DOWNSTREAM" in values else None,
         program=Program(values["CDC"], values["PD"], newarch == "1"),
-        out=_prepare_out(values.get("OUT", "")))
+        out=_prepare_out(values.get("OUT", "")),
+        allows_other_changefeeds=yes == "1")

@@ -25,14 +25,13 @@ from harness import ROOT
 from mariadb import mariadb
 from play import Play
 from pods import Pods
-from preflight import check_login, check_replication
+from preflight import check_login, check_no_changefeeds, check_replication
 from replication import SYNC_POINT_INTERVAL_S, Setup, new_replication
 from results import FAILED, PASSED, UNDECIDED, Run, append_run, read_runs, span, table
 from sql import SqlError
 from targets import Unusable
-from waiting import BadResponse, Interrupted, check_interrupt, interrupted, sleep
+from waiting import BadResponse, Interrupted, check_interrupt, interrupted
 
-_WARNING_S = 10
 _DEFAULT_ROUNDS = 3
 _DEFAULT_LIMIT_S = 15 * 60
 _OVERHEAD_S = 25  # of a run: its tables, its cluster, the comparison and the clean-up
@@ -66,10 +65,6 @@ def _announce(arguments: Arguments) -> None:
     minutes = round(rounds * sum(_estimate_s(arguments, side) for side in arguments.sides) / 60 + 0.5)
     say(f"The case {arguments.case} plays {rounds} round{'s' * (rounds > 1)} of {', '.join(arguments.sides)}. "
         f"That takes about {minutes} minutes{', and longer if pods wait for the sick sink' if case.fault else ''}.")
-    say("WARNING: each run creates a database ticdc_drain_bench_* upstream, and drops it at its end.\n"
-        "Every other changefeed with the default filter gets its tables, and could fail because of them.\n"
-        f"Use a test cluster. To stop before anything is created, press Ctrl-C within {_WARNING_S} s.")
-    sleep(_WARNING_S)
 
 
 def _measure(setup: Setup, run: Run, logs: pathlib.Path) -> None:
@@ -151,6 +146,8 @@ def _run(words: list[str]) -> int:
     began_s = time.monotonic()
     arguments = read_arguments(words)
     pd.check_removal(arguments.program.pd)
+    if not arguments.allows_other_changefeeds:
+        check_no_changefeeds(arguments.program.pd)
     for login in filter(None, (arguments.upstream, arguments.downstream)):
         check_login(login)
     if not shutil.which("curl"):
@@ -158,6 +155,7 @@ def _run(words: list[str]) -> int:
     runs: list[Run] = []
     with contextlib.nullcontext(arguments.downstream) if arguments.downstream else mariadb() as downstream:
         _announce(arguments)
+        check_interrupt()
         setup = Setup(arguments.program, arguments.upstream, downstream)
         version = check_replication(setup, arguments.out / "logs" / "first-row")
         try:

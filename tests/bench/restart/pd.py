@@ -1,4 +1,4 @@
-"""What the measurement needs from PD: its clock, and the removal of a TiCDC cluster's traces."""
+"""What the measurement needs from PD: its clock, its changefeeds, and the removal of a TiCDC cluster's traces."""
 
 import base64
 import email.utils
@@ -13,6 +13,8 @@ from waiting import BadResponse
 
 _SAFEPOINTS = "/pd/api/v1/gc/safepoint"
 _REQUEST_S = 5
+# Before v6.2, a changefeed's key had no cluster and no keyspace. __backup__ has the copies that a migration leaves.
+_CHANGEFEED_KEY = re.compile(r"/tidb/cdc/(?!__backup__/)(?:([^/]+)/([^/]+)/)?changefeed/info/(.+)")
 
 
 def _call(pd: str, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
@@ -39,6 +41,21 @@ def _key_range(prefix: str) -> dict[str, str]:
     """Returns etcd's form of all keys with this prefix."""
     after = prefix[:-1] + chr(ord(prefix[-1]) + 1)
     return {name: base64.b64encode(key.encode()).decode() for name, key in (("key", prefix), ("range_end", after))}
+
+
+def list_changefeeds(pd: str) -> list[str]:
+    """Returns the changefeeds of all TiCDC clusters of this PD, in any state. Raises BadResponse if it cannot tell."""
+    response = _call(pd, "POST", "/v3/kv/range", {**_key_range("/tidb/cdc/"), "keys_only": True})
+    try:
+        # etcd leaves out each field that is empty or zero, so only the header tells "none" from another response.
+        is_complete = "revision" in response["header"] and len(response.get("kvs", [])) == int(response.get("count", 0))
+        keys = [base64.b64decode(each["key"]).decode(errors="replace") for each in response.get("kvs", [])]
+    except (KeyError, TypeError, ValueError):
+        is_complete = False
+    if not is_complete:
+        raise BadResponse("its response is no complete list of keys")
+    return sorted(f"{found[2] or 'default'}/{found[3]} of the cluster {found[1] or 'default'}"
+                  for found in map(_CHANGEFEED_KEY.fullmatch, keys) if found)
 
 
 def _list_safepoints(pd: str) -> list[str]:

@@ -10,6 +10,7 @@ from capture import Capture
 from cases import Case, Layout
 from database import Database
 from option_file import Login
+from pd import list_changefeeds
 from replication import BenchTicdc, Replication, Setup, new_replication
 from sql import SqlError, run_sql
 from targets import CLASSIC, Program, Unusable
@@ -18,6 +19,7 @@ from waiting import BadResponse, until
 
 _START_S = 15
 _FIRST_ROW_S = 20
+_NAMED_MAX = 3
 _ONE_TABLE = Case(Layout(changefeeds=1, tables_each=1))
 _RIGHTS = "CREATE, DROP, ALTER, INDEX, SELECT, INSERT, UPDATE and DELETE"
 
@@ -28,6 +30,21 @@ def check_login(login: Login) -> None:
     except SqlError as error:
         named = f"{login.user} at {login.host}:{login.port}"
         raise Unusable(f"{error}. Check the host, port, user and password in its file, which names {named}.") from None
+
+
+def check_no_changefeeds(pd: str) -> None:
+    """A paused changefeed counts too, because it gets the tables when it resumes."""
+    try:
+        changefeeds = list_changefeeds(pd)
+    except BadResponse as error:
+        raise Unusable(f"PD={pd} does not tell whether it has other changefeeds: {error}. Repeat the command when PD "
+                       "works.") from None
+    if changefeeds:
+        more = f" and {len(changefeeds) - _NAMED_MAX} more" if len(changefeeds) > _NAMED_MAX else ""
+        raise Unusable(f"PD={pd} has other changefeeds: {', '.join(changefeeds[:_NAMED_MAX])}{more}. Each with the "
+                       "default filter would get the measurement's tables, and could fail because of them. Use a "
+                       "cluster without changefeeds, or exclude ticdc_drain_bench_*.* from their filters and add "
+                       "YES=1.")
 
 
 @contextlib.contextmanager

@@ -50,7 +50,7 @@ class Command:
         self._stack.callback(self.pd.close)
         self._stack.callback(self._end_processes)
         self.variables = {"PD": self.pd.address, "NEWARCH": "", "CASE": "", "SIDES": "ticdc-drain", "RUNS": 1,
-                          "OUT": self.out}
+                          "OUT": self.out, "YES": ""}
         self.use_cdc("both")
         for name in self._servers:
             self.use_new_user(name)

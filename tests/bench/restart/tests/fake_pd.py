@@ -18,6 +18,9 @@ import urllib.parse
 HERE = pathlib.Path(__file__).resolve().parent
 _SAFEPOINTS = "/pd/api/v1/gc/safepoint"
 _ETCD_ID = 7390248162746021346
+# A TiCDC cluster without changefeeds, which was once migrated from a version before v6.2.
+_IDLE_KEYS = ("/tidb/cdc/default/__cdc_meta__/owner", "/tidb/cdc/default/default/upstream/1",
+              "/tidb/cdc/__backup__/0/tidb/cdc/changefeed/info/removed")
 
 
 def _keys_of(cluster_id):
@@ -62,12 +65,16 @@ class FakePd(http.server.ThreadingHTTPServer):
         self.lock = threading.Lock()
         self.has_gateway = True  # to etcd
         self.lost_row = None
-        self.foreign_keys, self.foreign_safepoints = _keys_of("default"), {"gc_worker", f"ticdc-default-{_ETCD_ID}"}
+        self.foreign_keys, self.foreign_safepoints = set(_IDLE_KEYS), {"gc_worker", f"ticdc-default-{_ETCD_ID}"}
         self.keys, self.safepoints = set(self.foreign_keys), set(self.foreign_safepoints)
         self.captures = {}  # their pids, by cluster id
         self._upstream_file, self._log, self._environment = upstream_file, log, environment
         self._clusters = {}  # the central process and its port, by cluster id
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def add_foreign_keys(self, *keys):
+        self.foreign_keys.update(keys)
+        self.keys.update(keys)
 
     def close(self):
         self.shutdown()
@@ -86,7 +93,7 @@ class FakePd(http.server.ThreadingHTTPServer):
             self.safepoints.discard(urllib.parse.unquote(path.removeprefix(f"{_SAFEPOINTS}/")))
             return "Delete service GC safepoint successfully."
         if (method, path) == ("POST", "/v3/kv/range") and self.has_gateway:
-            return {"kvs": [{"key": base64.b64encode(key.encode()).decode()} for key in self._keys_in(body)]}
+            return self._range(self._keys_in(body))
         if (method, path) == ("POST", "/v3/kv/deleterange") and self.has_gateway:
             return self._delete(self._keys_in(body))
         if (method, path) == ("POST", "/fake/join"):
@@ -96,6 +103,11 @@ class FakePd(http.server.ThreadingHTTPServer):
     def _keys_in(self, body):
         first, end = (base64.b64decode(body[name]).decode() for name in ("key", "range_end"))
         return {key for key in self.keys if first <= key < end}
+
+    def _range(self, keys):
+        """Like etcd, it leaves out the fields of an empty list."""
+        kvs = [{"key": base64.b64encode(key.encode()).decode()} for key in keys]
+        return {"header": {"revision": "1"}, **({"kvs": kvs, "count": str(len(kvs))} if kvs else {})}
 
     def _delete(self, keys):
         self.keys -= keys

@@ -2,6 +2,7 @@
 
 import dataclasses
 import re
+import signal
 from xml.etree import ElementTree
 
 from servers import SECRET, write_option_file
@@ -20,7 +21,7 @@ def expect_processes_were_seen(command, *programs):
 
 def test_a_healthy_run_through_make_passes_with_a_table_a_csv_line_and_a_picture(command):
     command.start(through_make=True, DOWNSTREAM="")
-    command.expect_end(0, "That takes about", "WARNING", "Run 1 of 1: ticdc-drain", "passed its self-test", "PASSED")
+    command.expect_end(0, "That takes about", "Run 1 of 1: ticdc-drain", "passed its self-test", "PASSED")
     run, = command.runs()
     expect("the run", (run.verdict, run.architecture, run.ticdc, run.lost, run.duplicates),
            ("passed", "classic", "v8.5.0", 0, 0))
@@ -68,12 +69,47 @@ def test_ctrl_c_in_the_middle_of_a_restart_leaves_nothing(command):
     expect_processes_were_seen(command, "kube_sim", "fake_cdc.py", "ticdc-drain-sidecar")
 
 
-def test_ctrl_c_at_the_warning_creates_nothing_and_ends_its_mariadb(command):
+def test_ctrl_c_in_the_first_checks_ends_its_mariadb(command):
     command.start(DOWNSTREAM="")
-    command.wait_until_it_says("press Ctrl-C")
+    command.wait_until_it_says("That takes about")
     command.press_ctrl_c()
     command.expect_end(130, "Interrupted.", seconds=60)
+
+
+# ---- other changefeeds
+
+def expect_nothing_was_created(command):
     expect("what was created", (command.created_databases("UPSTREAM"), command.pd.captures), (set(), {}))
+
+
+def test_other_changefeeds_are_named_and_nothing_is_created(command):
+    command.pd.add_foreign_keys("/tidb/cdc/changefeed/info/a", "/tidb/cdc/shop/default/changefeed/info/orders",
+                                *(f"/tidb/cdc/default/keyspace/changefeed/info/{name}" for name in "bcd"))
+    for value in ("", "0"):
+        command.start(YES=value)
+        command.expect_message("default/a of the cluster default, default/orders of the cluster shop, keyspace/b",
+                               "and 2 more", "YES=1")
+    command.start(YES="no")
+    command.expect_message("YES=no is not 0 or 1")
+    expect_nothing_was_created(command)
+
+
+def test_with_yes_it_runs_beside_other_changefeeds(command):
+    command.pd.add_foreign_keys("/tidb/cdc/default/default/changefeed/info/orders")
+    command.start(through_make=True, YES=1)
+    command.wait_until_it_says("Run 1 of 1")
+    command.press_ctrl_c()
+    command.expect_end(-signal.SIGINT, "Interrupted.", seconds=60)
+
+
+def test_a_failed_list_of_other_changefeeds_is_not_taken_for_none(command):
+    route = command.pd.route
+    for response in (None, {}, [], {"error": "etcdserver: no leader"}, {"header": {"revision": "1"}, "count": "2"},
+                     {"header": {"revision": "1"}, "count": "1", "kvs": [{}]}):
+        command.pd.route = lambda method, path, body: response if body.get("keys_only") else route(method, path, body)
+        command.start()
+        command.expect_message("does not tell whether it has other changefeeds")
+    expect_nothing_was_created(command)
 
 
 # ---- a wrong setup
