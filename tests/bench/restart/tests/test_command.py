@@ -2,6 +2,7 @@
 
 import dataclasses
 import re
+import shutil
 import signal
 from xml.etree import ElementTree
 
@@ -198,6 +199,11 @@ def test_without_the_right_to_drop_nothing_is_created(command):
 def test_a_missing_client_is_named(command):
     (command.folder / "bin/mariadb").unlink()
     command.path = f"{command.folder}/bin"
+    for name in ("sh", "awk", "grep", "head", "sed", "tr", "wc"):
+        (command.folder / "bin" / name).symlink_to(shutil.which(name))
+    command.start()
+    command.expect_message("my_print_defaults is missing", "mariadb-client-core")
+    (command.folder / "bin/my_print_defaults").symlink_to(shutil.which("my_print_defaults"))
     command.start()
     command.expect_message("Neither the program mariadb nor mysql", "mariadb-client-core")
 
