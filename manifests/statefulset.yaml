@@ -1,8 +1,6 @@
 # Three TiCDC captures with the sidecar. docs/sidecar-alone.md has the steps.
 # For your own StatefulSet, copy each entry that has the comment "drain:", with all that is nested in it.
 # For a new StatefulSet, set the sidecar's image and PD's address, and enable podManagementPolicy.
-# For a new installation, also enable the lines that begin with "#timer", if TiCDC's image has sh. They end a TiCDC that hangs after SIGTERM.
-# They are comments because enabling them replaces the pods of an existing installation.
 apiVersion: v1
 kind: Service
 metadata:
@@ -31,10 +29,11 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/component: ticdc # the sidecar's --pod-selector must match the pod's labels
-      #timer annotations:
-      #timer   drain.ticdc.dev/former-grace-period-seconds: "30" # drain: TiCDC's time to exit after SIGTERM
+      annotations:
+        drain.ticdc.dev/former-grace-period-seconds: "30" # drain: TiCDC's time to exit after SIGTERM
     spec:
       serviceAccountName: ticdc-drain # drain: see rbac.yaml
+      automountServiceAccountToken: false # drain: only the sidecar gets that account's token, from a volume below
       terminationGracePeriodSeconds: 600 # drain: time for moving the work, and for TiCDC's own shutdown
       # drain: give each liveness and startup probe of yours terminationGracePeriodSeconds: 30, or a hung container restarts only after the 600 s
       initContainers:
@@ -55,6 +54,7 @@ spec:
             - {name: TICDC_DRAIN_SETTINGS, value: /etc/ticdc-drain/settings.yaml} # docs/reference/injection.md: options that may change while the pod lives
           volumeMounts:
             - {name: ticdc-drain-settings, mountPath: /etc/ticdc-drain, readOnly: true}
+            - {name: ticdc-drain-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
           ports:
             - {name: drain, containerPort: 8320}
           startupProbe: # TiCDC starts when its hook has somewhere to wait
@@ -100,27 +100,28 @@ spec:
             preStop: # drain: waits until the capture is empty
               exec:
                 command:
-                  #timer - sh
-                  #timer - -c
-                  #timer - |
-                  #timer   response=$("$@") || exit
-                  #timer   marker='
-                  #timer   exit-within='
-                  #timer   case $response in *"$marker"*) ;; *) exit 0 ;; esac
-                  #timer   seconds=${response##*"$marker"}
-                  #timer   [ /proc/1/root -ef / ] || exit 0
-                  #timer   for process in /proc/[0-9]*; do
-                  #timer     (
-                  #timer       cd "$process" || exit
-                  #timer       read -r name <./comm
-                  #timer       read -r args <./cmdline
-                  #timer       case $name:${args%%--*} in cdc:cdcserver* | cdc:*/cdcserver*) ;; *) exit ;; esac
-                  #timer       sleep "$seconds" || exit
-                  #timer       [ root -ef / ] || exit
-                  #timer       case $process in /proc/1) kill -ABRT 1 ;; *) kill -KILL "${process#/proc/}" ;; esac
-                  #timer     ) </dev/null >/dev/null 2>&1 &
-                  #timer   done
-                  #timer - hook
+                  # The first four items are the exit timer, which ends a TiCDC that hangs after SIGTERM.
+                  - sh
+                  - -c
+                  - |
+                    response=$("$@") || exit
+                    marker='
+                    exit-within='
+                    case $response in *"$marker"*) ;; *) exit 0 ;; esac
+                    seconds=${response##*"$marker"}
+                    [ /proc/1/root -ef / ] || exit 0
+                    for process in /proc/[0-9]*; do
+                      (
+                        cd "$process" || exit
+                        read -r name <./comm
+                        read -r args <./cmdline
+                        case $name:${args%%--*} in cdc:cdcserver* | cdc:*/cdcserver*) ;; *) exit ;; esac
+                        sleep "$seconds" || exit
+                        [ root -ef / ] || exit
+                        case $process in /proc/1) kill -ABRT 1 ;; *) kill -KILL "${process#/proc/}" ;; esac
+                      ) </dev/null >/dev/null 2>&1 &
+                    done
+                  - hook
                   - curl
                   - -qsSf
                   - --noproxy
@@ -140,3 +141,9 @@ spec:
       volumes:
         - name: ticdc-drain-settings # drain: for a settings file. The ConfigMap need not exist
           configMap: {name: ticdc-drain, optional: true, items: [{key: settings.yaml, path: settings.yaml}]}
+        - name: ticdc-drain-token # drain: the kubelet renews this token
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 3607} # as in Kubernetes' own volume, whose token outlasts a long drain
+              - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}

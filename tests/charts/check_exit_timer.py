@@ -47,13 +47,11 @@ class ExitTimerText(unittest.TestCase):
         template = sidecar_template("ticdc.hook={wget,http://localhost:8321/stop}")
         self.assertNotIn(ANNOTATION, template["metadata"]["annotations"])
 
-    def test_the_example_has_it_only_when_its_lines_are_enabled(self):
-        text = read("manifests", "statefulset.yaml")
-        pod = example_pod(text)
-        self.assertNotIn("annotations", pod["metadata"])
-        pod["metadata"]["annotations"] = {"drain.ticdc.dev/former-grace-period-seconds": "30"}
-        pod["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"][:0] = ["sh", "-c", script(), "hook"]
-        self.assertEqual(example_pod(text.replace("#timer ", "")), pod)
+    def test_the_example_has_it(self):
+        pod = example_pod(read("manifests", "statefulset.yaml"))
+        self.assertEqual(pod["metadata"]["annotations"], {"drain.ticdc.dev/former-grace-period-seconds": "30"})
+        hook = pod["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"]
+        self.assertEqual(hook[:4], ["sh", "-c", script(), "hook"])
 
 
 class ExitTimerScript(unittest.TestCase):
