@@ -17,6 +17,11 @@ bool td_repair_has_replay(const json_t *report, const char *changefeed);
 void td_repair_add_replay(json_t *report, const char *changefeed, uint64_t from_tso,
 			  int64_t wall_ms);
 
+/* Removes the changefeed's replays that were requested in this span of time from this copy of the
+ * report. Returns true if it had any. */
+bool td_repair_remove_replays(json_t *report, const char *changefeed, int64_t first_wall_ms,
+			      int64_t last_wall_ms);
+
 /* Returns a new status patch that stores the copy's replays, unless the report has changed. */
 json_t *td_repair_new_patch(const json_t *report);
 

@@ -126,7 +126,7 @@ void td_notes_visit_replays(const struct td_notes *notes, td_replay_fn visit, vo
 		bool is_replay = strncmp(key, prefix, strlen(prefix)) == 0;
 		json_t *object;
 
-		if (!is_replay || !note.has_begun || !note.from_tso || td_note_gives_up(&note))
+		if (!is_replay || !note.from_tso)
 			continue;
 		object = json_loads(json_string_value(annotation), 0, NULL);
 		visit(td_json_get_string_or(object, "changefeed", ""), &note, userdata);

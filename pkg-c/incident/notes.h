@@ -56,7 +56,7 @@ void td_notes_done(struct td_notes *notes);
 struct td_note td_notes_get(const struct td_notes *notes, enum td_note_kind kind,
 			    const struct td_pause *subject);
 
-/* Calls `visit` for each replay that is proven to have begun, and has not given a repair up. */
+/* Calls `visit` for the note of each changefeed's last replay. */
 typedef void (*td_replay_fn)(const char *changefeed, const struct td_note *replay, void *userdata);
 void td_notes_visit_replays(const struct td_notes *notes, td_replay_fn visit, void *userdata);
 

@@ -5,6 +5,7 @@
 #include "api/repair_field.h"
 #include "base/date.h"
 #include "base/json.h"
+#include "core/checkpoint.h"
 #include "incident/console.h"
 #include "incident/reports.h"
 
@@ -29,15 +30,31 @@ static bool covers(const struct td_note *replay, const json_t *report, const cha
 	return replay->wall_ms > finished_wall_ms && replay->from_tso <= (uint64_t)tso;
 }
 
-static void add_if_covered(const char *changefeed, const struct td_note *replay, void *userdata)
+static bool add_if_covered(json_t *report, const char *changefeed, const struct td_note *replay)
+{
+	if (td_repair_has_replay(report, changefeed) || !covers(replay, report, changefeed))
+		return false;
+	td_repair_add_replay(report, changefeed, replay->from_tso, replay->wall_ms);
+	return true;
+}
+
+/* A replay has repaired nothing for sure if its rest is skipped. That concerns each replay whose
+ * own time the checkpoint had not reached again. */
+static bool remove_given_up(json_t *report, const char *changefeed, const struct td_note *skip)
+{
+	int64_t reached_wall_ms = (int64_t)(skip->checkpoint_tso >> TD_TSO_LOGICAL_BITS);
+
+	return td_repair_remove_replays(report, changefeed, reached_wall_ms, skip->wall_ms);
+}
+
+static void apply_note(const char *changefeed, const struct td_note *replay, void *userdata)
 {
 	struct update *update = userdata;
 
-	if (td_repair_has_replay(update->report, changefeed) ||
-	    !covers(replay, update->report, changefeed))
-		return;
-	td_repair_add_replay(update->report, changefeed, replay->from_tso, replay->wall_ms);
-	update->has_changed = true;
+	if (td_note_gives_up(replay))
+		update->has_changed |= remove_given_up(update->report, changefeed, replay);
+	else if (replay->has_begun)
+		update->has_changed |= add_if_covered(update->report, changefeed, replay);
 }
 
 static void store_replays(struct td_invocation *run, const char *name, const json_t *report,
@@ -64,30 +81,36 @@ static void try_to_record(const struct td_notes *notes, const char *name, struct
 
 	if (!update.report)
 		return;
-	td_notes_visit_replays(notes, add_if_covered, &update);
+	td_notes_visit_replays(notes, apply_note, &update);
 	if (update.has_changed)
 		store_replays(notes->run, name, update.report, err);
 	json_decref(update.report);
 }
 
-static void count_replay(const char *changefeed, const struct td_note *replay, void *userdata)
+/* What the notes can do to a report. */
+struct effects {
+	bool adds_replay, removes_replay;
+};
+
+static void find_effect(const char *changefeed, const struct td_note *replay, void *userdata)
 {
-	size_t *count = userdata;
+	struct effects *effects = userdata;
 
 	(void)changefeed;
-	(void)replay;
-	++*count;
+	effects->adds_replay |= replay->has_begun;
+	effects->removes_replay |= td_note_gives_up(replay);
 }
 
 void td_repairs_record(const struct td_notes *notes)
 {
-	struct td_strv reports;
-	size_t replays = 0;
+	struct effects effects = {0};
+	struct td_strv reports = {0};
 
-	td_notes_visit_replays(notes, count_replay, &replays);
-	if (!replays)
-		return;
-	reports = td_reports_with_open_risks(notes->run);
+	td_notes_visit_replays(notes, find_effect, &effects);
+	if (effects.removes_replay)
+		reports = td_reports_with_risks(notes->run);
+	else if (effects.adds_replay)
+		reports = td_reports_with_open_risks(notes->run);
 	for (size_t i = 0; i < reports.count; i++) {
 		struct td_error err;
 
@@ -96,8 +119,8 @@ void td_repairs_record(const struct td_notes *notes)
 		while (err.http_status == 409 && !td_invocation_is_late(notes->run));
 		if (err.code == TD_OK || err.http_status == 404)
 			continue;
-		td_say("A replay cannot be recorded in the report %s, which may still show its "
-		       "risk. The command resume tries that again. The error: %s",
+		td_say("A replay cannot be recorded in the report %s, whose record of repairs may be out of date. "
+		       "The command resume tries that again. The error: %s",
 		       reports.at[i], err.text);
 		break;
 	}

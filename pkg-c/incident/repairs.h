@@ -5,8 +5,9 @@
 
 #include "incident/notes.h"
 
-/* Records the proven replays of the notes where they are missing. A failure is only mentioned,
- * because the notes still show the replay. */
+/* Records the proven replays of the notes where they are missing, and removes the record of a
+ * replay that has been given up. A failure is only mentioned, because a later command can repeat
+ * this from the notes. */
 void td_repairs_record(const struct td_notes *notes);
 
 #endif

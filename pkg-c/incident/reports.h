@@ -20,7 +20,10 @@ bool td_reports_have_paused(const struct td_pause_record *open,
  * daemon that is just sending a request for any of them. */
 void td_reports_take_over(struct td_invocation *run, const struct td_strv *changefeeds);
 
-/* Returns the names of the reports with rows at risk that are neither replayed nor closed. */
+/* Returns the names of the reports that have had rows at risk. */
+struct td_strv td_reports_with_risks(const struct td_invocation *run);
+
+/* Returns only those whose risk is neither replayed nor closed. */
 struct td_strv td_reports_with_open_risks(const struct td_invocation *run);
 
 /* Names those of the changefeeds that may have lost rows from before before_tso, in a stop of the

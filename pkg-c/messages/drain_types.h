@@ -85,6 +85,8 @@ struct td_drain_status {
 	bool is_kept;
 	/* The changefeed for which the guard withholds the drain, or "". */
 	char awaited_changefeed[TD_NAME_MAX];
+	/* True if a dry run has seen only a lag of that changefeed, which may hold up no drain. */
+	bool is_wait_uncertain;
 	/* True while the pod waits for TiKV. */
 	bool awaits_tikv;
 	/* True if the drain has ended, and its pod gets no work until it restarts. */

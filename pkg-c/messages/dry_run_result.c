@@ -69,6 +69,7 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 		set_message(ret, "%s. A request or a rollout would have to wait%s", ret->message,
 			    may_be_explained ? ", unless TiKV or a clock explains the lag" : "");
 		td_drain_append_guard(core, ret);
+		ret->is_wait_uncertain = may_be_explained;
 	} else if (has_high_lag && !drain.desired->lag_limit_ms) {
 		set_message(ret, "%s. " TD_SAFE_ORDER, ret->message);
 	}

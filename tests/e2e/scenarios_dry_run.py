@@ -48,6 +48,7 @@ def scenario_dry_run_of_a_look_names_a_changefeed_until_it_recovers():
         cluster.release(rollout="Look")
         status = cluster.wait_reason("Looking")
         assert "would wait for changefeed default/changefeed-000" in status["message"], status
+        assert drainable_reason(cluster) == "AwaitsChangefeed", status
         cluster.fault("long_ddl", enabled=False)
         wait_for("the warning ends", lambda: "would wait" not in cluster.template()["status"]["message"], 60)
 
@@ -110,6 +111,30 @@ def scenario_dry_run_names_a_stalled_changefeed_after_the_rollout():
             return "default/changefeed-000" in cluster.template().get("status", {}).get("message", "")
         wait_for("the status names the changefeed", is_named, 120)
         assert condition(is_complete(cluster), "Drainable")[0] == "True"
+        wait_for("the reason says so, too", lambda: drainable_reason(cluster) == "AwaitsChangefeed", 30)
+
+
+def drainable_reason(cluster):
+    conditions = cluster.template().get("status", {}).get("conditions", [])
+    return next((item["reason"] for item in conditions if item["type"] == "Drainable"), None)
+
+
+def scenario_dry_run_takes_a_lag_of_tikv_for_no_obstacle():
+    """The plugin's check fails for a reason or a true condition AwaitsChangefeed, but this rollout does not wait."""
+    with rollout_of(changefeeds=4, tables=24) as cluster:
+        dry_runs = [f"preflight-{pod}" for pod in cluster.pods]
+        wait_for("the first dry runs exist", lambda: all(map(cluster.drain, dry_runs)), 30)
+        cluster.configure("tikv_lags", ms=45000)
+        for name in dry_runs:
+            cluster.kube("DELETE", f"{DRAINS}/{name}")
+        cluster.release(rollout="Look")
+        cluster.wait_reason("Looking")
+        wait_for("the lag is named", lambda: drainable_reason(cluster) != "DryRun", 90)
+        assert drainable_reason(cluster) == "ChangefeedLags", cluster.template()["status"]
+        for name in dry_runs:
+            assert condition(cluster.status(name), "AwaitsChangefeed")[0] != "True", cluster.status(name)
+        cluster.release(rollout="AllPods")
+        cluster.wait_reason("Complete", 240)
 
 
 @alarms.expect("NoSidecar")

@@ -90,7 +90,7 @@ def scenario_rows_at_risk_with_the_drains_off():
         sick = Stop(cluster)
         entry = hang_in(sick)
         cluster.kube_sim("POST", "/sim/fault", {"resource": "events", "action": "delay", "delayMs": SLOW_EVENT_MS})
-        sick.delete().undrained("TimedOut", "maxDrainSeconds is 0", timeout=10)
+        sick.delete().undrained("TimedOut", "maxDrainSeconds=0", timeout=10)
         assert held_seconds(sick) < AT_ONCE_S, held_seconds(sick)
         ended = wait_for("the sidecar has ended", lambda: sick.event("exited", "ticdc-drain"), 15)
         outlived_ms = ended["t"] - sick.event("delete-requested", "")["t"]

@@ -79,7 +79,7 @@ def scenario_unknown_key_in_the_settings_blocks_no_known_key():
         before = daemon_of(cluster, stop.pod)
         os.kill(before, signal.SIGKILL)
         wait_for("it runs again", lambda: daemon_of(cluster, stop.pod) not in (0, before) and cluster.is_ready(stop.pod), 15)
-        stop.delete().undrained("TimedOut", "maxDrainSeconds is 0", timeout=10)
+        stop.delete().undrained("TimedOut", "maxDrainSeconds=0", timeout=10)
 
 
 @alarms.expect("WrongSettings")

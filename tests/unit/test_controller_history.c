@@ -83,6 +83,8 @@ static const char *previewed_changefeed(struct td_pod_history *history, enum td_
 static void a_previews_warning_lasts_until_the_next_result(void **state)
 {
 	const struct td_drainrequest warned = {.is_finished = true, .awaited_changefeed = "default/a"};
+	const struct td_drainrequest lagging = {
+		.is_finished = true, .awaited_changefeed = "default/a", .is_wait_uncertain = true};
 	const struct td_drainrequest open = {0};
 	const struct td_drainrequest passed = {.is_finished = true};
 	struct td_pod_history history = {0};
@@ -93,6 +95,8 @@ static void a_previews_warning_lasts_until_the_next_result(void **state)
 	assert_string_equal(previewed_changefeed(&history, TD_SIDECAR_NONE, &open), "default/a");
 	assert_string_equal(previewed_changefeed(&history, TD_SIDECAR_RUNS, NULL), "none");
 	assert_string_equal(previewed_changefeed(&history, TD_SIDECAR_NONE, &passed), "none");
+	assert_string_equal(previewed_changefeed(&history, TD_SIDECAR_NONE, &warned), "default/a");
+	assert_string_equal(previewed_changefeed(&history, TD_SIDECAR_NONE, &lagging), "none");
 }
 
 static bool is_retry_due(struct td_pod_history *history, struct td_drain_snapshot drain, int64_t now_ms)

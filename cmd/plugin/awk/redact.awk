@@ -1,46 +1,74 @@
 # Removes from the text of a report what could be a credential or the address of a sink, and the
 # control characters. The file $secrets has a line for each further text to remove.
+#
+# The patterns are matched against the text in lower case.
 
 BEGIN {
   REMOVED = "[removed]"
   # A shorter value would match harmless text.
   MIN_SECRET_LENGTH = 5
-  URI = "[A-Za-z][A-Za-z0-9+.-]*://[^ \"]*"
+  # The rest of a JSON string or of the line, and the rest of a word.
+  STRING = "([^\"\\\\]|\\\\.)*"
+  WORD = "([^ \"\\\\]|\\\\.)*"
+  # A password in front of the @ may have spaces.
+  URI = "[a-z][a-z0-9+.-]*(://|:\\\\/\\\\/|%3a%2f%2f)(" STRING "@)?" WORD
   # The requests to TiCDC and Kubernetes are worth keeping.
   PLAIN_URL = "^https?://[^@]*$"
-  MYSQL_DSN = "[^ \"]*@(tcp|unix)[(][^ \"]*"
-  NAMED_PASSWORD = "([Pp]assword|[Ss]ecret[_-]?([Aa]ccess[_-]?)?[Kk]ey|[Tt]oken)=[^ \"]*"
+  MYSQL_DSN = "[^ \"]*@(tcp|unix)[(]" WORD
+  NAME = "(passw(or)?d|secret|(access|account|api|secret)[_-]?key|token)"
+  # These are NAME=VALUE, a member of JSON, a line of YAML, an option, and an HTTP header.
+  CREDENTIAL = "(" NAME "(=|\\\\*\": *\\\\*\")|^[ a-z_-]*" NAME ": " \
+    "|[\" ]--[a-z-]*" NAME "( |\",\")|authorization\\\\*\"?: *\\\\*\"?)" STRING
   while ((getline line < ENVIRON["secrets"]) > 0)
-    if (length(line) >= MIN_SECRET_LENGTH)
-      secrets[line] = 1
+    add_spellings(line)
 }
 
-function without_text(text, secret,    result, start) {
-  while ((start = index(text, secret))) {
-    result = result substr(text, 1, start - 1) REMOVED
-    text = substr(text, start + length(secret))
+# This keeps the longest secrets first, so that no part of one stays because another is inside it.
+function add_secret(secret,    i) {
+  if (length(secret) < MIN_SECRET_LENGTH || is_known[secret]++)
+    return
+  for (i = ++secret_count; i > 1 && length(secrets[i - 1]) < length(secret); i--)
+    secrets[i] = secrets[i - 1]
+  secrets[i] = secret
+}
+
+function replace(text, old, new,    result, start) {
+  while ((start = index(text, old))) {
+    result = result substr(text, 1, start - 1) new
+    text = substr(text, start + length(old))
   }
   return result text
 }
 
-function without_uris(text,    result, uri) {
-  while (match(text, URI)) {
-    uri = substr(text, RSTART, RLENGTH)
-    result = result substr(text, 1, RSTART - 1) (uri ~ PLAIN_URL ? uri : REMOVED)
+# Adds the secret as it is, as a log quotes it, and as kubectl does.
+function add_spellings(secret) {
+  add_secret(secret)
+  secret = replace(replace(replace(secret, "\\", "\\\\"), "\"", "\\\""), "\t", "\\t")
+  add_secret(secret)
+  add_secret(replace(replace(replace(secret, "&", "\\u0026"), "<", "\\u003c"), ">", "\\u003e"))
+}
+
+# Removes each match of the pattern, unless it also matches the exception.
+function without(text, pattern, exception,    result, found) {
+  while (match(tolower(text), pattern)) {
+    found = substr(text, RSTART, RLENGTH)
+    result = result substr(text, 1, RSTART - 1)
     text = substr(text, RSTART + RLENGTH)
+    result = result (exception != "" && found ~ exception ? found : REMOVED)
   }
   return result text
 }
 
 {
-  for (secret in secrets)
-    $0 = without_text($0, secret)
-  if (index($0, "://"))
-    $0 = without_uris($0)
+  for (i = 1; i <= secret_count; i++)
+    $0 = replace($0, secrets[i], REMOVED)
+  lower = tolower($0)
+  if (lower ~ /\/\/|\\\/|%2f/)
+    $0 = without($0, URI, PLAIN_URL)
   if (index($0, "@"))
-    gsub(MYSQL_DSN, REMOVED)
-  if (index($0, "="))
-    gsub(NAMED_PASSWORD, REMOVED)
+    $0 = without($0, MYSQL_DSN)
+  if (lower ~ /passw|secret|key|token|authorization/)
+    $0 = without($0, CREDENTIAL)
   gsub(/[\001-\010\013-\037\177]/, "?")
   print
 }

@@ -2,6 +2,9 @@
 #
 # Sets no shared variable.
 
+# The CRD has the same limit.
+NOTE_LIMIT=2000
+
 # Prints STATE|TIME, where TIME is when the report was closed.
 CLOSE_QUERY='go-template=
 {{$has_open_pause := false}}
@@ -24,6 +27,8 @@ run_close() {
   contains "$note_option" "$NOTE_PLACEHOLDER" && note_option=''
   say "$note_option" | grep -q '[^[:space:]]' ||
     die "Nothing was closed: say what you have found or done, with --note TEXT."
+  [ "$(printf %s "$note_option" | LC_ALL=C tr -d '\200-\277' | wc -c)" -le "$NOTE_LIMIT" ] ||
+    die "Nothing was closed: a note has at most $NOTE_LIMIT characters."
   for report in $report_names; do
     require_closable
   done
@@ -41,7 +46,7 @@ require_closable() {
   report_row=$(query "$CLOSE_QUERY" get drainrequest "$report") || die "Nothing was closed."
   case ${report_row%%|*} in
     request) die "Nothing was closed: $report is no report of a pod's stop." ;;
-    unfinished) die "Nothing was closed: the stop of $report has not finished. Repeat this later." ;;
+    unfinished) die "Nothing was closed: the stop of $report has not finished yet." ;;
     paused) die "Nothing was closed: $report has an open pause. To see it: $plugin status" ;;
   esac
 }

@@ -30,16 +30,20 @@ status: {.status}
 POD_FIELDS='jsonpath={range .items[*]}{.metadata.name} {.status.phase} on {.spec.nodeName}
   created: {.metadata.creationTimestamp}, deadline: {.metadata.deletionTimestamp}
   images: {.spec.initContainers[*].image} {.spec.containers[*].image}
-  restarts: {.status.initContainerStatuses[*].restartCount} {.status.containerStatuses[*].restartCount}
+  restarts of init containers: {.status.initContainerStatuses[*].restartCount}
+  restarts: {.status.containerStatuses[*].restartCount}
 {end}'
 
-# Prints each line of the values that a user has given the program's container.
+# Prints the values that a user has given the program's container. The chart sets the others.
 USER_VALUES='go-template=
-{{- define "values"}}{{range .}}{{if ne (printf "%.12s" .name) "TICDC_DRAIN_"}}{{or .value ""}}
+{{- define "values"}}{{range .}}
+{{- if not (eq .name "TICDC_DRAIN_SETTINGS" "TICDC_DRAIN_TEMPLATE" "TICDC_DRAIN_SIDECAR_TOKEN")}}
+{{- or .value ""}}
 {{end}}{{end}}{{end}}
+{{- define "containers"}}{{range .}}
+{{- if eq .name "ticdc-drain"}}{{template "values" .env}}{{end}}{{end}}{{end}}
 {{- range .items}}{{template "values" .spec.sidecar.env}}
-{{- range .spec.containers}}{{if eq .name "ticdc-drain"}}{{template "values" .env}}{{end}}{{end}}
-{{- range .spec.initContainers}}{{if eq .name "ticdc-drain"}}{{template "values" .env}}{{end}}{{end}}
+{{- template "containers" .spec.containers}}{{template "containers" .spec.initContainers}}
 {{- end}}'
 
 LEASE_FIELDS='go-template=
@@ -56,10 +60,14 @@ switched-off: {{or (index $data "switched-off") "no"}}
 {{index $data "settings.yaml"}}
 {{end}}'
 
-# Each event is a line that begins with its object, as KIND/NAME.
+# Other programs' messages can quote a hook, a probe or its output, so only those are kept that tell
+# why a pod does not start.
 EVENT_FIELDS='go-template=
 {{- range .items}}{{.involvedObject.kind}}/{{.involvedObject.name}} {{or .lastTimestamp .eventTime}}
-{{- " "}}{{.type}} {{.reason}} x{{or .count 1}} {{printf "%q" (or .message "")}}
+{{- " "}}{{.type}} {{.reason}} x{{or .count 1}}
+{{- $is_ours := eq (print .source.component) "ticdc-drain"}}
+{{- if or $is_ours (eq (print .reason) "Failed" "FailedCreate" "FailedMount" "FailedScheduling")}}
+{{- " "}}{{printf "%q" (or .message "")}}{{end}}
 {{end}}'
 
 run_report() {
@@ -71,13 +79,12 @@ run_report() {
   : >"$scratch/unread"
   section_count=0
   collect_objects
-  load pods || note_unread 'the pods, and so the logs' "$load_errors"
-  collect_events
-  for_each_pod "$(pods_where "$(rows pod)" pod_has_sidecar)" print_log_source >"$scratch/logs"
-  while read -r name previous; do
-    collect "the log of $name${previous:+ before its restart}" \
-      logs "$name" -c ticdc-drain "--tail=$LOG_LINES" $previous
-  done <"$scratch/logs"
+  if problem=$(read_user_values 2>&1) && load pods; then
+    collect_logs
+  else
+    note_unread 'the events and the logs, which could quote a value of the pods' \
+      "${problem:-$load_errors}"
+  fi
   await_sections
   write_sections | LC_ALL=C secrets=$scratch/secrets awk "$REDACT" >>"$file" ||
     die "The file $(quoted "$file") could not be written."
@@ -86,12 +93,13 @@ run_report() {
   [ ! -s "$scratch/unread" ] || say "It lacks what could not be read:" "$(list_unread)"
 }
 
+# Writes the values that redact.awk removes. The sidecar alone has no SidecarTemplate.
+read_user_values() {
+  document get sidecartemplates -o "$USER_VALUES" >"$scratch/secrets" 2>/dev/null
+  document get pods -o "$USER_VALUES" >>"$scratch/secrets"
+}
+
 collect_objects() {
-  {
-    document get pods -o "$USER_VALUES"
-    document get sidecartemplates -o "$USER_VALUES"
-  } >"$scratch/secrets" 2>/dev/null &
-  background=$!
   collect 'the versions of kubectl and Kubernetes' version
   collect 'the pods of the namespace' get pods -o "$POD_FIELDS"
   collect 'the SidecarTemplates' get sidecartemplates -o "$TEMPLATE_FIELDS"
@@ -101,12 +109,17 @@ collect_objects() {
     -o "$SETTINGS_FIELDS"
 }
 
-collect_events() {
+collect_logs() {
   if [ -n "$(pods_of_sidecar_alone)" ]; then
     collect 'the settings of the sidecar alone' get configmaps \
       --field-selector metadata.name=ticdc-drain -o "$SETTINGS_FIELDS"
   fi
   collect 'the events' get events --sort-by=.metadata.creationTimestamp -o "$EVENT_FIELDS"
+  for_each_pod "$(pods_where "$(rows pod)" pod_has_sidecar)" print_log_source >"$scratch/logs"
+  while read -r name previous; do
+    collect "the log of $name${previous:+ before its restart}" \
+      logs "$name" -c ticdc-drain "--tail=$LOG_LINES" $previous
+  done <"$scratch/logs"
 }
 
 # Prints the arguments of each log of the pod. A log from before a restart shows a crash.
@@ -115,7 +128,7 @@ print_log_source() {
   [ -z "$(rows restarted "$pod_name")" ] || say "$pod_name --previous"
 }
 
-# collect TITLE ARGUMENT...: begins a section with kubectl's output, which is read in the background.
+# collect TITLE ARGUMENT...: begins a section, for which kubectl runs in the background.
 collect() {
   section_count=$((section_count + 1))
   say "$1" >"$scratch/title-$section_count"
@@ -135,7 +148,6 @@ await_sections() {
     wait "$pid" ||
       note_unread "$(cat "$scratch/title-$awaited_count")" "$(cat "$scratch/error-$awaited_count")"
   done
-  wait
   background=''
 }
 

@@ -293,7 +293,10 @@ void td_history_follow_preview(struct td_pod_history *history, enum td_rollout_m
 	else if (has_ended)
 		history->preview =
 			request->is_unresponsive ? TD_PREVIEW_UNRESPONSIVE : TD_PREVIEW_ENDED;
-	if (has_ended)
+	/* A mere lag gets the warning of changefeed_watch.h instead. */
+	if (has_ended && request->is_wait_uncertain)
+		history->previewed_changefeed[0] = '\0';
+	else if (has_ended)
 		(void)td_strlcpy_utf8(history->previewed_changefeed, TD_NAME_MAX,
 				      td_drainrequest_awaited_changefeed(request));
 	if (is_needed && history->previewed_changefeed[0])
