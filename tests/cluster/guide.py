@@ -23,6 +23,12 @@ def all_blocks(path):
     return _BLOCK.findall((ROOT / path).read_text(encoding="utf-8"))
 
 
+def block_with(path, words):
+    """The only block of a file of the checkout that has these words."""
+    block, = [block for block in all_blocks(path) if words in block]
+    return block
+
+
 def blocks(page="install.md"):
     """{the heading it stands under: its commands, in order}. page: below docs, or an absolute path."""
     text = (ROOT / "docs" / page).read_text(encoding="utf-8")

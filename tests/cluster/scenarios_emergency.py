@@ -1,9 +1,5 @@
-"""The plugin's off, on and abort, and the commands that they print, beside a TiCDC that ignores SIGTERM."""
+"""The plugin's off, on and abort, beside a TiCDC that ignores SIGTERM."""
 
-import re
-import subprocess
-
-from machine import ENVIRONMENT
 from scenarios_on_call import hook_runs
 from scenarios_plugin import plugin
 from scenarios_slow_exit import SERVER, is_running, start_command
@@ -11,26 +7,6 @@ from scenarios_stops import delete
 from scenarios_switches import OnCall
 from schedule import runs
 from world import alarms, wait_for
-
-# The kubelet would take a minute or more without the plugin's prompt.
-DELIVERY_S = 15
-
-
-class WithoutRegistry(OnCall):
-    def paste(self, commands):
-        variables = {**ENVIRONMENT, **self.variables, "NS": self.namespace}
-        return subprocess.check_output(["sh", "-euc", commands], env=variables, text=True, timeout=120)
-
-
-def switch(world, position, pod_name):
-    """Returns the plugin's output, once the sidecar of that pod has the setting."""
-    def changes():
-        return world.kubectl("logs", pod_name, "-c", "ticdc-drain").count("settings_changed")
-
-    before = changes()
-    said = plugin(world, position)
-    wait_for("the setting has arrived", lambda: changes() > before, DELIVERY_S)
-    return said
 
 
 def assert_abort_refuses(world, pod, reason):
@@ -56,10 +32,10 @@ def timer_runs(world, pod):
 def scenario_off_on_and_abort(name):
     """No move ends, and the exit timer takes 300 s, so only the plugin can end a pod in time."""
     own_grace = {"terminationGracePeriodSeconds": 300}
-    with WithoutRegistry(name, 4, move_ms=600000, deploy=False, pod_spec=own_grace) as world:
+    with OnCall(name, 4, move_ms=600000, deploy=False, pod_spec=own_grace) as world:
         world.ticdc.update(command=start_command(world, "exec {}"), args=[])
         world.early_allowed = True
-        world.start_rollout("image.tag=latest,maxDrainSeconds=400")
+        world.upgrade("sidecarTemplate.rollout=AllPods,maxDrainSeconds=400")
         world.wait_injecting()
         world.deploy_bare()
         world.stop_controller()
@@ -71,22 +47,16 @@ def scenario_off_on_and_abort(name):
         wait_for("the hook waits", lambda: hook_runs(world, draining) and world.report(draining).get("phase"), 60)
         assert_abort_refuses(world, draining, "no report shows")
 
-        assert "ticdc-2: DrainRequest" in switch(world, "off", "ticdc-1")
-        said_off = plugin(world, "off")
-        assert world.switches() == ("NewPods", "0")
+        assert "ticdc-2: DrainRequest" in plugin(world, "off")
+        plugin(world, "off")
+        assert world.is_switched_off() and world.settings_file() == settings
         delete(world, draining, args=["--grace-period=5"])
         abort(world, draining)
         delete(world, undrained)
         abort(world, undrained)
-        assert "maxDrainSeconds" in world.report(undrained)["message"], world.report(undrained)
+        assert "switched off" in world.report(undrained)["message"], world.report(undrained)
 
-        switch(world, "on", "ticdc-0")
-        said_on = plugin(world, "on")
-        assert world.settings_file() == settings
-        assert world.switches() == ("NewPods", "400")
-
-        for said, advice, switches in ((said_off, "To prevent that", ("NewPods", "0")),
-                                       (said_on, "To resume", ("AllPods", "400"))):
-            world.paste(re.search(f"{advice}.*?: (.*)", said)[1])
-            assert world.switches() == switches, advice
+        plugin(world, "on")
+        plugin(world, "on")
+        assert not world.is_switched_off() and world.settings_file() == settings
         return world.finish()

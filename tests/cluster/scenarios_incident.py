@@ -58,9 +58,6 @@ class Secured(World):
             with open(f"/proc/{self.process(pod, 'ticdc_sim')}/root/etc/hosts", "w", encoding="ascii") as hosts:
                 hosts.write(f"127.0.0.1 localhost\n{names}")
 
-    def fault(self, name, enabled=True, **arguments):
-        self.sim("POST", "/sim/fault", {"name": name, "enabled": enabled, **arguments})
-
 
 def paste(world, commands, answer="", status=0, **variables):
     """Returns what the commands print, which also goes into the scenario's logs."""

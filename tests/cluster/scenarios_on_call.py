@@ -1,11 +1,15 @@
 """The commands of the page for the person on call, and of the tasks that it links to."""
 
+import re
+
 import guide
 from scenarios_requests import apply, wait_phase
 from scenarios_rollout import Rollout, ticdc
 from scenarios_stops import delete, expect_drained
 from schedule import runs
-from world import CONTROLLER, SIDECAR, World, alarms, kubectl, wait_for
+from world import CONTROLLER, SIDECAR, World, alarms, wait_for, wait_for_value
+
+STOP_INJECTION = guide.block_with("docs/operations.md", '"rollout":"Look"')
 
 
 def run(world, page, heading, index=0, **variables):
@@ -17,9 +21,12 @@ def stop_a_running_rollout(world):
     guide.run(start.partition("&&")[0], world.namespace, VALUES=guide.rollout_values(world.namespace))
     wait_for("a drain has begun", lambda: world.status().get("reason") in ("Draining", "Replacing") or world.sidecars(),
              120)
-    run(world, guide.PLAIN, "Stop the rollout")
-    world.wait_reason("OnlyNewPods", timeout=180)
-    run(world, guide.PLAIN, "Make the switches last")
+    run(world, guide.PLAIN, "Switch it off")
+    world.wait_reason("Paused", timeout=180)
+    change_a_value = guide.blocks("tasks.md")["Change a value"][1]
+    guide.run(change_a_value.replace("logLevel=debug", "sidecarTemplate.rollout=NewPods"), world.namespace)
+    run(world, guide.PLAIN, "Switch it on")
+    world.wait_reason("OnlyNewPods")
     assert len(world.sidecars()) < world.count
     world.wait_settled()
 
@@ -33,11 +40,14 @@ def injects(world):
     return "ticdc-drain" in containers
 
 
-def switch_off_and_on(world):
-    run(world, "operations.md", "Switch it off")
+def stop_and_restore_the_injection(world):
+    def cure():
+        said = guide.run('sh cmd/kubectl-ticdc_drain check -n "$NS" || true', world.namespace)
+        return re.search("is Look.*To fix it: (.*)", said)
+
+    guide.run(STOP_INJECTION, world.namespace)
     wait_for("a new pod gets no sidecar", lambda: not injects(world), 60)
-    switch_on = guide.blocks(guide.PLAIN)["Switch everything on again"][0]
-    guide.run(switch_on, world.namespace, FORMER_MODE="NewPods", FORMER_LIMIT="null")
+    guide.run(wait_for_value(cure, 60)[1], world.namespace)
     run(world, "tasks.md", "Change a value", 1)
     wait_for("a new pod gets the sidecar again", lambda: injects(world), 60)
 
@@ -81,7 +91,7 @@ def scenario_on_call_guide(name):
     with Rollout(name, rollout=None) as world:
         stop_a_running_rollout(world)
         assert "ticdc-drain-preflight" in run(world, "operations.md", "STATE is empty or NoStatus")
-        switch_off_and_on(world)
+        stop_and_restore_the_injection(world)
         drain_by_hand(world)
         let_a_drained_pod_stop(world)
         renew_the_token(world)
@@ -118,27 +128,34 @@ def change_settings(world, commands):
 
 def exports_an_undrained_stop(world):
     """True if a sidecar has the series for which TicdcStoppedUndrained fires."""
-    metrics = kubectl("get", "--raw", f"/api/v1/namespaces/{world.namespace}/pods/ticdc-0:8320/proxy/metrics")
-    return 'ticdc_drain_last_stop_timestamp_seconds{phase="Undrained",reason="TimedOut"}' in metrics
+    return 'ticdc_drain_last_stop_timestamp_seconds{phase="Undrained",reason="TimedOut"}' in world.metrics("ticdc-0")
 
 
-@runs(seconds=240)
+def switch_with_kubectl(world, position):
+    """Waits until each sidecar has the switch. No pod restarts."""
+    before = world.pods()
+    line = f"ticdc_drain_switched_off {int(position == 'off')}"
+    run(world, guide.PLAIN, f"Switch it {position}")
+    wait_for("the sidecars have the switch",
+             lambda: all(line in world.metrics(pod["metadata"]["name"]).splitlines() for pod in before), 15)
+    assert ticdc(world.pods()) == ticdc(before)
+
+
+@runs(seconds=120)
 def scenario_on_call_switches_the_drains_off(name):
     with Rollout(name, rollout=None, pods=2, grace=600) as world:
         run(world, "install.md", "The rollout", VALUES=guide.rollout_values(name))
-        switch_off = guide.blocks(guide.PLAIN)["Switch it off"][0]
-        change_settings(world, switch_off)
+        switch_with_kubectl(world, "off")
         pod = world.pod("ticdc-1")  # the rollout has drained ticdc-0 onto it
         began = delete(world, pod)
         stop = world.wait_stopped(pod, 15)
-        report = world.row("maxDrainSeconds=0", pod, began)
-        assert "maxDrainSeconds is 0" in report["message"], report
+        report = world.row("switched off", pod, began)
+        assert "switched off" in report["message"], report
         wait_for("the alert has its series", lambda: exports_an_undrained_stop(world), 30)
         world.wait_settled()
 
-        switch_on = guide.blocks(guide.PLAIN)["Switch everything on again"][0]
-        change_settings(world, f"FORMER_MODE=AllPods FORMER_LIMIT=null\n{switch_on}")
+        switch_with_kubectl(world, "on")
         pod = world.pod("ticdc-0")
-        expect_drained(world, "maxDrainSeconds=null", pod, delete(world, pod))
+        expect_drained(world, "switched on", pod, delete(world, pod))
         assert world.early_releases() == [stop], world.early_releases()
         return world.rows

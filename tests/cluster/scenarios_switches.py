@@ -1,146 +1,168 @@
-"""The emergency switches of the manual, pasted during a rollout, in two orders and with Helm 3 and 4."""
+"""The off switch and the end of the sidecars' token, with Helm 3 and 4, and across the upgrade from 0.16.0."""
 
-import re
+import json
 
 import guide
+import sidecar_token
 from machine import CACHE, ENVIRONMENT, LAST_RELEASE
-from scenarios_on_call import injects
+from scenarios_incident import paste
+from scenarios_publish import REMOVAL
+from scenarios_readme import CHECK, OFF, ON, REMOVE
 from scenarios_rollout import Rollout, ticdc
-from scenarios_upgrade import delete_a_pod
+from scenarios_upgrade import busiest_pod, delete_a_pod, delete_undrained, deliver_limit, switch_off_older_sidecars
 from schedule import runs
-from world import CHART, wait_for, wait_for_value
+from world import CHART, ROOT, wait_for
 
-PAGE = guide.blocks(guide.PLAIN)
-STOP_ROLLOUT, = PAGE["Stop the rollout"]
-STOP_DRAINS, DELIVER = PAGE["Switch it off"]
-STOP_INJECTION, = guide.blocks("operations.md")["Switch it off"]
-MAKE_LAST, = PAGE["Make the switches last"]
-SWITCH_ON, = PAGE["Switch everything on again"]
 UPGRADE = 'helm upgrade --install ticdc-drain "$CHART" -n "$NS" --reset-then-reuse-values'
 
 
 class OnCall(Rollout):
-    """The page's reader, with Helm of this major version."""
+    """A user with Helm of this major version, and with the chart and the plugin of this checkout."""
 
-    def __init__(self, name, helm, chart=CHART, **options):
+    def __init__(self, name, helm, **options):
         super().__init__(name, rollout=None, grace=600, **options)
-        self.variables = {"CHART": str(chart), "FORMER_MODE": "AllPods", "FORMER_LIMIT": "null"}
+        self.use(CHART, "latest")
+        self.path = f"{ROOT}/cmd:{ENVIRONMENT['PATH']}"
         if helm == 3:
-            self.variables["PATH"] = f"{CACHE}/helm-3/bin:{ENVIRONMENT['PATH']}"
+            self.path = f"{CACHE}/helm-3/bin:{self.path}"
         assert self.paste("helm version --short").startswith(f"v{helm}.")
 
-    def paste(self, commands):
-        return guide.run(commands, self.namespace, **self.variables)
+    def use(self, chart, tag):
+        self.chart, self.tag = chart, tag
 
-    def start_rollout(self, values):
-        """values: for --set. Further options of Helm may follow them."""
-        self.paste(f"{UPGRADE} --set image.pullPolicy=Never,sidecarTemplate.rollout=AllPods,{values}")
+    def paste(self, commands, status=0):
+        return paste(self, commands, status=status, PATH=self.path, CHART=str(self.chart), VERSION=guide.VERSION)
 
-    def setting_lines(self):
-        lines = self.settings_file().splitlines()
-        return [line for line in lines if line and not line.startswith("#")]
+    def upgrade(self, values, options=""):
+        self.paste(f"{UPGRADE} --set image.pullPolicy=Never,image.tag={self.tag},{values} {options}")
 
-    def switches(self):
-        limits = [line.split()[1] for line in self.setting_lines() if line.startswith("max-drain-seconds")]
-        return self.template()["spec"]["rollout"], *limits
+    def roll_back(self, revision):
+        self.paste(f'helm rollback ticdc-drain {revision} -n "$NS"')
 
-    def check(self):
-        return self.paste('sh cmd/kubectl-ticdc_drain check -n "$NS" || true')
+    def helm_values(self):
+        return json.loads(self.paste('helm get values ticdc-drain -n "$NS" -o json'))
 
+    def wait_for_sidecars(self):
+        """Waits until all pods run the image in use."""
+        self.wait_ready()
+        self.wait_settled()
+        assert self.sidecars() == [self.tag] * self.count, self.sidecars()
 
-def stop_a_rollout(world, switches, values):
-    """switches: each block, with the mode and the limit that hold after it."""
-    untouched = ticdc(world.pods()[:-1])
-    world.start_rollout(values)
-    settings = [line for line in world.setting_lines() if "max-drain-seconds" not in line]
-    wait_for("a drain has begun", lambda: "/rollout-" in world.kubectl("get", "drainrequests", "-o", "name"), 180)
-    for block, *expected in switches:
-        world.paste(block)
-        assert list(world.switches()) == expected, (block, world.switches())
-    assert world.setting_lines() == [*settings, "max-drain-seconds: 0"]
-    stopped = world.switches()
-    for block in MAKE_LAST, UPGRADE:
-        world.paste(block)
-        assert world.switches() == stopped, (block, world.switches())
-    world.wait_ready()
-    world.wait_settled()
-    assert ticdc(world.pods()[:-1]) == untouched
-    assert injects(world) == (stopped[0] == "NewPods")
-    world.paste(DELIVER)
-    assert "the drains are switched off" in world.check()
-
-
-def switch_on(world):
-    world.paste(SWITCH_ON)
-    assert world.switches() == ("AllPods",)
-    world.paste(DELIVER)
-    world.wait_ready()
-    world.wait_settled()
-    assert len(world.sidecars()) == world.count
-    delete_a_pod(world, "switched on again")
-
-
-def recover_without_making_it_last(world):
-    """The switch repairs a repeated key, and the command that `check` prints keeps the rollout stopped."""
-    world.paste(STOP_ROLLOUT)
-    world.paste(STOP_DRAINS.replace("echo 'max", "echo 'max-drain-seconds: 90' && echo 'max") + DELIVER)
-    wait_for("check fails", lambda: "refuse their settings: ticdc-0 ticdc-1" in world.check(), 90)
-    world.kubectl("delete", "events", "--field-selector=reason=WrongSettings")
-    assert "refuse their settings" in world.check()
-    world.paste(STOP_DRAINS + DELIVER)
-    world.wait_reason("Complete", "maxDrainSeconds=0")
-    world.paste(re.search("To switch them on: (.* on)\n", world.check())[1])
-    assert world.switches() == ("NewPods", "90")
-    world.paste(DELIVER)
-    wait_for("check passes", lambda: "PASSED" in world.check(), 90)
-
-    world.paste(SWITCH_ON + STOP_INJECTION + STOP_DRAINS + SWITCH_ON)
-    assert world.switches() == ("AllPods",)
-    world.paste(STOP_INJECTION + STOP_DRAINS)
-    cure = wait_for_value(lambda: re.search("is Look.*To fix it: (.*)", world.check()), 90)[1]
-    world.paste(cure)
-    assert world.switches() == ("AllPods", "0")
-    world.paste(SWITCH_ON)
-    world.kubectl("delete", "sidecartemplate", "ticdc-drain")
-    world.paste(STOP_ROLLOUT + MAKE_LAST)
-    assert world.switches() == ("Look",)
-
-
-def rollout_first(name, helm):
-    with OnCall(name, helm, pods=2) as world:
-        switches = (STOP_ROLLOUT, "NewPods", "90"), (STOP_DRAINS, "NewPods", "0")
-        stop_a_rollout(world, switches, "image.tag=latest,maxDrainSeconds=90,podDisruptionBudget.enabled=true")
-        world.wait_reason("OnlyNewPods", "maxDrainSeconds=0")
-        switch_on(world)
-        recover_without_making_it_last(world)
-        return world.finish()
-
-
-def rollout_last(name, helm):
-    """The release has the chart and the image of the last version."""
-    with OnCall(name, helm, LAST_RELEASE / "charts/ticdc-drain", pods=2) as world:
-        switches = (STOP_DRAINS, "AllPods", "0"), (STOP_INJECTION, "Look", "0"), (STOP_ROLLOUT, "Look", "0")
+    def install_last_release(self):
+        self.use(LAST_RELEASE / "charts/ticdc-drain", "last")
         # The chart of 0.16.0 has a copy of a CRD, which Helm 4 would apply over the one that other scenarios use.
-        stop_a_rollout(world, switches, "image.tag=last --skip-crds")
-        switch_on(world)
+        self.upgrade("sidecarTemplate.rollout=AllPods,maxDrainSeconds=90", "--skip-crds")
+        self.wait_injecting()
+        self.deploy_bare()
+        self.wait_for_sidecars()
+
+    def upgrade_to_this_release(self):
+        self.use(CHART, "latest")
+        self.upgrade("logLevel=info")
+        self.wait_for_sidecars()
+
+
+def stop_a_rollout(world):
+    """Only the pod whose drain has begun is replaced, and no Helm value changes."""
+    world.upgrade("sidecarTemplate.rollout=AllPods,maxDrainSeconds=90")
+    values, settings = world.helm_values(), world.settings_file()
+    wait_for("a drain has begun", lambda: "/rollout-" in world.kubectl("get", "drains", "-o", "name"), 180)
+    world.paste(OFF)
+    world.wait_reason("Paused", timeout=180)
+    world.wait_settled()
+    assert len(world.sidecars()) == 1
+    assert (world.helm_values(), world.settings_file()) == (values, settings)
+
+
+def keep_the_switch(name, helm):
+    """Neither an upgrade nor a rollback changes the switch, or conflicts with it."""
+    with OnCall(name, helm, pods=2, changefeeds=3, tables=12, move_ms=3000) as world:
+        untouched = ticdc(world.pods()[:1])
+        stop_a_rollout(world)
+        for change in (lambda: world.upgrade("logLevel=debug,maxDrainSeconds=120"), lambda: world.roll_back(1),
+                       lambda: world.paste(UPGRADE)):
+            change()
+            assert world.is_switched_off()
+        assert "switched off since" in world.paste(CHECK, status=1)
+        world.wait_reason("Paused")
+        assert ticdc(world.pods()[:1]) == untouched
+
+        world.paste(ON)
+        world.wait_for_sidecars()
+        world.roll_back(2)  # that revision was made while the drains were off
+        assert not world.is_switched_off() and "max-drain-seconds: 120" in world.settings_file()
+        delete_a_pod(world, "switched on again")
         return world.finish()
 
 
-@runs(on=("1.34",), seconds=240)
-def scenario_switches_rollout_first_helm_3(name):
-    return rollout_first(name, 3)
+def switch_across_the_upgrade(name, helm):
+    """`off` before the upgrade holds after it, and after the way back it fails again. The removal ends the token."""
+    with OnCall(name, helm, pods=2, deploy=False) as world:
+        world.early_allowed = True
+        world.install_last_release()
+        token = sidecar_token.read(world)
+        way_back = switch_off_older_sidecars(world)
+        delete_undrained(world, "off by the Helm command", busiest_pod(world))
+
+        world.upgrade_to_this_release()
+        world.paste(way_back)
+        deliver_limit(world, is_zero=False)
+        assert world.helm_values()["maxDrainSeconds"] == 90 and world.template()["spec"]["rollout"] == "AllPods"
+        delete_undrained(world, "off by the switch alone", busiest_pod(world))
+
+        world.use(LAST_RELEASE / "charts/ticdc-drain", "last")
+        world.roll_back(1)
+        world.wait_for_sidecars()
+        assert world.is_switched_off() and "NOT switched off" in world.paste(OFF, status=1)
+
+        world.upgrade_to_this_release()
+        assert world.is_switched_off()
+        world.paste(ON)
+        delete_a_pod(world, "switched on again")
+        assert sidecar_token.works(world, token)
+        world.paste(REMOVE)
+        sidecar_token.expect_refusal(world, token)
+        assert len(world.early_releases()) == 2, world.early_releases()
+        return world.finish()
 
 
-@runs(on=("1.34",), seconds=240)
-def scenario_switches_rollout_first_helm_4(name):
-    return rollout_first(name, 4)
+def remove_by_helm(name, helm):
+    """The manual's block for scripts ends a token that the last release has created."""
+    with OnCall(name, helm, pods=2, deploy=False) as world:
+        world.install_last_release()
+        token = sidecar_token.read(world)
+        world.upgrade_to_this_release()
+        world.paste(guide.with_function(REMOVAL))
+        sidecar_token.expect_refusal(world, token)
+        assert not world.sidecars() and not world.items("secrets")
+        return world.finish()
 
 
-@runs(on=("1.34",), seconds=180)
-def scenario_switches_rollout_last_helm_3(name):
-    return rollout_last(name, 3)
+@runs(on=("1.34",), seconds=150)
+def scenario_switch_helm_3(name):
+    return keep_the_switch(name, 3)
 
 
-@runs(on=("1.34",), seconds=180)
-def scenario_switches_rollout_last_helm_4(name):
-    return rollout_last(name, 4)
+@runs(on=("1.34",), seconds=150)
+def scenario_switch_helm_4(name):
+    return keep_the_switch(name, 4)
+
+
+@runs(on=("1.34",), seconds=300)
+def scenario_switch_across_the_upgrade_helm_3(name):
+    return switch_across_the_upgrade(name, 3)
+
+
+@runs(on=("1.34",), seconds=300)
+def scenario_switch_across_the_upgrade_helm_4(name):
+    return switch_across_the_upgrade(name, 4)
+
+
+@runs(on=("1.34",), seconds=120)
+def scenario_token_after_a_removal_helm_3(name):
+    return remove_by_helm(name, 3)
+
+
+@runs(on=("1.34",), seconds=120)
+def scenario_token_after_a_removal_helm_4(name):
+    return remove_by_helm(name, 4)

@@ -32,7 +32,7 @@ def package(tree=ROOT, tag="latest"):
 
 def run_documented(words):
     """Runs the only block of commands in docs/install.md that has these words."""
-    commands, = [block for block in guide.all_blocks("docs/install.md") if words in block]
+    commands = guide.block_with("docs/install.md", words)
     done = subprocess.run(["sh", "-ec", guide.with_function(commands)], cwd=FOLDER,
                           env={**ENVIRONMENT, "SYSTEM": str(package())},
                           capture_output=True, text=True, timeout=400, check=False)
