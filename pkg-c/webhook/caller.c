@@ -9,7 +9,7 @@
 /* A path that was found needs no new read for this long. That also serves an API server that has
  * yet to load a new path. */
 #define VALID_MS 60000
-/* The read must end within the 3 s that the API server waits for the webhook's response. */
+/* A read that hangs leaves the next read a part of the 3 s for which the API server waits. */
 #define READ_TIMEOUT_MS 2000
 
 static const struct td_kube_resource resource = {"admissionregistration.k8s.io", "v1",
@@ -78,10 +78,13 @@ static void on_configuration(json_t *configuration, const struct td_error *err, 
 	if (err->code != TD_OK && err->http_status != 404)
 		caller->err = *err;
 	caller->configuration++;
-	if (caller->configuration < CONFIGURATION_COUNT)
+	if (caller->configuration < CONFIGURATION_COUNT) {
 		read_configuration(caller);
-	else
-		caller->done(&caller->err, caller->userdata);
+		return;
+	}
+	/* Another caller's read may have found the same path meanwhile. */
+	caller->is_confirmed = td_caller_is_known(caller);
+	caller->done(&caller->err, caller->userdata);
 }
 
 static void read_configuration(struct td_caller *caller)

@@ -182,7 +182,7 @@ static void on_caller_checked(const struct td_error *err, void *userdata)
 {
 	struct pending_review *pending = userdata;
 
-	if (td_caller_is_known(&pending->caller))
+	if (pending->caller.is_confirmed)
 		enqueue(pending);
 	else if (err->code == TD_OK)
 		refuse(pending);
