@@ -17,7 +17,7 @@ BEGIN {
   MYSQL_DSN = "[^ \"]*@(tcp|unix)[(]" WORD
   NAME = "(passw(or)?d|secret|(access|account|api|secret)[_-]?key|token)"
   # These are NAME=VALUE, a member of JSON, a line of YAML, an option, and an HTTP header.
-  CREDENTIAL = "(" NAME "(=|\\\\*\": *\\\\*\")|^[ a-z_-]*" NAME ": " \
+  CREDENTIAL = "(" NAME "(=|\\\\*\": *\\\\*\")|^[ a-z_-]*" NAME ": |passw(or)?d: " \
     "|[\" ]--[a-z-]*" NAME "( |\",\")|authorization\\\\*\"?: *\\\\*\"?)" STRING
   while ((getline line < ENVIRON["secrets"]) > 0)
     add_spellings(line)
@@ -30,6 +30,7 @@ function add_secret(secret,    i) {
   for (i = ++secret_count; i > 1 && length(secrets[i - 1]) < length(secret); i--)
     secrets[i] = secrets[i - 1]
   secrets[i] = secret
+  is_matched[secret] = without_credentials(secret) != secret
 }
 
 function replace(text, old, new,    result, start) {
@@ -59,16 +60,29 @@ function without(text, pattern, exception,    result, found) {
   return result text
 }
 
-{
-  for (i = 1; i <= secret_count; i++)
-    $0 = replace($0, secrets[i], REMOVED)
-  lower = tolower($0)
+function without_credentials(text,    lower) {
+  lower = tolower(text)
   if (lower ~ /\/\/|\\\/|%2f/)
-    $0 = without($0, URI, PLAIN_URL)
-  if (index($0, "@"))
-    $0 = without($0, MYSQL_DSN)
+    text = without(text, URI, PLAIN_URL)
+  if (index(text, "@"))
+    text = without(text, MYSQL_DSN)
   if (lower ~ /passw|secret|key|token|authorization/)
-    $0 = without($0, CREDENTIAL)
+    text = without(text, CREDENTIAL)
+  return text
+}
+
+# A secret such as "mysql" may be a part of what a pattern needs, so its removal can hide a
+# credential. And the removal of a credential can hide the rest of a secret. So the secrets that a
+# pattern matches go first, and the others last.
+function without_secrets(text, are_matched,    i) {
+  for (i = 1; i <= secret_count; i++)
+    if (is_matched[secrets[i]] == are_matched)
+      text = replace(text, secrets[i], REMOVED)
+  return text
+}
+
+{
+  $0 = without_secrets(without_credentials(without_secrets($0, 1)), 0)
   gsub(/[\001-\010\013-\037\177]/, "?")
   print
 }

@@ -5,7 +5,7 @@
 # The CRD has the same limit.
 NOTE_LIMIT=2000
 
-# Prints STATE|TIME, where TIME is when the report was closed.
+# Prints STATE|TIME|UID, where TIME is when the report was closed, and UID is that of its pod.
 CLOSE_QUERY='go-template=
 {{$has_open_pause := false}}
 {{range .status.pause.changefeeds}}
@@ -15,9 +15,11 @@ CLOSE_QUERY='go-template=
   {{if not .spec.podUID}}request
   {{else if not .status.completionTime}}unfinished
   {{else if $has_open_pause}}paused
-  {{else}}finished
+  {{else if or .status.laggingChangefeeds .status.repair.closeTime}}finished
+  {{else}}empty
   {{end}}
 <name>{{.status.repair.closeTime}}
+<name>{{.spec.podUID}}
 <end>'
 
 run_close() {
@@ -48,11 +50,20 @@ require_closable() {
     request) die "Nothing was closed: $report is no report of a pod's stop." ;;
     unfinished) die "Nothing was closed: the stop of $report has not finished yet." ;;
     paused) die "Nothing was closed: $report has an open pause. To see it: $plugin status" ;;
+    empty) require_warning "${report_row##*|}" ;;
   esac
 }
 
+# require_warning UID: a report without checkpoints has an incident only if a Warning says so.
+require_warning() {
+  warnings=$(query "$RISK_EVENT_QUERY" get events --field-selector reason=RowsAtRisk) ||
+    die "Nothing was closed."
+  contains "$warnings" "|$1|" ||
+    die "Nothing was closed: $report has no incident. To see the incidents: $plugin explain"
+}
+
 close_report() {
-  read_row "$(query "$CLOSE_QUERY" get drainrequest "$report")" _ close_time
+  read_row "$(query "$CLOSE_QUERY" get drainrequest "$report")" _ close_time _
   if [ -n "$close_time" ]; then
     say "$report was already closed at $close_time, and keeps that note."
     return
@@ -60,7 +71,8 @@ close_report() {
   report_row=$(query "$CLOSE_QUERY" patch drainrequest "$report" --subresource=status \
     --type=merge -p "{\"status\":{\"repair\":$fields}}") ||
     die "$report was NOT closed. This command needs kubectl 1.24, and can be repeated."
-  [ -n "${report_row#*|}" ] ||
+  read_row "$report_row" _ close_time _
+  [ -n "$close_time" ] ||
     die "$report was NOT closed, because the CRD lacks status.repair. Upgrade the system chart:" \
       "$(helm_install_system)"
   say "$report is closed."
