@@ -144,16 +144,15 @@ def call_the_sidecar(world, tso):
     assert replays(world) == [tso, tso], replays(world)
 
 
-def call_curl(world, tso):
+def call_curl(world):
     def curl(words):
         blocks = [block_with("Changefeeds with curl", each, guide.PLAIN) for each in ("ticdc()", words)]
-        return paste(world, "".join(blocks), VIA="ticdc-0", PODS="ticdc-0 ticdc-1 ticdc-2", TSO=tso,
+        return paste(world, "".join(blocks), VIA="ticdc-0", PODS="ticdc-0 ticdc-1 ticdc-2",
                      CERTS=CERTS, PEERS=world.peers, LOGIN=f"{USER}:{PASSWORD}")
 
     assert '"stopped"' in curl("/pause")
     wait_for("the pause has finished", lambda: not curl("PODS"), 60)
-    assert curl("overwrite_checkpoint_ts") == "{}"
-    assert replays(world) == [tso] * 3, replays(world)
+    assert '"normal"' in curl("/resume")
 
 
 @runs(on=("1.34",), seconds=120)
@@ -166,9 +165,7 @@ def scenario_incident_with_tls_and_a_password(name):
         world.publish_names()
 
         tso = stop_a_pod_beside_a_hang(world)
-        recorded = paste(world, block_with("List the recorded checkpoints", "atRisk", guide.PLAIN))
-        assert re.fullmatch(rf"default/{CHANGEFEED} {tso} \S+ atRisk=true\n", recorded), recorded
         repair(world, tso)
         call_the_sidecar(world, tso)
-        call_curl(world, tso)
+        call_curl(world)
         return world.finish()

@@ -3,6 +3,7 @@
 import re
 
 import guide
+from scenarios_plugin import plugin
 from scenarios_requests import apply, wait_phase
 from scenarios_rollout import Rollout, ticdc
 from scenarios_stops import delete, expect_drained
@@ -21,11 +22,11 @@ def stop_a_running_rollout(world):
     guide.run(start.partition("&&")[0], world.namespace, VALUES=guide.rollout_values(world.namespace))
     wait_for("a drain has begun", lambda: world.status().get("reason") in ("Draining", "Replacing") or world.sidecars(),
              120)
-    run(world, guide.PLAIN, "Switch it off")
+    plugin(world, "off")
     world.wait_reason("Paused", timeout=180)
     change_a_value = guide.blocks("tasks.md")["Change a value"][1]
     guide.run(change_a_value.replace("logLevel=debug", "sidecarTemplate.rollout=NewPods"), world.namespace)
-    run(world, guide.PLAIN, "Switch it on")
+    plugin(world, "on")
     world.wait_reason("OnlyNewPods")
     assert len(world.sidecars()) < world.count
     world.wait_settled()
@@ -131,21 +132,11 @@ def exports_an_undrained_stop(world):
     return 'ticdc_drain_last_stop_timestamp_seconds{phase="Undrained",reason="TimedOut"}' in world.metrics("ticdc-0")
 
 
-def switch_with_kubectl(world, position):
-    """Waits until each sidecar has the switch. No pod restarts."""
-    before = world.pods()
-    line = f"ticdc_drain_switched_off {int(position == 'off')}"
-    run(world, guide.PLAIN, f"Switch it {position}")
-    wait_for("the sidecars have the switch",
-             lambda: all(line in world.metrics(pod["metadata"]["name"]).splitlines() for pod in before), 15)
-    assert ticdc(world.pods()) == ticdc(before)
-
-
 @runs(seconds=120)
 def scenario_on_call_switches_the_drains_off(name):
     with Rollout(name, rollout=None, pods=2, grace=600) as world:
         run(world, "install.md", "The rollout", VALUES=guide.rollout_values(name))
-        switch_with_kubectl(world, "off")
+        plugin(world, "off")
         pod = world.pod("ticdc-1")  # the rollout has drained ticdc-0 onto it
         began = delete(world, pod)
         stop = world.wait_stopped(pod, 15)
@@ -154,7 +145,7 @@ def scenario_on_call_switches_the_drains_off(name):
         wait_for("the alert has its series", lambda: exports_an_undrained_stop(world), 30)
         world.wait_settled()
 
-        switch_with_kubectl(world, "on")
+        plugin(world, "on")
         pod = world.pod("ticdc-0")
         expect_drained(world, "switched on", pod, delete(world, pod))
         assert world.early_releases() == [stop], world.early_releases()
