@@ -105,7 +105,7 @@ def scenario_settings_that_lead_to_no_ticdc():
         wait_for("its container has ended", lambda: cluster.kube_sim("GET", f"/sim/pods/tidb/{stop.pod}")["containers"]["ticdc-drain"]["restartCount"], 10)
         wait_for("it is ready again", lambda: cluster.is_ready(stop.pod), 30)
         stop.delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its tables have left, and its drain is on", lambda: is_moving(stop), 80)
         cluster.set_settings(f"ticdc-address: 127.0.0.1:{cluster.reserve_port()}\nlog-level: info\n")
         os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)
         stop.drained(100)
@@ -139,8 +139,9 @@ def scenario_settings_that_lead_to_ticdc_later():
         with cluster_of("N1", grace=120, sim_args=("--move-ms", "5000"), odd=("--settings", path)) as cluster:
             stop = Stop(cluster, cluster.pods[-1])
             wait_for("it is ready", lambda: cluster.is_ready(stop.pod), 60)
+            cluster.configure("slow_maintainer", closed_ms=15000, start_ms=0)  # so the drain outlasts the next trial of the settings
             stop.delete()
-            wait_for("its drain is on", lambda: is_moving(stop), 20)
+            wait_for("its drain is on", lambda: is_moving(stop), 40)
             with open(path, "w", encoding="ascii") as out:
                 out.write(f"ticdc-address: 127.0.0.1:{port}\n")
             wait_for("it is refused", lambda: settings_ok(cluster, stop.pod) == "0", 20)
