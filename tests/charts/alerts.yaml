@@ -272,6 +272,16 @@ tests:
       - {alertname: TicdcRowsAtRisk, eval_time: 81m, exp_alerts: *rows_at_risk}
       - {alertname: TicdcRowsAtRisk, eval_time: 140m}
 
+  - name: rows are at risk at minute 10, and the incident is replayed or closed at minute 20, while a sidecar has gone
+    interval: 1m
+    input_series:
+      - {series: 'ticdc_drain_last_rows_at_risk_timestamp_seconds{namespace="db", job="sidecars", pod="ticdc-0"}', values: _x11 600 600 stale}
+      - {series: 'ticdc_drain_last_rows_at_risk_timestamp_seconds{namespace="db", job="controller", pod="preflight"}', values: _x11 600+0x8 -86400+0x60} # it is 0, but promtool's clock begins at 0
+    alert_rule_test:
+      - {alertname: TicdcRowsAtRisk, eval_time: 19m, exp_alerts: *rows_at_risk}
+      - {alertname: TicdcRowsAtRisk, eval_time: 20m}
+      - {alertname: TicdcRowsAtRisk, eval_time: 60m}
+
   - name: a resume is due at minute 10 and succeeds at minute 21, while a sidecar disappears; elsewhere it takes 299 s
     interval: 1m
     input_series:

@@ -69,8 +69,8 @@ class BudgetCheck(Managed):
             self.api.replace(pod)
         self.pod = self.ticdc_pods()[1]
 
-    def check(self, message=LOOSEN):
-        refusal = {"type": "EvictionAllowed", "status": "False", "reason": "Refused", "message": message}
+    def check(self, message=LOOSEN, reason="Budget"):
+        refusal = {"type": "EvictionAllowed", "status": "False", "reason": reason, "message": message}
         self.template["status"] = {"observedGeneration": 1, "pods": 2, "updated": 2, "reason": "Complete",
                                    "conditions": [refusal]}
         return self.run_plugin("check").stdout
@@ -95,11 +95,15 @@ class BudgetCheck(Managed):
         self.assert_not_blamed(self.check(), "WRONG  ticdc-1 is not Ready")
 
     def test_the_pod_is_back_before_the_controller_has_checked_again(self):
-        self.assert_not_blamed(self.check(REFUSAL + "That is expected while a TiCDC pod is missing"), "PASSED")
+        self.assert_not_blamed(self.check(reason="PodAway"), "PASSED")
+
+    def test_the_refusal_of_0_16_0_is_not_blamed_while_a_pod_is_away(self):
+        self.api.objects["pods"].remove(self.pod)
+        self.assertIn(f"WRONG  {LOOSEN}", self.check(reason="Refused"))
+        self.api.objects["configmaps"][0]["metadata"]["labels"]["helm.sh/chart"] = "ticdc-drain-0.16.0"
+        self.assert_not_blamed(self.check(reason="Refused"), "PASSED")
 
     def test_two_budgets_are_always_wrong(self):
         self.api.objects["pods"].remove(self.pod)
-        message = "a TiCDC pod cannot be evicted, because more than one PodDisruptionBudget selects it"
-        self.assertIn(f"WRONG  {message}", self.check(message))
         message = REFUSAL + "This pod has more than one PodDisruptionBudget. Keep only one"
-        self.assertIn(f"WRONG  {message}", self.check(message))
+        self.assertIn(f"WRONG  {message}", self.check(message, "SeveralBudgets"))

@@ -5,7 +5,7 @@ from check_plugin import Managed
 
 STARTED, BEFORE, AFTER = "2030-01-01T00:00:00Z", "2029-12-31T23:59:59Z", "2030-01-01T00:01:00Z"
 DELETION = r"kubectl -n \S+ --kubeconfig \S+ delete pod ticdc-1(; kubectl -n \S+ --kubeconfig \S+ delete drain \S+)?\n"
-CANNOT_CANCEL = "too late. TiCDC cannot cancel the drain, and gives the pod no work until it restarts"
+NEEDS_RESTART = {"type": "NeedsRestart", "status": "True"}
 STUCK = {"phase": "Undrained", "reason": "Undrainable",
          "conditions": [{"type": "MaintainerStuck", "status": "True", "message": "orders"}]}
 
@@ -64,14 +64,8 @@ class DrainedPod(Managed):
         self.warn()
         self.assert_named()
 
-    def test_explain_does_not_repeat_the_advice_of_its_request(self):
-        self.request(message="ticdc-1 is empty, and gets no work until it restarts. To restart it: "
-                             "kubectl delete pod ticdc-1")
-        done = self.run_plugin("explain", "ticdc-1")
-        self.assertEqual(done.stdout.count("delete pod ticdc-1"), 1, done)
-
     def test_the_deletion_includes_its_request(self):
-        self.request(message="To restart it: kubectl delete pod ticdc-1; kubectl delete drain by-hand")
+        self.request()
         for done in self.run_commands():
             self.assertRegex(done.stdout, r"delete pod ticdc-1; kubectl -n \S+ --kubeconfig \S+ delete drain by-hand")
             self.assertEqual(done.stdout.count("delete pod ticdc-1"), 1, done)
@@ -103,7 +97,7 @@ class DrainedPod(Managed):
     def test_its_request_has_timed_out_and_the_warning_has_expired(self):
         self.request("waited", phase="Undrained", reason="TimedOut", message="another pod had the drain slot")
         self.assert_not_named()
-        self.request(phase="Undrained", reason="TimedOut", message=CANNOT_CANCEL)
+        self.request(phase="Undrained", reason="TimedOut", conditions=[NEEDS_RESTART])
         self.assert_named()
 
     def test_without_a_sidecar_it_must_be_proven_empty_first(self):
@@ -119,8 +113,8 @@ class DrainedPod(Managed):
         results = self.run_commands()
         self.assertEqual([done.returncode for done in results], [1, 0, 0], results)
         for done in results:
-            self.assertRegex(done.stdout,
-                             f"ticdc-1 has a stuck maintainer, .* orders .*#the-safe-order.* To restart it: {DELETION}")
+            self.assertRegex(done.stdout, f"ticdc-1 has a stuck maintainer, .* orders .*#the-safe-order.*\n"
+                                          f" +To restart it: {DELETION}")
 
     def test_a_pause_by_hand_is_advised_only_if_the_hook_will_not_pause(self):
         self.request(**STUCK)
@@ -129,12 +123,12 @@ class DrainedPod(Managed):
                                      ("max-drain-seconds: 0", True)):
             data["settings.yaml"] = f"{settings}\n"
             said = self.run_plugin("status").stdout
-            self.assertRegex(said, f"has a stuck maintainer.* To restart it: {DELETION}")
+            self.assertRegex(said, f"has a stuck maintainer.*\n? +To restart it: {DELETION}")
             self.assertEqual("#the-safe-order" in said, is_advised, said)
 
     def test_the_controller_has_a_minute_to_restart_a_stuck_pod(self):
         self.use_real_clock()
-        restart = {"spec": {"restartAfterSeconds": 0}, "message": CANNOT_CANCEL, **STUCK}
+        restart = {"spec": {"restartAfterSeconds": 0}, **STUCK, "conditions": [*STUCK["conditions"], NEEDS_RESTART]}
         self.request(completionTime=hours_ago(0), **restart)
         status = self.api.objects["drainrequests"][-1]["status"]
         self.assert_not_named()
@@ -160,7 +154,7 @@ class DrainedPod(Managed):
     def test_ticdc_has_restarted_and_is_drained_again(self):
         self.warn(BEFORE)
         self.request(time=BEFORE)
-        self.request("late", time=BEFORE, phase="Undrained", reason="TimedOut", message=CANNOT_CANCEL)
+        self.request("late", time=BEFORE, phase="Undrained", reason="TimedOut", conditions=[NEEDS_RESTART])
         self.assert_not_named()
         self.warn()
         self.assert_named()

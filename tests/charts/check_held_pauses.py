@@ -1,7 +1,7 @@
 """No output of the plugin hides a pause, whether a sidecar or the command pause has made it."""
 import json
 
-from check_emergency import LIMIT, SWITCHED, Emergency
+from check_emergency import Emergency
 from check_lost_rows import NOW, AtOneMoment, ago
 from check_pauses import SHOWN, add_report, entry
 
@@ -25,10 +25,7 @@ class HeldPauses(AtOneMoment):
         for pod in self.ticdc_pods():
             self.api.replace(pod)
         self.pod = self.ticdc_pods()[0]
-        release, = self.api.objects["configmaps"]
-        release["metadata"]["resourceVersion"] = "1"
-        self.data = release["data"]
-        self.data["settings.yaml"] = LIMIT
+        self.data = self.api.objects["configmaps"][0]["data"]
 
     call = Emergency.call
 
@@ -39,8 +36,7 @@ class HeldPauses(AtOneMoment):
     def test_off_names_an_open_pause_even_if_it_fails(self):
         add_report(self.api, entry(reason="ResumeFailed"))
         self.assertIn(SHOWN, self.call("off"))
-        self.data["settings.yaml"] = LIMIT
-        self.api.may_patch = lambda path: False
+        self.api.metrics["http:ticdc-0:8320"] = "ticdc_drain_settings_ok 1\n"
         self.assertIn(SHOWN, self.call("off", 1))
 
     def test_a_pause_of_the_command_is_named_with_the_way_to_end_it(self):
@@ -91,19 +87,19 @@ class HeldPauses(AtOneMoment):
     def test_unreadable_leases_are_noted_and_fail_nothing(self):
         for forbidden, broken in ({"leases"}, None), (set(), "/leases"):
             self.api.forbidden, self.api.broken = forbidden, broken
-            self.data["settings.yaml"] = LIMIT
+            self.data.pop("switched-off", None)
             said = {command: self.call(command) for command in COMMANDS}
             for text in said.values():
                 self.assertIn("cannot tell whether the command pause has left a changefeed paused", text)
             self.assertNotIn(BARE_PASS, said["check"])
             self.assertIn("NEXT   there is nothing to do", said["check"])
-            self.assertEqual(self.data["settings.yaml"], SWITCHED)
+            self.assertIn("switched-off", self.data)
 
     def test_off_does_not_take_unreadable_reports_for_none(self):
         self.add_lease(note())
         self.api.forbidden.add("drainrequests")
         self.assertRegex(self.call("off", 1), f"(?s)(?=.*whether a pause is open)(?=.*{NOTED})")
-        self.assertEqual(self.data["settings.yaml"], SWITCHED)
+        self.assertIn("switched-off", self.data)
 
     def test_a_note_is_data(self):
         forged = note(changefeed="x|\nWRONG  \x1b[2J; echo $(echo)"), note(changefeed="--all"), note() + "\nWRONG"
@@ -114,12 +110,12 @@ class HeldPauses(AtOneMoment):
 
     def test_explain_advises_no_takeover(self):
         self.pod["metadata"].update(deletionTimestamp=ago(-590), deletionGracePeriodSeconds=600)
-        self.assertRegex(self.call("explain ticdc-0"), "To pause all that lag, even during a scan: .*pause --lagging\n")
+        self.assertRegex(self.call("explain ticdc-0"), "#the-safe-order.* pause --lagging\n")
         add_report(self.api, entry())
         for forbidden in set(), {"drainrequests"}:
             self.api.forbidden = forbidden
             said = self.call("explain ticdc-0")
-            self.assertRegex(said, "lags and still runs: .* pause NAME\n")
+            self.assertRegex(said, "#the-safe-order.* pause NAME\n")
             self.assertNotIn("--lagging", said)
 
     def test_explain_shows_what_an_ended_pause_leaves_to_do(self):

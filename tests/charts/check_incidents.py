@@ -17,17 +17,37 @@ def replays(said):
     return [(name, int(start)) for names, start in commands for name in names.split()]
 
 
-class Incidents(AtOneMoment):
+class Stops(AtOneMoment):
     def setUp(self):
         super().setUp()
         os.symlink("/usr/bin/mawk", self.path("dash/awk"))
 
     def stop(self, seconds_ago, *entries, pod="ticdc-0", uid=None, **status):
         uid = uid or f"uid-{seconds_ago}"
+        status = {"phase": "Drained", "selector": OURS, "laggingChangefeeds": entries,
+                  "completionTime": ago(seconds_ago), **status}
+        status = {key: value for key, value in status.items() if value}
         self.api.add("drainrequests", uid, metadata={"creationTimestamp": ago(seconds_ago)},
-                     spec={"podName": pod, "podUID": uid},
-                     status={"phase": "Drained", "selector": OURS, "laggingChangefeeds": entries, **status})
+                     spec={"podName": pod, "podUID": uid}, status=status)
+        return status
 
+    def warn(self, seconds_ago, uid, pod="ticdc-0"):
+        self.api.add("events", uid, reason="RowsAtRisk", lastTimestamp=ago(seconds_ago), message="rows are at risk",
+                     involvedObject={"name": pod, "uid": uid})
+
+    def protect_pods(self):
+        """Afterwards, check finds nothing wrong with the release."""
+        self.bring_template(rollout="AllPods")
+        for pod in self.ticdc_pods():
+            self.api.replace(pod)
+
+    def said(self, *args, code=0):
+        done = self.run_plugin(*args, way=1)
+        self.assertEqual((done.returncode, done.stderr), (code, ""), done.stdout)
+        return done.stdout
+
+
+class Incidents(Stops):
     def test_each_incident_has_its_own_checkpoint_and_the_newest_is_first(self):
         self.stop(DAY, entry(DAY + 20, None))
         self.stop(60, entry(100, True))
@@ -36,19 +56,13 @@ class Incidents(AtOneMoment):
         said = self.both_ways("explain")
         self.assertEqual(re.findall("(?m)^Incident .*: (.*)", said), ["AT RISK", "RISK UNKNOWN", "not at risk"])
         self.assertEqual(replays(said), [("default/orders", tso(1020)), ("default/orders", tso(DAY + 20))])
-        for advice in "garbage collection", "pause --lagging", "compare the data", "its earlier incident":
+        for advice in "garbage collection", "pause NAME", "compare the data", "its earlier incident":
             self.assertEqual(said.count(advice), 1, said)
-
-    def test_the_advice_does_not_undo_a_replay_that_has_begun(self):
-        self.stop(60, entry(100, True))
-        said = self.both_ways("explain")
-        self.assertRegex(said, "a pause begins that scan again. To pause all that lag, even during a scan: ")
-        self.assertRegex(said, "(?s)do not pause again.* Repeat that command .* --from ")
 
     def test_the_deadline_counts_from_the_checkpoint(self):
         self.stop(60, entry(3600, True))
         said = self.both_ways("explain")
-        self.assertRegex(said, "ten minutes, counts from the checkpoint.* too late about a minute after")
+        self.assertRegex(said, "ten minutes, counts from the checkpoint below, and not from the alert")
         self.assertNotIn("leaves you", said)
 
     def test_a_harmless_stop_of_the_same_incident_hides_no_checkpoint(self):
@@ -85,14 +99,59 @@ class Incidents(AtOneMoment):
         self.assertEqual(replays(self.both_ways("explain")), [("default/orders", tso(100))])
         self.assertIn("AT RISK", self.both_ways("status"))
 
+    def terminate(self, *entries, made_with=None, **status):
+        """Returns what explain says about a pod whose stop is under way."""
+        self.protect_pods()
+        metadata = self.ticdc_pods()[0]["metadata"]
+        metadata.update(deletionTimestamp=ago(-510), deletionGracePeriodSeconds=600)
+        if made_with:
+            metadata["annotations"]["drain.ticdc.dev/made-with"] = made_with
+        self.stop(90, *entries, uid=metadata["uid"], completionTime=None, startTime=ago(90), **status)
+        return self.both_ways("explain", "ticdc-0")
+
     def test_the_pause_is_advised_once_and_before_the_way_out(self):
-        self.add_pod("ticdc-2", deletionTimestamp=ago(-300))
-        message = "It waits. To lose no rows, first pause it (docs/operations.md#the-safe-order). Then go on."
-        self.api.add("events", "e", reason="NotReady", message=message, involvedObject={"uid": "uid-of-ticdc-2"})
-        self.stop(60, entry(100, True), pod="ticdc-2", uid="uid-of-ticdc-2", phase="Draining", message=message)
-        said = self.both_ways("explain", "ticdc-2")
-        self.assertEqual((said.count("#the-safe-order"), said.count("begins that scan again")), (1, 1), said)
-        self.assertRegex(said, "(?s)pause --lagging\n.*It waits. Then go on.*--grace-period")
+        said = self.terminate(entry(100, True), phase="Draining")
+        self.assertEqual(said.count("#the-safe-order"), 1, said)
+        self.assertRegex(said, "pause --lagging\n.*--grace-period")
+        self.assertNotIn(" close ", said)
+
+    def test_beside_a_wait_for_tikv_the_advice_is_to_wait(self):
+        said = self.terminate(entry(100, None), phase="Draining", reason="WaitingForTiCDC", tables="0/40",
+                              conditions=[{"type": "AwaitsTiKV", "status": "True"}])
+        self.assertRegex(said, "\nWait, and neither pause .*TiKV")
+        self.assertNotRegex(said, "--lagging|--grace-period|--from|Incident|stuck")
+
+    def test_a_wait_of_0_16_0_may_be_for_tikv(self):
+        said = self.terminate(entry(100, None), made_with="ticdc-drain/a.b", phase="Pending",
+                              reason="WaitingForTiCDC", message="The pod waits for TiKV")
+        self.assertRegex(said, "The pod waits for TiKV\n(?s:.*)waits for TiKV, wait\\.")
+        self.assertNotRegex(said, "--lagging|--grace-period|--from|Incident")
+
+    def test_another_wait_of_a_current_sidecar_has_a_way_out(self):
+        self.assertIn("--grace-period", self.terminate(phase="Pending", reason="WaitingForTiCDC"))
+
+    def test_check_fails_for_an_hour_after_the_end_of_a_risky_stop(self):
+        self.protect_pods()
+        status = self.stop(4000, entry(4100, True), completionTime=ago(3599))
+        self.assertRegex(self.said("check", code=1), "^WRONG  Rows are AT RISK")
+        status["completionTime"] = ago(3600)
+        self.assertRegex(self.said("check"), "^NOTE   Rows are AT RISK.*\nNEXT   see to the incident")
+        del status["completionTime"]
+        self.said("check", code=1)
+
+    def test_check_fails_beside_a_risk_whose_report_was_never_written(self):
+        self.protect_pods()
+        self.warn(60, "unwritten")
+        self.assertRegex(self.said("check", code=1), "^WRONG  Rows are AT RISK")
+
+    def test_one_stop_has_one_time(self):
+        self.protect_pods()
+        for entries in [entry(100, True)], []:
+            self.api.objects.update(drainrequests=[], events=[])
+            self.stop(60, *entries, completionTime=ago(40))
+            self.warn(50, "uid-60")
+            for said in self.said("status"), self.said("check", code=1), self.said("explain", "ticdc-0"):
+                self.assertEqual(set(re.findall(r"\d+-\S+Z", said)), {ago(60)}, said)
 
     def test_status_and_check_name_the_last_stop_with_rows_at_risk(self):
         self.stop(10, entry(100, False), phase="Undrained")
@@ -102,5 +161,5 @@ class Incidents(AtOneMoment):
         self.assertRegex(self.both_ways("status"), f"^Rows are AT RISK.*{ago(50)}")
         self.stop(40, entry(100, True), entry(100, False, "default/b"), pod="ticdc-9")
         self.assertRegex(self.both_ways("status"), f"{ago(40)}.*garbage collection.*explain ticdc-9\n")
-        self.api.add("events", "e", reason="RowsAtRisk", lastTimestamp=ago(15), involvedObject={"name": "ticdc-0"})
-        self.assertRegex(self.run_plugin("check").stdout, f"^NOTE   Rows are AT RISK.*{ago(15)}")
+        self.warn(15, "unwritten")
+        self.assertRegex(self.run_plugin("check").stdout, f"^WRONG  Rows are AT RISK.*{ago(15)}")

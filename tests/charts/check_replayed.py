@@ -1,10 +1,12 @@
-"""The plugin shows a risk as REPLAYED after a proven replay. check_awk.py has the cases of that rule."""
+"""The plugin shows a risk as REPLAYED after a replay that its report records, or that 0.16.0 has noted in the Lease.
+
+check_awk.py has the cases in which a note counts."""
 import copy
 import re
 
 from check_held_pauses import HeldPauses, note
-from check_incidents import DAY, Incidents, entry, replays
-from check_lost_rows import OURS, THEIRS, AtOneMoment, ago, tso
+from check_incidents import DAY, Stops, entry, replays
+from check_lost_rows import OURS, THEIRS, ago, tso
 
 
 def replay(seconds_ago, start, changefeed="default/orders"):
@@ -12,38 +14,53 @@ def replay(seconds_ago, start, changefeed="default/orders"):
                 begun=True, **{"from": start})
 
 
-class Replayed(AtOneMoment):
-    stop = Incidents.stop
+def recorded(seconds_ago, start):
+    """Returns the field repair of a report."""
+    return {"replays": [{"changefeed": "default/orders", "fromTs": str(start), "time": ago(seconds_ago)}]}
 
+
+class Replayed(Stops):
     def add_replays(self, *notes, name="ticdc-drain-ticdc"):
         HeldPauses.add_lease(self, *notes, name=name, kind="replay")
 
-    def said(self, *args):
-        return self.run_plugin(*args, way=1).stdout
-
-    def test_each_command_tells_of_the_replay_and_asks_for_a_comparison(self):
-        self.stop(900, entry(1000, True))
-        self.api.add("events", "e", reason="RowsAtRisk", lastTimestamp=ago(890),
-                     message=f"default/orders at {tso(1000)}", involvedObject={"name": "ticdc-0", "uid": "uid-900"})
-        exit_code = self.run_plugin("check", way=1).returncode
-        self.add_replays(replay(720, tso(1000)))
-        check = self.run_plugin("check", way=1)
-        self.assertEqual(check.returncode, exit_code)
-        explanation = self.both_ways("explain")
-        for said in self.both_ways("status"), check.stdout, explanation:
-            self.assertRegex(said, "REPLAYED.* must still compare")
-            self.assertNotRegex(said, "AT RISK|--from|garbage collection")
+    def assert_replayed(self):
+        check, explanation = self.said("check"), self.both_ways("explain", "ticdc-0")
+        for said in self.both_ways("status"), check, explanation:
+            self.assertRegex(said, "REPLAYED.* (must still be compared|Compare the data)")
+            self.assertNotRegex(said, "AT RISK|--from|garbage collection|pause NAME|--lagging")
+        self.assertIn("NEXT   see to the incident", check)
         self.assertIn(f"A replay from {tso(1000)} began 12 min ago.", explanation)
-        self.assertIn("then restore tidb_gc_life_time", explanation)
+        self.assertRegex(explanation, "restore tidb_gc_life_time.*\n.* close uid-900 --note ")
 
-    def test_check_does_not_say_that_nothing_is_left_to_do(self):
-        self.bring_template(rollout="AllPods")
-        for pod in self.ticdc_pods():
-            self.api.replace(pod)
-        self.stop(900, entry(1000, True))
-        self.assertIn("NEXT   see to the rows", self.said("check"))
+    def risky_stop(self, **status):
+        self.protect_pods()
+        self.warn(890, "uid-900")
+        return self.stop(900, entry(1000, True), message="Rows are AT RISK: hold garbage collection now", **status)
+
+    def test_a_recorded_replay_outlasts_the_note_of_a_second_replay(self):
+        self.risky_stop(repair=recorded(720, tso(1000)))
+        self.add_replays(replay(10, tso(30)))
+        self.assert_replayed()
+
+    def test_the_role_view_sees_a_recorded_replay(self):
+        self.risky_stop(repair=recorded(720, tso(1000)))
+        self.api.forbidden = {"leases", "secrets", "pods/proxy"}
+        self.assertIn("have been REPLAYED", self.said("status"))
+        self.assertIn("have been REPLAYED", self.said("check"))
+        self.assertRegex(self.said("explain"), "Incident .*: REPLAYED")
+
+    def test_a_note_of_0_16_0_still_counts(self):
+        self.risky_stop()
+        self.assertIn("hold garbage collection now", self.said("explain", "ticdc-0"))
         self.add_replays(replay(720, tso(1000)))
-        self.assertIn("NEXT   see to the rows", self.said("check"))
+        self.assert_replayed()
+
+    def test_a_recorded_replay_covers_only_its_changefeed(self):
+        for more in {"laggingChangefeedsOmitted": 1}, {"laggingChangefeeds": [entry(1000, True, "default/users")]}:
+            self.api.objects["drainrequests"].clear()
+            self.stop(900, entry(1000, True), repair=recorded(720, tso(1000)), **more)
+            self.assertRegex(self.said("check", code=1), "^WRONG  Rows are AT RISK")
+            self.assertRegex(self.said("explain"), "Incident .*: AT RISK")
 
     def test_an_older_checkpoint_without_a_risk_stays_in_sight(self):
         self.stop(950, entry(1100, False), pod="ticdc-1")

@@ -41,9 +41,9 @@ def paste(block, **variables):
 
 
 class WaitingBlocks(unittest.TestCase):
-    """`off` changes the rollout's mode, and so ends a wait for Ready although the rollout is unfinished."""
+    """A change of the rollout's mode ends a wait for Ready although the rollout is unfinished."""
 
-    MODE_AFTER_OFF = {"AllPods": "NewPods", "Remove": "Look"}
+    IDLE_MODE = {"AllPods": "NewPods", "Remove": "Look"}
 
     @staticmethod
     def mode_set_by(text):
@@ -58,18 +58,18 @@ class WaitingBlocks(unittest.TestCase):
         """Each documented block that starts a rollout and waits for it, with the mode that it sets."""
         waiting = [block for page in pages(TREE) for block in re.findall(r"(?s)```sh\n(.*?)```", page.read_text())
                    if "helm upgrade" in block and "kubectl wait" in block]
-        found = [(block, mode) for block in waiting if (mode := self.mode_set_by(block)) in self.MODE_AFTER_OFF]
-        self.assertEqual({mode for _, mode in found}, set(self.MODE_AFTER_OFF))
+        found = [(block, mode) for block in waiting if (mode := self.mode_set_by(block)) in self.IDLE_MODE]
+        self.assertEqual({mode for _, mode in found}, set(self.IDLE_MODE))
         return found
 
-    def test_a_block_fails_after_off_and_runs_no_further_helm_command(self):
+    def test_a_block_fails_in_another_mode_and_runs_no_further_helm_command(self):
         for block, mode in self.cases():
-            done = paste(block, REGISTRY="registry", LIVE_MODE=self.MODE_AFTER_OFF[mode])
+            done = paste(block, REGISTRY="registry", LIVE_MODE=self.IDLE_MODE[mode])
             self.assertNotEqual(done.returncode, 0, block)
             commands = done.stdout.removeprefix("Open pauses: none\n").splitlines()
             self.assertEqual([self.mode_set_by(line) for line in commands], [mode], block)
 
-    def test_a_block_succeeds_without_off(self):
+    def test_a_block_succeeds_in_its_mode(self):
         for block, mode in self.cases():
             done = paste(block, REGISTRY="registry", LIVE_MODE=mode)
             self.assertEqual((done.returncode, done.stderr), (0, ""), block)
@@ -82,8 +82,7 @@ class WaitingBlocks(unittest.TestCase):
 
 class SwitchBlocks(unittest.TestCase):
     def setUp(self):
-        self.off = blocks(PLAIN, "Switch it off")[0]
-        self.on, = blocks("sidecar-alone.md", "Switch the drains off")
+        self.off, _, self.on = blocks("sidecar-alone.md", "Switch the drains off")
 
     def written(self, block, **variables):
         done = paste(block, **variables)
@@ -120,14 +119,8 @@ class SwitchBlocks(unittest.TestCase):
             for block in self.off, self.on:
                 self.assert_stops(block, "Nothing was changed", STORED=text)
 
-    def test_a_deleted_template_is_stored_as_look(self):
-        block, = blocks(PLAIN, "Make the switches last")
-        self.assertIn(" --set=maxDrainSeconds=0\n", self.written(block, STORED=OFF, LIVE_MODE="Look"))
-        for live, stored in ("NewPods", "NewPods"), ("", "Look"):
-            said = self.written(block, LIVE_MODE=live)
-            self.assertIn(f"values --set=sidecarTemplate.rollout={stored}\n", said)
-
-    def test_switching_on_guesses_no_value(self):
-        block, = blocks(PLAIN, "Switch everything on again")
-        self.assert_stops(block, "FORMER_MODE", FORMER_LIMIT="90")
-        self.assert_stops(block, "FORMER_LIMIT", FORMER_MODE="NewPods")
+    def test_the_blocks_for_a_release_write_only_the_switch(self):
+        off, = blocks(PLAIN, "Switch it off")
+        self.assertRegex(self.written(off), r'^{"data":{"switched-off":"[-0-9]+T[:0-9]+Z"}}$')
+        on, = blocks(PLAIN, "Switch it on")
+        self.assertEqual(self.written(on), '{"data":{"switched-off":null}}')
