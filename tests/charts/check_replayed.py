@@ -92,12 +92,13 @@ class Replayed(Stops):
         other["data"]["settings.yaml"] = f'cluster: "other"\npod-selector: "{THEIRS}"\n'
         self.api.objects["configmaps"].append(other)
         self.stop(800, entry(1000, True), pod="other-0", selector=THEIRS)
-        self.assertRegex(self.said("status"), "^Rows are AT RISK.* ticdc-0 ")
+        status = "status", "--release", "ticdc-drain"
+        self.assertRegex(self.said(*status), "^Rows are AT RISK.* ticdc-0 ")
         self.assertRegex(self.said("explain", "other-0", "--release", "other"), "Incident .*: REPLAYED")
 
         self.assertIn(OURS, self.api.objects["configmaps"][0]["data"]["settings.yaml"])
         self.add_replays(replay(720, tso(1000)))
-        self.assertRegex(self.said("status"), "^Rows were at risk.* REPLAYED")
+        self.assertRegex(self.said(*status), "^Rows were at risk.* REPLAYED")
 
     def test_a_forged_or_unreadable_note_leaves_the_risk(self):
         self.stop(900, entry(1000, True))

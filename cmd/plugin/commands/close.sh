@@ -1,6 +1,6 @@
 # The command close records in reports that a person has dealt with their rows at risk.
 #
-# Sets no shared variable.
+# Sets these shared variables: note_option, warnings.
 
 # The CRD has the same limit.
 NOTE_LIMIT=2000

@@ -3,7 +3,7 @@
 # The file leaves the cluster, so it gets only chosen fields of the objects that can have a user's
 # values. Errors can quote anything, so redact.awk then filters all of it.
 #
-# Sets these shared variables: background.
+# Sets these shared variables: background, problem.
 
 REDACT=$(cat awk/redact.awk)
 

@@ -1,11 +1,22 @@
 # Reads a DrainRequest's row, and answers questions about that drain.
 #
-# Sets these shared variables: drain_*.
+# Sets these shared variables: drain_*, objects.
 
 # read_last_drain POD [UID]: reads the newest DrainRequest about a pod of that name, and of that UID
 # if there is a second argument. False if there is none.
 read_last_drain() {
   read_drain "$(rows drain "$1${2+|$2}" | sort -t '|' -k 3 | tail -n 1)"
+}
+
+# Keeps in $objects only those DrainRequests that are about a present pod, or are the last of their
+# pod's name, and no risks. Without this, a loop over the pods would read all reports for each pod.
+forget_earlier_drains() {
+  objects=$(printf '%s\n' "$(rows pod | sed 's/^/present|/')" "$objects" | awk -F '|' '
+    $1 == "present" { is_present[$2, $3] = 1 }
+    $1 ~ /^(present|lagging|risky|unlisted)$/ { next }
+    $1 != "drain" || $3 == "" || ($2, $3) in is_present { print; next }
+    ($4 "|" $5) > newest[$2] { newest[$2] = $4 "|" $5; last[$2] = $0 }
+    END { for (name in last) print last[name] }')
 }
 
 # read_drain ROW: drain_missing_hook is the reason of the condition HookMissing, or empty.

@@ -62,7 +62,7 @@ report_open_pauses() (
 advise_pause() (
   selection=--lagging
   # With --lagging, the command would take the automatic pauses over, which then never end.
-  [ -z "$(rows pause)" ] || selection=NAME
+  [ -z "$(report_open_pauses)" ] || selection=NAME
   say "If a running changefeed lags, pause it before a pod stops, or TiCDC's new architecture can" \
     "lose rows (docs/operations.md#the-safe-order): $plugin pause $selection"
 )
