@@ -59,6 +59,17 @@ bool td_tables_first_wants_moves(const struct td_core *core)
 	       td_core_has_destination(core) && !is_held_up(core);
 }
 
+bool td_tables_first_goes_well(const struct td_core *core)
+{
+	bool has_young_moves = core->health.has_first_moves &&
+			       !td_elapsed(core, core->last.moved_ms, TD_TABLES_FIRST_MS);
+
+	if (td_tables_first_wants_moves(core))
+		return true;
+	return core->state == TD_STATE_ASKING && has_young_moves &&
+	       !core->health.has_foreign_moves && !is_held_up(core);
+}
+
 /* True if the last read of the metrics shows all moves that the sidecar has requested. */
 static bool has_read_after_pass(const struct td_core *core)
 {

@@ -25,6 +25,10 @@ void td_tables_first_run(struct td_core *core, bool is_due);
 /* True if the sidecar may request such moves now. */
 bool td_tables_first_wants_moves(const struct td_core *core);
 
+/* True if those moves, or the start of the moved tables elsewhere, are all that the drain waits
+ * for. That is part of every healthy drain, so it needs no advice. */
+bool td_tables_first_goes_well(const struct td_core *core);
+
 /* True if the drain request waits for tables that the sidecar is sending away. */
 bool td_tables_first_is_under_way(const struct td_core *core);
 

@@ -149,7 +149,7 @@ static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
 		return TD_WAIT_REASON_GUARD;
 	if (td_core_awaited_pod(core) || core->peers.slot_pod[0] || td_core_waits_for_slot(core))
 		return TD_WAIT_REASON_SLOT;
-	if (td_tables_first_wants_moves(core))
+	if (td_tables_first_goes_well(core))
 		return TD_WAIT_REASON_NONE;
 	/* Unfinished moves come last, because they are normal while another pod drains. */
 	return td_core_is_guarded(core) ? TD_WAIT_REASON_GUARD : TD_WAIT_REASON_NONE;

@@ -6,6 +6,7 @@ import alarms
 import lost_rows
 from claims import Stop, cluster_of
 from harness import wait_for
+from scenarios_ends import Said
 from scenarios_outages import fault_once_draining, warning_about
 
 FIRST_THREE = [f"changefeed-{number:03}" for number in range(3)]
@@ -36,6 +37,15 @@ def scenario_tables_leave_before_their_maintainers():
             stop = Stop(cluster).delete()
             stop.drained(180)
             assert not followers_of(cluster, stop), (changefeeds, tables)
+
+
+def scenario_own_moves_raise_no_alarm():
+    with cluster_of("N1", changefeeds=6, tables=54, sim_args=("--move-ms", "2000")) as cluster, Said(cluster) as said:
+        stop = Stop(cluster).delete()
+        stop.drained(60)
+        messages = [status["message"] for status in said.of(stop)]
+        assert any("when the tables of its maintainers have left" in message for message in messages), messages
+        assert not any("unfinished moves" in message for message in messages), messages
 
 
 def scenario_tables_leave_first_in_a_request_with_tls():
