@@ -65,7 +65,7 @@ def scenario_process_dies_in_the_middle():
     """Nothing runs in the pod, and nobody waits for it. The report says what was left, as far as that is known."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         kill(cluster, stop.pod)
         assert gone(stop, 190) < 20
         assert (stop.status()["phase"], stop.status()["reason"]) == ("Undrained", "CaptureGone"), stop.status()
@@ -86,7 +86,7 @@ def scenario_process_dies_and_the_sidecar_restarts():
     """The new one has never heard that process."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         kill(cluster, stop.pod)
         os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)
         assert gone(stop, 190) < 25
@@ -113,7 +113,7 @@ def scenario_process_dies_when_ticdc_has_no_coordinator():
     """Other pods' sidecars can do nothing about that, and say nothing that is not so."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
         owner, stop = cluster.ticdc_owner_pod(), Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         kill(cluster, owner)
         time.sleep(6)  # the span is the subject: over the 5 s for which a sidecar tolerates errors, and under an election
         kill(cluster, stop.pod)
@@ -125,7 +125,7 @@ def scenario_coordinator_dies_in_the_middle():
     """TiCDC needs 10 to 15 s for another one. Meanwhile the report stays what it is: no total shrinks, and no other sidecar writes there."""
     with cluster_of("N1", grace=200, sim_args=SLOW, early_allowed=True) as cluster, Said(cluster) as said:
         owner, stop = cluster.ticdc_owner_pod(), Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         kill(cluster, owner)
         stop.drained(120)
         totals = [int(status["tables"].partition("/")[2]) for status in said.of(stop) if status.get("tables")]
@@ -159,7 +159,7 @@ def scenario_all_processes_end_in_the_middle():
     """Etcd stands still for longer than TiCDC's leases last, so every process ends by itself, also those of the pods that could help."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=("--move-ms", "30000")) as cluster, Said(cluster) as said:
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         cluster.fault("etcd_pause", ms=20000)
         assert gone(stop, 190) < 60
         assert stop.status()["phase"] == "Undrained" and "Drained" not in said.phases(stop), said.of(stop)

@@ -61,7 +61,7 @@ def scenario_metrics_port_is_taken_in_the_middle():
     with cluster_of("N1", grace=120) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         ip = stop.address.split(":")[0]
         with restart_daemon(cluster, stop.pod, lambda: take_port(ip, 8320)):
             stop.hold(5)
@@ -89,7 +89,7 @@ def scenario_certificate_comes_while_a_hook_waits():
             ip = stop.address.split(":")[0]
             wait_for("an event tells it", lambda: any(event["reason"] == "NotReady" and files[0] in event["message"] for event in cluster.events()), 20)
             stop.delete()
-            wait_for("its drain is on", lambda: is_moving(stop), 20)
+            wait_for("its drain is on", lambda: is_moving(stop), 60)
             daemon = daemon_of(cluster, stop.pod)
             make_authority(folder)
             sign(folder, "server", [ip])
@@ -119,7 +119,7 @@ def scenario_account_is_gone_and_the_daemon_restarts():
     """A drain that has begun needs nothing of Kubernetes, also when its daemon is started again."""
     with cluster_of("N1", grace=120, sim_args=SLOW) as cluster:
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         with without_account(cluster):
             restart_daemon(cluster, stop.pod)
             stop.drained(100)

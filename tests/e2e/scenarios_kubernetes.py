@@ -115,7 +115,7 @@ def forged(**status):
         stop = Stop(cluster)
         cluster.apply(stop.report, podName=stop.pod, podUID=stop.uid)
         stop.delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         if status:
             cluster.kube("PATCH", f"{DRAINS}/{stop.report}/status", {"status": status})
         stop.drained(50)

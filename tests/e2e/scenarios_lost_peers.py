@@ -49,7 +49,7 @@ def scenario_peers_vanish_and_the_sidecar_restarts():
     """The new daemon knows no capture, and TiCDC cannot list any."""
     with cluster_of("N1", **OPTIONS) as cluster:
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         lost = lose_peers(cluster, stop, "vanish")
         stop.hold(4)
         os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)

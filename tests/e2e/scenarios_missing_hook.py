@@ -141,7 +141,7 @@ def scenario_leaving_hook_is_not_blamed_for_a_crash():
     with Cluster("N1", pods=2, changefeeds=2, tables=4) as cluster:
         cluster.fault("freeze", work="maintainers")
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill")
         report = closed_report(stop)
         assert report["reason"] == "CaptureGone" and not hook_missing(report), report

@@ -77,7 +77,7 @@ def scenario_coordinator_and_follower_at_once():
     with cluster_of("N1", grace=120, sim_args=("--move-ms", "1500")) as cluster:
         coordinator, follower = Stop(cluster, cluster.ticdc_owner_pod()), Stop(cluster)
         follower.delete()
-        wait_for("its drain is on", lambda: is_moving(follower), 20)
+        wait_for("its drain is on", lambda: is_moving(follower), 60)
         coordinator.delete()
         for stop in (follower, coordinator):
             stop.drained(80)

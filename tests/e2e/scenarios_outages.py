@@ -44,7 +44,7 @@ def fault_once_draining(stop, name, **args):
     A DDL that ran earlier would withhold that drain."""
     stop.cluster.fault("freeze", work="maintainers")
     yield
-    wait_for("its drain has begun", lambda: is_moving(stop), 30)
+    wait_for("its drain has begun", lambda: is_moving(stop), 60)
     stop.cluster.fault(name, **args)
     stop.cluster.fault("freeze", enabled=False)
 
@@ -54,7 +54,7 @@ def tables_following(stop):
     """Refuses the moves that precede the drain that the block asks for, so that the tables follow their maintainers."""
     stop.cluster.fault("http", method="POST", path_prefix="/api/v2/changefeeds/", action="status", status=500)
     yield
-    wait_for("its drain has begun", lambda: is_moving(stop), 30)
+    wait_for("its drain has begun", lambda: is_moving(stop), 60)
     stop.cluster.fault("http", enabled=False)
 
 

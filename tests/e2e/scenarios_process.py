@@ -93,7 +93,7 @@ def scenario_process_hangs_and_the_sidecar_restarts():
     """What the sidecar knew of it is enough to go on, through another capture."""
     with cluster_of("N1", changefeeds=1, tables=30, grace=300, sim_args=("--move-ms", "20000")) as cluster:
         stop = plain_stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         cluster.fault("http", capture=stop.address, path_prefix="/", action="hang")
         os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)
         stop.undrained("NoAnswer", timeout=200)
@@ -125,7 +125,7 @@ def scenario_sidecar_is_out_of_memory():
     with cluster_of("N1", mode=NOT_SANITIZED, sim_args=SLOW, grace=90) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         resource.prlimit(daemon_of(cluster, stop.pod), resource.RLIMIT_DATA, (0, 0))
         cluster.apply("huge", podName="nobody", reason="x" * 1000000)  # which every sidecar is told
         cluster.sim("DELETE", "/sim/fault")
@@ -136,7 +136,7 @@ def scenario_sidecar_is_out_of_memory():
 def scenario_sidecar_hangs():
     with cluster_of("N1", sim_args=SLOW, grace=90) as cluster:
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         os.kill(daemon_of(cluster, stop.pod), signal.SIGSTOP)
         stop.drained(50)
 

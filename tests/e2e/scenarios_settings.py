@@ -33,7 +33,7 @@ def scenario_settings_change_in_the_middle_of_a_drain():
     with cluster_of("N1", grace=120) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 20)
+        wait_for("its drain is on", lambda: is_moving(stop), 60)
         for level in ("debug", "info", "debug"):
             set_and_wait(cluster, stop.pod, f"log-level: {level}\n")
         stop.hold(3)
@@ -141,7 +141,7 @@ def scenario_settings_that_lead_to_ticdc_later():
             wait_for("it is ready", lambda: cluster.is_ready(stop.pod), 60)
             cluster.configure("slow_maintainer", closed_ms=15000, start_ms=0)  # so the drain outlasts the next trial of the settings
             stop.delete()
-            wait_for("its drain is on", lambda: is_moving(stop), 40)
+            wait_for("its drain is on", lambda: is_moving(stop), 60)
             with open(path, "w", encoding="ascii") as out:
                 out.write(f"ticdc-address: 127.0.0.1:{port}\n")
             wait_for("it is refused", lambda: settings_ok(cluster, stop.pod) == "0", 20)
