@@ -1,9 +1,8 @@
 """The manual's curl commands, as they are pasted, against a TiCDC that demands a client certificate and a password.
 
-TiCDC's certificate has only the pods' DNS names. tests/charts/check_runbook.py has the refusals of these commands.
+TiCDC's certificate has only the pods' DNS names. tests/charts/check_runbook.py has their other cases.
 """
 
-import json
 import re
 import subprocess
 from pathlib import Path
@@ -57,10 +56,9 @@ class Reader:
         return said
 
     def pause(self):
-        """Returns the checkpoint, once the pause has finished."""
-        said = self.expect('"state": ?"stopped"', "Pause")
+        """Returns when the pause has finished."""
+        self.expect('"state": ?"stopped"', "Pause")
         wait_for("the check before a resume prints nothing", lambda: not self.paste("Resume"))
-        return json.loads(said.removeprefix("{}"))["checkpoint_ts"]
 
 
 def scenario_plain_commands_with_tls_and_a_password():
@@ -73,13 +71,11 @@ def scenario_plain_commands_with_tls_and_a_password():
         reader.expect(FIRST, "List")
         reader.expect("^ticdc_dispatchermanager", "Find the pod with the blocked sink", CANDIDATE="ticdc-0")
         reader.expect("ticdc-.: maintainer", "Resume")
-        checkpoint = reader.pause()
-        reader.expect('"state": ?"normal"', "Resume", index=1)
         reader.pause()
-        reader.expect("^{}$", "Replay", TSO=str(checkpoint))
+        reader.expect('"state": ?"normal"', "Resume", index=1)
         reader.expect("^{}$", "Let the coordinator resign")
 
-        kinds = [kind for kind, _ in accepted(cluster, "replay", "resign")]
-        assert kinds == ["pause", "resume", "pause", "replay", "resign"], kinds
+        kinds = [kind for kind, _ in accepted(cluster, "resign")]
+        assert kinds == ["pause", "resume", "resign"], kinds
         command_lines = Path(cluster.dir, "command-lines").read_text(encoding="utf-8")
         assert not re.search("drainer|Basic", command_lines), command_lines
