@@ -22,10 +22,10 @@ _BEGIN, _END = f"<!-- {_COMMAND} writes these figures. -->", "<!-- The figures e
 _SIDES = {NO_HOOK: "no hook", CURL_LOOP: "curl loop", TICDC_DRAIN: "**ticdc-drain**"}
 _CASE_SIDES = {**_SIDES, NO_PAUSE: "without the pause"}
 # The benchmarks show these cases. Only runs.csv has the others.
-_TIMED_CASES = ("first-pod-hangs-2s", "last-pod-hangs-2s", "held-first", "bursts")
+_TIMED_CASES = ("first-pod-hangs-2s", "last-pod-hangs-2s", "held-first")
 # Only the rows of these cases count, so their runs can share a machine.
-_LOSS_CASES = ("backlogs-20s-two-pods", "crash", "hangs-3s-two-pods", "hangs-two-pods", "locks-1s-long",
-               "locks-3s-long", "locks-6s-long", "locks-20s", "locks-20s-hung-sink")
+_LOSS_CASES = ("backlogs-20s-two-pods", "crash", "hangs-3s-two-pods", "hangs-two-pods", "locks-3s-long", "locks-20s",
+               "tables-at-moves", "tables-throughout")
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
 
@@ -95,8 +95,7 @@ _CASE_COLUMNS: _Columns = {
     "case": lambda runs: f"{runs[0].architecture}, `{runs[0].case}`",
     "side": _name_side,
     "runs": count_runs,
-    "worst delay of old tables": _COLUMNS["worst delay"],
-    "of new tables": lambda runs: span((run.new_delay_s for run in runs), 1),
+    "worst delay": _COLUMNS["worst delay"],
     "late tables": lambda runs: span(run.late_tables for run in runs),
     "the cure comes after": lambda runs: span(run.cure_s for run in runs),
     "the restart takes": _COLUMNS["the restart takes"],

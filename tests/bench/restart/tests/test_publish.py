@@ -37,12 +37,12 @@ def test_the_headline_gives_each_side_its_figures_even_if_the_drain_is_worse():
 
 def test_the_other_cases_have_a_line_for_each_side():
     stopped = ["Drained/ProvenEmpty", "Undrained/Undrainable"]
-    bursts = [measured(case="bursts", side=NO_HOOK, new_delay_s=7, reports=[]),
-              measured(case="bursts", new_delay_s=12, late_tables=3, reports=stopped),
-              measured(case="bursts", new_delay_s=3, late_tables=0, reports=stopped)]
-    expect("the lines", case_table(RUNS + bursts).splitlines()[2:],
-           ["| new, `bursts` | no hook | 1 | 1.5 | 7.0 |  |  | 50 |  | 0 |",
-            "| new, `bursts` | **ticdc-drain** 0.14.0 | 2 | 1.5 | 3.0–12.0 | 0–3 |  | 50 | 2 of 4 | 0 |"])
+    held = [measured(case="held-first", side=NO_HOOK, reports=[]),
+            measured(case="held-first", worst_delay_s=12, late_tables=3, reports=stopped),
+            measured(case="held-first", worst_delay_s=3, late_tables=0, reports=stopped)]
+    expect("the lines", case_table(RUNS + held).splitlines()[2:],
+           ["| new, `held-first` | no hook | 1 | 1.5 |  |  | 50 |  | 0 |",
+            "| new, `held-first` | **ticdc-drain** 0.14.0 | 2 | 3.0–12.0 | 0–3 |  | 50 | 2 of 4 | 0 |"])
 
 
 def test_the_cases_that_aim_at_a_loss_count_the_runs_of_the_newest_release():
@@ -51,10 +51,10 @@ def test_the_cases_that_aim_at_a_loss_count_the_runs_of_the_newest_release():
             measured(case="locks-20s", sidecar="0.16.0+5e6f7a8b", **marks),
             measured(case="locks-20s", missing=19, paused=7, at_risk=8, unmarked=0),
             measured(case="locks-20s", side=NO_HOOK),
-            measured(case="locks-1s-long", side=NO_PAUSE, stale=1, paused=0, at_risk=0, unmarked=1)]
+            measured(case="hangs-two-pods", side=NO_PAUSE, stale=1, paused=0, at_risk=0, unmarked=1)]
     expect("the times", case_table(RUNS + runs).splitlines()[2:], [])
     expect("the lines", loss_table(RUNS + runs).splitlines()[2:],
-           ["| new, `locks-1s-long` | without the pause 0.14.0 | 1 | 1 | 0 | 0 |",
+           ["| new, `hangs-two-pods` | without the pause 0.14.0 | 1 | 1 | 0 | 0 |",
             "| new, `locks-20s` | no hook | 1 | 0 |  |  |",
             "| new, `locks-20s` | **ticdc-drain** 0.16.0 | 2 | 0 | 0 | 0 |"])
 
@@ -85,7 +85,7 @@ def test_other_runs_outdate_all_files_until_they_are_written(folder):
         (folder / name).mkdir(parents=True)
     for name in names:
         shutil.copy(ROOT / name, folder / name)
-    for run in [*RUNS, measured(case="bursts")]:
+    for run in [*RUNS, measured(case="held-first")]:
         append_run(folder / "tests/bench/restart/runs.csv", run)
     outdated = outdated_files(folder)
     expect("the outdated files", list(outdated), [folder / name for name in names])
