@@ -92,7 +92,7 @@ class Replayed(Stops):
         other["data"]["settings.yaml"] = f'cluster: "other"\npod-selector: "{THEIRS}"\n'
         self.api.objects["configmaps"].append(other)
         self.stop(800, entry(1000, True), pod="other-0", selector=THEIRS)
-        status = "status", "--release", "ticdc-drain"
+        status = "status", "--release", "other"
         self.assertRegex(self.said(*status), "^Rows are AT RISK.* ticdc-0 ")
         self.assertRegex(self.said("explain", "other-0", "--release", "other"), "Incident .*: REPLAYED")
 

@@ -68,8 +68,9 @@ def compare(commit, runs, pods, reports):
     case.setUp()
     try:
         fill(case, pods, reports)
-        earlier = pathlib.Path(case.path("earlier"))
-        earlier.write_bytes(subprocess.check_output(["git", "show", f"{commit}:cmd/kubectl-ticdc_drain"]))
+        archive = subprocess.check_output(["git", "archive", commit, "cmd"], cwd=rendering.ROOT)
+        subprocess.run(["tar", "-x"], input=archive, cwd=case.folder.name, check=True)
+        earlier = case.path("cmd/kubectl-ticdc_drain")
         measure(case, PLUGIN, "status")  # fills kubectl's cache
         for command in COMMANDS:
             turns = [[measure(case, plugin, command) for plugin in (earlier, PLUGIN)] for _ in range(runs)]

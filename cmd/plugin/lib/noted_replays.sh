@@ -2,24 +2,11 @@
 #
 # Sets these shared variables: release.
 
-REPLAY_QUERY='go-template=
-{{range $lease := .items}}
-  {{if eq (printf "%.12s" .metadata.name) "ticdc-drain-"}}
-    <name>lease<name>{{.metadata.name}}<end>
-    {{range $key, $note := .metadata.annotations}}
-      {{if eq (printf "%.28s" $key) "drain.ticdc.dev/note-replay-"}}
-        <name>replay<name>{{$lease.metadata.name}}<text>{{$note}}<end>
-      {{end}}
-    {{end}}
-  {{end}}
-{{end}}'
-
-# Prints the rows that awk/replays.awk reads. It prints nothing if no replay is noted, or if the
-# Leases cannot be read, of which report_noted_pauses tells.
+# Prints the rows that awk/replays.awk reads. It prints nothing if no replay is noted, or if
+# load_leases could not read the Leases, of which report_noted_pauses tells.
 noted_replays() (
-  notes=$(query "$REPLAY_QUERY" get leases.coordination.k8s.io --request-timeout=5s 2>/dev/null)
-  say "$notes" | grep -q '^replay|' || return 0
-  say "$notes"
+  say "$leases" | grep -q '^replay|' || return 0
+  say "$leases"
   for release in $(names_of "$(rows release)"); do
     settings=$(read_settings 2>/dev/null)
     cluster=$(checked name "$(say "$settings" | print_setting cluster)")
