@@ -101,11 +101,11 @@ def switch_across_the_upgrade(name, helm):
         world.early_allowed = True
         world.install_last_release()
         token = sidecar_token.read(world)
-        way_back = switch_off_older_sidecars(world)
+        _, former_values = switch_off_older_sidecars(world)
         delete_undrained(world, "off by the Helm command", busiest_pod(world))
 
         world.upgrade_to_this_release()
-        world.paste(way_back)
+        world.upgrade(former_values)
         deliver_limit(world, is_zero=False)
         assert world.helm_values()["maxDrainSeconds"] == 90 and world.template()["spec"]["rollout"] == "AllPods"
         delete_undrained(world, "off by the switch alone", busiest_pod(world))
