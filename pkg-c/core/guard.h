@@ -55,28 +55,11 @@ bool td_guard_keeps_pod(const struct td_core *core);
 /* Rule 5: records the end of a TD_REQUEST_INVENTORY. */
 void td_guard_observe_holds(struct td_core *core, bool shows_hold);
 
-/* Rule 5: true if the pod waits for TiKV. */
-bool td_core_waits_for_tikv(const struct td_core *core);
-
 /* True if the drain may have to ask TiCDC's coordinator to resign. */
 bool td_core_may_need_election(const struct td_core *core);
 
 /* True if the drain must not begin, because TiCDC could lose rows. */
 bool td_core_is_guarded(const struct td_core *core);
-
-struct td_still_checkpoint {
-	const char *changefeed;
-	bool is_stalled;
-	/* True if the capture's own tables show it. */
-	bool is_own;
-};
-
-/* Returns the still checkpoint for which the drain must not begin. It is zeroed if there is none.
- */
-struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core);
-
-/* True if the drain must not begin because a sink lags. */
-bool td_core_waits_for_lag(const struct td_core *core);
 
 /* Returns the pod that must stop before this terminating pod may stop with its work, or NULL. */
 const char *td_core_pod_to_outlast(const struct td_core *core);

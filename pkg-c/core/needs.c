@@ -581,3 +581,25 @@ bool td_core_needs(const struct td_core *core, enum td_changefeed_need need)
 {
 	return td_core_first_rule(core, need) != TD_RULE_COUNT;
 }
+
+struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core)
+{
+	enum td_rule rule = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_SAFETY);
+
+	if (rule < TD_RULE_OWN_STALL || rule > TD_RULE_STILL)
+		return (struct td_still_checkpoint){0};
+	return (struct td_still_checkpoint){
+		.changefeed = core->health.subjects[rule],
+		.is_stalled = rule == TD_RULE_OWN_STALL || rule == TD_RULE_STALL,
+		.is_own = rule == TD_RULE_OWN_STALL || rule == TD_RULE_OWN_STILL};
+}
+
+bool td_core_waits_for_lag(const struct td_core *core)
+{
+	return td_core_subject(core, TD_RULE_LAG) != NULL;
+}
+
+bool td_core_waits_for_tikv(const struct td_core *core)
+{
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_TIKV);
+}

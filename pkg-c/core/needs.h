@@ -47,6 +47,23 @@ enum td_rule td_core_first_rule(const struct td_core *core, enum td_changefeed_n
 /* True if any changefeed has this need now. */
 bool td_core_needs(const struct td_core *core, enum td_changefeed_need need);
 
+struct td_still_checkpoint {
+	const char *changefeed;
+	bool is_stalled;
+	/* True if the capture's own tables show it. */
+	bool is_own;
+};
+
+/* Returns the still checkpoint for which the drain must not begin. It is zeroed if there is none.
+ */
+struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core);
+
+/* True if the drain must not begin because a sink lags. */
+bool td_core_waits_for_lag(const struct td_core *core);
+
+/* True if the pod waits for TiKV. */
+bool td_core_waits_for_tikv(const struct td_core *core);
+
 /* ---- the rows' tests that others share ---- */
 
 /* True if a capture's tables of the changefeed, with this checkpoint, may stand still by their own

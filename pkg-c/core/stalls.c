@@ -3,6 +3,7 @@
 
 #include "core/facts.h"
 #include "core/guard.h"
+#include "core/needs.h"
 #include "core/pace.h"
 #include "core/polling.h"
 #include "core/timing.h"

@@ -4,7 +4,6 @@
 #include "core/tables_first.h"
 
 #include "core/facts.h"
-#include "core/guard.h"
 #include "core/needs.h"
 #include "core/polling.h"
 #include "core/timing.h"

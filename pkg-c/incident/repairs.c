@@ -88,13 +88,13 @@ static void try_to_record(const struct td_notes *notes, const char *name, struct
 }
 
 /* What the notes can do to a report. */
-struct effects {
+struct note_effects {
 	bool adds_replay, removes_replay;
 };
 
 static void find_effect(const char *changefeed, const struct td_note *replay, void *userdata)
 {
-	struct effects *effects = userdata;
+	struct note_effects *effects = userdata;
 
 	(void)changefeed;
 	effects->adds_replay |= replay->has_begun;
@@ -103,7 +103,7 @@ static void find_effect(const char *changefeed, const struct td_note *replay, vo
 
 void td_repairs_record(const struct td_notes *notes)
 {
-	struct effects effects = {0};
+	struct note_effects effects = {0};
 	struct td_strv reports = {0};
 
 	td_notes_visit_replays(notes, find_effect, &effects);
@@ -119,7 +119,8 @@ void td_repairs_record(const struct td_notes *notes)
 		while (err.http_status == 409 && !td_invocation_is_late(notes->run));
 		if (err.code == TD_OK || err.http_status == 404)
 			continue;
-		td_say("A replay cannot be recorded in the report %s, whose record of repairs may be out of date. "
+		td_say("A replay cannot be recorded in the report %s, whose record of repairs may "
+		       "be out of date. "
 		       "The command resume tries that again. The error: %s",
 		       reports.at[i], err.text);
 		break;

@@ -9,6 +9,7 @@
 #include "core/guard.h"
 #include "core/wait_reason.h"
 #include "core/marks.h"
+#include "core/needs.h"
 #include "core/pace.h"
 #include "core/polling.h"
 #include "core/resignation.h"

@@ -85,10 +85,10 @@ static int set_up(void **state)
 {
 	(void)state;
 	json_decref(api.report);
-	api = (typeof(api)){
-		.report = json_pack("{s:{s:s, s:[{s:s, s:o, s:b}]}}", "status", "completionTime", "1970-01-01T00:03:20Z",
-				    "laggingChangefeeds", "changefeed", ORDERS, "checkpointTs",
-				    json_sprintf("%" PRIu64, TSO(CHECKPOINT_S)), "atRisk", true)};
+	api = (typeof(api)){.report =
+				    json_pack("{s:{s:s, s:[{s:s, s:o, s:b}]}}", "status", "completionTime",
+					      "1970-01-01T00:03:20Z", "laggingChangefeeds", "changefeed", ORDERS,
+					      "checkpointTs", json_sprintf("%" PRIu64, TSO(CHECKPOINT_S)), "atRisk", true)};
 	return 0;
 }
 

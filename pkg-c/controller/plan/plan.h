@@ -64,7 +64,7 @@ void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *p
 		     char into[TD_PLAN_MESSAGE_MAX]);
 
 /* If a changefeed would block a drain, or has a high lag, or if no list could show that, appends
- * sentences that say so to `text`, a buffer of `size` bytes. They begin with `lead_in` and a colon. */
+ * sentences about it to `text`, which has `size` bytes. They begin with `lead_in` and a colon. */
 void td_plan_append_blocking(const struct td_snapshot *snapshot, const char *lead_in, char *text,
 			     size_t size);
 
