@@ -16,7 +16,7 @@ import textwrap
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2] / "cmd/plugin"
 HEADER = re.compile(r"^# Sets (no shared variable|these shared variables:[^.]*)\.$", re.MULTILINE)
-FAMILIES = {"phrases.sh": "PHRASE_", "pods.sh": "pod_", "drains.sh": "drain_", "release.sh": "template_"}
+FAMILIES = {"pods.sh": "pod_", "drains.sh": "drain_", "release.sh": "template_"}
 
 
 def statements_of(script):

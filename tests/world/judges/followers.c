@@ -30,7 +30,9 @@ void followers_note_move(const struct pod *pod)
 void followers_observe(const struct pod *pod)
 {
 	for (int feed = 0; feed < FEEDS && capture_runs(pod->capture); feed++) {
-		bool is_sick = !is_recent(world.checkpoint_ms[feed], HEALTHY_MS) || has_jumped(feed);
+		/* A reported jump counts until a read of all captures shows that it has ended. */
+		bool may_have_jump = has_jumped(feed) || (changefeeds[feed].has_had_jump && has_unreadable_capture());
+		bool is_sick = !is_recent(world.checkpoint_ms[feed], HEALTHY_MS) || may_have_jump;
 
 		note_if(is_sick, &tries[pod->capture].sick_ms[feed]);
 	}
