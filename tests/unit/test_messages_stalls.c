@@ -10,6 +10,7 @@
 #define ORDERS "default/orders"
 /* TiCDC allows 128 bytes for a changefeed's name, and a StatefulSet 63 for a pod's. */
 #define LONG_POD "a-stateful-set-whose-name-is-as-long-as-its-pods-labels-allow-1"
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): LONG_NAME joins its parts on purpose. */
 #define LONG_NAME "default/" LONG_POD "-a" LONG_POD
 
 static struct td_drain_status status;
@@ -104,7 +105,6 @@ static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(v
 		struct td_capture_health health;
 		const char *says;
 	} cases[] = {
-		/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): LONG_NAME joins its parts on purpose. */
 		{{OWN_STALL(LONG_NAME)}, LONG_NAME " has stalled in this pod"},
 		{{.subjects[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)}, LONG_NAME " has stalled, so a drain"},
 		{{.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true}, LONG_NAME " grew by 70 s"},
@@ -295,6 +295,8 @@ static void a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is(void **s
 		assert_string_equal(read_report(&s).awaited_changefeed, limit_ms == 3000000 ? ORDERS : "");
 	}
 }
+
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 
 int main(void)
 {
