@@ -200,6 +200,7 @@ ticdc_drain_stopping{phase="Undrained", report="e", stopping_pod="ticdc-4"} 1
 ticdc_drain_tables_left{} 8
 ticdc_drain_changefeeds_left{} 9
 ticdc_drain_changefeeds_paused{} 6
+ticdc_drain_switched_off{} 1
 """
 # TiCDC has a label "namespace", too, which Prometheus renames without honorLabels. With keyspaces it is called keyspace_name.
 TICDC_SERIES = """
@@ -223,6 +224,7 @@ PANELS = {
     "Changefeeds of each pod": [({pod: 1 + 1 for pod in PODS}, {pod: 9 for pod in PODS})],
     "The lag of changefeeds": [({'changefeed="a", exported_namespace="default"': 3, 'changefeed="a", exported_namespace="other"': 4}, {})],
     "Open pauses": [({"": 6},) * 2],
+    "The off switch": [({"": 1},) * 2],
 }
 
 

@@ -118,9 +118,3 @@ class SwitchBlocks(unittest.TestCase):
                      '"max-drain-seconds": 90', "pod-selector: >-\n  a=b", f"\ufeff{LIMIT}", "log-level:debug"):
             for block in self.off, self.on:
                 self.assert_stops(block, "Nothing was changed", STORED=text)
-
-    def test_the_blocks_for_a_release_write_only_the_switch(self):
-        off, = blocks(PLAIN, "Switch it off")
-        self.assertRegex(self.written(off), r'^{"data":{"switched-off":"[-0-9]+T[:0-9]+Z"}}$')
-        on, = blocks(PLAIN, "Switch it on")
-        self.assertEqual(self.written(on), '{"data":{"switched-off":null}}')

@@ -122,6 +122,8 @@ class Runs(unittest.TestCase):
         halves = {re.sub(r"\d+/\d+", half, step) for step in nights - unsliced for half in ("1/2", "2/2")}
         self.assertLess(unsliced | halves | {"test", "test-more", "test-seeds", "lint", "e2e", "fuzz"}, set(steps))
         targets = re.findall(r"(?m)^([a-z0-9-]+):", (ROOT / "tests/tests.mk").read_text())
+        mixes = [path.stem for path in (ROOT / "tests/world/mixes").glob("*.c")] + ["large-twins"]
+        targets += [f"simulate-{mix}" for mix in mixes]
         self.assertLess({step.split()[0] for step in steps}, set(targets))
 
     def test_only_a_failed_step_runs_again(self):
