@@ -72,6 +72,7 @@ def scenario_process_dies_in_the_middle():
         assert "Drained" not in said.phases(stop), said.of(stop)
 
 
+@alarms.expect_risk()  # The checkpoints stand still from its death on. Timing decides whether they lag by the end.
 def scenario_process_dies_at_once():
     """Before its sidecar has asked it anything for this drain."""
     with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
