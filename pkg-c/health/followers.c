@@ -32,6 +32,8 @@ void td_followers_note_departure(struct td_known_changefeed *changefeed)
 {
 	bool has_left_tables = changefeed->has_maintainer_here && changefeed->has_tables_here;
 
+	/* A table that the balancer has just returned shows only in a later read. */
+	changefeed->history.had_maintainer_here |= changefeed->has_maintainer_here;
 	changefeed->history.has_followers |= has_left_tables && !changefeed->is_stopped;
 	td_followers_forget_maintainer(changefeed);
 }
