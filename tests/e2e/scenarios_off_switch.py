@@ -80,6 +80,7 @@ def scenario_off_switch_stops_and_resumes_a_rollout():
         assert condition(status, "Stalled")[0] == "True" and "kubectl ticdc-drain" in status["message"], status
         wait_for("that pod is replaced", lambda: cluster.with_sidecar() == ["ticdc-1"], 60)
         wait_for("it is ready", lambda: cluster.is_ready("ticdc-1"), 60)
+        wait_for("its old capture has gone", lambda: not any(capture["liveness"] for capture in cluster.captures()), 60)
         with untouched(cluster, 10):
             cluster.kill_release_pod()
         assert cluster.wait_reason("Paused")["updated"] == 1
@@ -91,13 +92,16 @@ def scenario_off_switch_cannot_be_read_with_the_old_role():
     """The sidecars still drain, and the controller replaces no pod. With the right, they all find the switch."""
     with rollout_of(first={"rollout": "AllPods"}, **SMALL) as cluster:
         is_complete(cluster)
-        cluster.kube_sim("POST", "/sim/rights", {token: {"may": OLD_RIGHTS} for token in (TOKEN, RELEASE)})
+        # The test shares the sidecars' token, and changes the mode with it.
+        shared_rights = {**OLD_RIGHTS, "sidecartemplates": ["get", "list", "watch", "update", "patch"]}
+        cluster.kube_sim("POST", "/sim/rights", {TOKEN: {"may": shared_rights}, RELEASE: {"may": OLD_RIGHTS}})
         cluster.kube_sim("POST", "/sim/drop-watches", {})
         stop = busiest(cluster).delete()
         stop.drained()
         cluster.wait_replaced(stop.pod, stop.uid)
         wait_for("the new sidecar is ready", lambda: cluster.is_ready(stop.pod), 60)
         assert "configmaps" in cluster.log_of(stop.pod)
+        wait_for("its old capture has gone", lambda: not any(capture["liveness"] for capture in cluster.captures()), 60)
 
         with untouched(cluster, 10):
             cluster.kill_release_pod()

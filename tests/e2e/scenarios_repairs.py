@@ -43,7 +43,7 @@ def expect_gauge(cluster, is_open):
 
 
 def risky_cluster():
-    return cluster_of("N1", early_allowed=True, sidecar_args=PAUSE_OFF, **SMALL)
+    return cluster_of("N1", early_allowed=True, sidecar_args=PAUSE_OFF, **{**SMALL, "pods": 3})
 
 
 @alarms.expect_risk()  # A pod stops beside a hung sink, and nothing pauses its changefeed.
