@@ -247,14 +247,15 @@ static bool stays_in_office(const struct td_core *core)
 }
 
 /* True if a capture that is starting, or the replacement of a deleted pod, has had its time. If
- * none is expected, a second list of the captures is enough. */
+ * none is expected, a second list of the captures is enough. A terminating pod whose sidecar is
+ * down is replaced only after its hook has given up, so the wait outlasts that hook. */
 static bool has_waited_for_newcomer(const struct td_core *core)
 {
 	int64_t since_ms = core->since.no_destination_ms;
 	int64_t span_ms = 0;
 
 	if (core->peers.starting || core->desired.peers_terminating) {
-		span_ms = NEWCOMER_MS;
+		span_ms = core->desired.peers_terminating ? HOOK_RETRIES_MS : NEWCOMER_MS;
 		if (!td_core_is_marked(core))
 			since_ms = td_max_ms(since_ms, td_turn_waited_until_ms(core));
 	} else if (core->last.peer_gone_ms) {

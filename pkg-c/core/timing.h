@@ -126,7 +126,7 @@ static_assert(LIST_DELAY_MS < TD_ELECTION_MS, "an election waits until a dead ca
 /* Asking, Moving: how long the most urgent pod spares the drain of another pod, before it frees the
  * slot. */
 #define SPARE_MS (60 * SECOND)
-/* MovingOwnership to Moving: how long a deleted pod takes to stop if its sidecar is down. TiCDC's
+/* Identifying to Moving: how long a deleted pod takes to stop if its sidecar is down. TiCDC's
  * preStop hook tries to reach the sidecar for 60 s, and the rest is a margin. */
 #define HOOK_RETRIES_MS (75 * SECOND)
 /* MovingOwnership to Moving: the time that the local drain is assumed to need. The wait for another
@@ -250,6 +250,7 @@ static_assert(SILENT_AND_STUCK_MS < TD_STALL_MS, "an ending that knows the cause
 static_assert(SILENT_AND_DONE_MS < SILENT_AND_STUCK_MS, "work that is left extends the wait");
 static_assert(POD_CREATION_MS < OVERDUE_MS, "a replacement that is in time costs no drain");
 static_assert(OVERDUE_MS + PODS_POLL_MS < NEWCOMER_MS, "a full stop does not wait for newcomers");
+static_assert(NEWCOMER_MS <= HOOK_RETRIES_MS, "a terminating pod does not shorten that wait");
 static_assert(LIST_DELAY_MS < VERSION_CONFLICT_MS, "a lasting conflict costs only that time");
 static_assert(TD_ELECTION_MS < UNMOVABLE_MS, "work is not unmovable for an election");
 static_assert(TD_ELECTION_MS < SILENT_AND_STUCK_MS, "a hung coordinator is replaced first");

@@ -197,7 +197,7 @@ static int64_t time_until_nowhere(struct td_peers others, unsigned others_leave,
 	s.goal.peers_terminating = others_leave;
 	s.goal.namespace_terminating = everything_goes;
 	script_delete(&s);
-	return script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000);
+	return script_until(&s, TD_STATE_NOWHERE_TO_GO, 85000);
 }
 
 static void somewhere_to_go_is_waited_for_as_long_as_it_may_come(void **state)
@@ -210,8 +210,8 @@ static void somewhere_to_go_is_waited_for_as_long_as_it_may_come(void **state)
 	assert_in_range(
 		time_until_nowhere((struct td_peers){.registered = true, .coordinator = "mine", .starting = 1}, 0, false),
 		60000, 63000);
-	assert_in_range(time_until_nowhere((struct td_peers){.registered = true, .coordinator = "other"}, 1, false), 60000,
-			63000);
+	assert_in_range(time_until_nowhere((struct td_peers){.registered = true, .coordinator = "other"}, 1, false), 75000,
+			78000);
 	/* TiCDC has no coordinator: that may be a change, and they take up to 15 s. */
 	assert_in_range(time_until_nowhere((struct td_peers){.registered = true}, 0, false), 20000, 23000);
 	/* Everything is being deleted. */
@@ -284,6 +284,23 @@ static void a_successor_takes_a_moment(void **state)
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, 10000);
 }
 
+/* The hook of the other pod retries for a minute, and no list need have shown the short drain by its helper. */
+static void the_wait_for_a_destination_outlasts_a_hook_whose_sidecar_is_down(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.others = (struct td_peers){.registered = true, .coordinator = "mine", .has_earlier_deadline = true, .starting = 1};
+	s.goal.peers_terminating = 1;
+	script_delete(&s);
+	script_pass(&s, 70000);
+	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
+	s.goal.peers_terminating = 0;
+	script_want(&s);
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 57000, 66000);
+}
+
 static void waiting_for_ones_place_is_not_waiting_for_somewhere_to_go(void **state)
 {
 	struct script s;
@@ -297,7 +314,7 @@ static void waiting_for_ones_place_is_not_waiting_for_somewhere_to_go(void **sta
 	script_pass(&s, 100000);
 	assert_int_equal(s.core.state, TD_STATE_IDENTIFYING);
 	s.others.has_draining = false;
-	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 70000), 57000, 63000);
+	assert_in_range(script_until(&s, TD_STATE_NOWHERE_TO_GO, 85000), 72000, 78000);
 }
 
 /* Else two that are both being drained would wait for each other. */
@@ -310,7 +327,7 @@ static void who_leaves_first_waits_for_nobody(void **state)
 	s.others = (struct td_peers){.registered = true, .coordinator = "other", .has_draining = true};
 	s.goal.peers_terminating = 1;
 	script_delete(&s);
-	script_until(&s, TD_STATE_NOWHERE_TO_GO, 63000);
+	script_until(&s, TD_STATE_NOWHERE_TO_GO, 78000);
 }
 
 /* Its place has come, and the one before it may need the slot that TiCDC has given it. */
@@ -1759,6 +1776,7 @@ int main(void)
 		cmocka_unit_test(a_change_of_coordinators_does_not_end_the_wait),
 		cmocka_unit_test(who_answers_coordinates),
 		cmocka_unit_test(a_successor_takes_a_moment),
+		cmocka_unit_test(the_wait_for_a_destination_outlasts_a_hook_whose_sidecar_is_down),
 		cmocka_unit_test(waiting_for_ones_place_is_not_waiting_for_somewhere_to_go),
 		cmocka_unit_test(who_leaves_first_waits_for_nobody),
 		cmocka_unit_test(a_marked_capture_waits_for_no_place),

@@ -36,9 +36,6 @@ static const struct named_cells named[] = {
 	{"new,*,puller-hung,*,-20", {150, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
 	/* All pods stop when the hold has ended. Without a hook, the hold hides the time in which no pod runs. */
 	{"new,*,delete-all,@(all-held|table-held),*", {40, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
-	/* The hook of pod 0 and the other pod's wait for a destination both take a minute. In a fifth of these lives, that
-	 * wait ends before the sidecar has seen pod 0 stop. */
-	{"new,2-ordered,delete-all,sidecar-crash-loop,0,*", {15, 1}, .cause = "the-sidecar-the-hook-or-the-webhook-fails"},
 	/* Pod 0 stays for its grace period, and holds back all replacements or the others' drains. */
 	{"new,2-ordered,delete-all,sidecar-frozen,0,*", {550, 2}, .cause = "the-sidecar-the-hook-or-the-webhook-fails"},
 	{"*,delete-all,sidecar-frozen,0,*", {40, 2}, .cause = "the-sidecar-the-hook-or-the-webhook-fails"},
