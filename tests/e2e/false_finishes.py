@@ -80,8 +80,10 @@ ROWS = {
     "classic_signs": Row("no processors are listed, ever; liveness 1 is 'draining', not 'stopping'", (("freeze", {}),)),
     "no_such_route": Row("404 read as 'nothing to drain'", (("http", {"path_prefix": DRAIN, "action": "status", "status": 404}), ("freeze", {}))),
 }
-for _state in ("finished", "stopped"):  # TiCDC lists them nowhere, and their dispatchers are still closing
-    ROWS[f"changefeeds_{_state}"] = Row("not counted", (("rest", {"changefeeds": 10, "state": _state, "ms": 20000}),), says_zero=True)
+# TiCDC lists these changefeeds nowhere, and their dispatchers are still closing. That must outlast the 10 s for which
+# TiCDC's balancers can put the drain off.
+for _state in ("finished", "stopped"):
+    ROWS[f"changefeeds_{_state}"] = Row("not counted", (("rest", {"changefeeds": 10, "state": _state, "ms": 40000}),), says_zero=True)
 
 
 def with_tables_on(cluster, stop, count):

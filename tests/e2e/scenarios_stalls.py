@@ -33,7 +33,8 @@ def scenario_stall_behind_a_blocked_queue():
         cluster.fault("queue_blocks", capture=stop.id, changefeeds=[changefeed])
         with tables_following(stop):
             stop.delete()
-        is_let_go(stop, f"the lag of changefeed default/{changefeed} grew by ", 95)
+        # The stall and the grown lag each end the drain after about a minute, and both messages name the changefeed.
+        is_let_go(stop, f"default/{changefeed}", 95)
 
 
 def scenario_stall_in_a_ddl_is_named():
