@@ -80,10 +80,8 @@ ROWS = {
     "classic_signs": Row("no processors are listed, ever; liveness 1 is 'draining', not 'stopping'", (("freeze", {}),)),
     "no_such_route": Row("404 read as 'nothing to drain'", (("http", {"path_prefix": DRAIN, "action": "status", "status": 404}), ("freeze", {}))),
 }
-# TiCDC lists these changefeeds nowhere, and their dispatchers are still closing. That must outlast the 10 s for which
-# TiCDC's balancers can put the drain off.
-for _state in ("finished", "stopped"):
-    ROWS[f"changefeeds_{_state}"] = Row("not counted", (("rest", {"changefeeds": 10, "state": _state, "ms": 40000}),), says_zero=True)
+for _state in ("finished", "stopped"):  # TiCDC lists them nowhere, and their dispatchers are still closing
+    ROWS[f"changefeeds_{_state}"] = Row("not counted", (("rest", {"changefeeds": 10, "state": _state, "ms": 20000}),), says_zero=True)
 
 
 def with_tables_on(cluster, stop, count):
@@ -110,6 +108,9 @@ def set_faults(cluster, stop, faults):
 def play(row):
     with cluster_of(row.family, grace=150, sim_args=row.sim or SLOW, sidecar_args=row.sidecar) as cluster:
         stop = Stop(cluster)
+        if any("ms" in arguments for _, arguments in row.faults):
+            # These moves are so quick that the balancers could return tables until the fault has run out.
+            cluster.fault("balance_together", ms=3600000)
         if row.from_the_start:
             set_faults(cluster, stop, row.faults)
         stop.delete()
