@@ -141,6 +141,9 @@ static void check_shares_by_mode(const struct td_table_list *list, const struct 
 		assert_int_equal(list->shares[mode].mode, mode);
 		assert_int_equal(list->shares[mode].count, 1 + mode);
 	}
+	/* A table and its redo dispatcher have one ID, which does not make it split. */
+	assert_true(list->other_tables[0].id == 24 && !list->other_tables[0].is_shared);
+	assert_true(list->other_tables[2].id == 25 && list->other_tables[2].mode == 1);
 	on_tables(list, err, userdata);
 }
 

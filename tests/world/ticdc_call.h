@@ -17,6 +17,14 @@ struct endpoint {
 	void (*deliver)(struct td_ticdc_call *call);
 };
 
+/* The part of a list of tables that is about the other captures. A table that moves can be listed on two. */
+struct other_captures {
+	char maintainer[TD_ADDRESS_MAX];
+	struct td_table_share shares[2 * TABLES];
+	size_t share_count;
+	struct td_table tables[2 * TABLES];
+};
+
 struct td_ticdc_call {
 	struct daemon *daemon;
 	const struct endpoint *endpoint;
@@ -53,6 +61,7 @@ struct td_ticdc_call {
 		struct td_changefeed running[FEEDS];
 		struct td_changefeed_info info;
 	} items;
+	struct other_captures others;
 	struct td_capture_load load;
 	struct td_dispatcher_counts dispatchers[FEEDS];
 	const char *ddl_changefeeds[FEEDS];
