@@ -275,6 +275,8 @@ def main():
     except (AssertionError, TimeoutError) as error:
         sys.exit(f"\nDEMO FAILED: {error}")
     except KeyboardInterrupt:
+        # The interrupt can leave a half-built HTTP response, whose finalizer would print a traceback.
+        sys.unraisablehook = lambda _: None
         print("\nInterrupted.")
         sys.exit(130)
     print(f"\nDEMO OK ({time.monotonic() - began:.0f} s)")
