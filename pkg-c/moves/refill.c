@@ -36,8 +36,9 @@ struct td_refill {
 	char capture[TD_ID_MAX];
 	struct td_timer *look_timer;
 	int64_t until_ms;
-	/* The checkpoint that each changefeed must pass, or 0 before the first list. */
-	int64_t moment_wall_ms;
+	/* The newest checkpoint of the first list, which each changefeed must pass, or 0. A later
+	 * time would let a DDL put the refill off until the maintainers return. */
+	int64_t mark_wall_ms;
 	/* The account of the connections, and a pointer to it that is NULL if they are free. */
 	struct td_connections account;
 	struct td_connections *connections;
@@ -220,30 +221,31 @@ static void end_look(struct td_refill *refill)
 	td_timer_arm(refill->look_timer, LOOK_MS);
 }
 
-/* If this node's clock is behind PD's, the newest checkpoint stands in for the present. */
-static int64_t find_moment(const struct td_changefeed *changefeeds, size_t count, int64_t wall_ms)
+static int64_t find_newest_checkpoint(const struct td_changefeed *changefeeds, size_t count)
 {
+	int64_t newest_wall_ms = 0;
+
 	for (size_t i = 0; i < count; i++)
-		wall_ms = td_max_ms(wall_ms, changefeeds[i].checkpoint_wall_ms);
-	return wall_ms;
+		newest_wall_ms = td_max_ms(newest_wall_ms, changefeeds[i].checkpoint_wall_ms);
+	return newest_wall_ms;
 }
 
 static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
 			   const struct td_error *err, void *userdata)
 {
 	struct td_refill *refill = userdata;
-	int64_t wall_ms = find_moment(changefeeds, count, td_loop_wall_ms(refill->context->loop));
+	int64_t wall_ms = td_loop_wall_ms(refill->context->loop);
 
 	end_look(refill);
 	if (err->code != TD_OK)
 		return;
-	if (!refill->moment_wall_ms)
-		refill->moment_wall_ms = wall_ms;
+	if (!refill->mark_wall_ms)
+		refill->mark_wall_ms = find_newest_checkpoint(changefeeds, count);
 	for (size_t i = 0; i < count; i++) {
 		int64_t checkpoint_wall_ms = changefeeds[i].checkpoint_wall_ms;
 		bool lags = wall_ms - checkpoint_wall_ms >= TD_LAG_MS;
 
-		if (checkpoint_wall_ms > refill->moment_wall_ms && !lags)
+		if (checkpoint_wall_ms > refill->mark_wall_ms && !lags)
 			td_strv_add(&refill->healthy, &changefeeds[i].name, 1);
 	}
 	refill->are_all_healthy = refill->healthy.count == count;

@@ -5,8 +5,8 @@
  * pause. So tables would follow each maintainer that returns, which can cost a new table its first
  * rows (core/tables_first.h).
  *
- * A table that cannot close must not move. So a changefeed is refilled only if it has replicated
- * past the beginning of the refill, and does not lag. Nothing moves while a pod terminates or is
+ * A table that cannot close must not move. So a changefeed is refilled only if its checkpoint
+ * advances, and does not lag. Nothing moves while a pod terminates or is
  * drained. That drain fills this capture anyway, and must find no unfinished moves.
  *
  * Nothing waits for the refill, and a request that fails is not repeated. */

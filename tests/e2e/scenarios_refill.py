@@ -10,7 +10,7 @@ from scenarios_move_race import RACY, set_version
 SIZE = {"changefeeds": 6, "tables": 54, "grace": 600}
 SHARE = 3
 SICK = "changefeed-000"
-# A healthy changefeed passes the beginning of the refill, and gets its moves, well within this time.
+# A healthy changefeed gets its moves well within this time.
 REFILL_S = 8
 
 
