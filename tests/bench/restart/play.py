@@ -133,7 +133,7 @@ class Play:
 
     def _await_return(self) -> float | None:
         """Returns when all pods had their share of the tables again, or None if that takes too long."""
-        say("  Waiting until TiCDC has returned tables to all pods. After a drain, that takes two minutes.")
+        say("  Waiting until TiCDC has returned tables to all pods. After a drain, that can take two minutes.")
         deadline = time.monotonic() + _RETURN_S
         while time.monotonic() < deadline:
             with contextlib.suppress(BadResponse):  # a maintainer that moves lists no tables
