@@ -252,16 +252,21 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	run_moves(refill);
 }
 
-/* True if each capture that runs has responded, takes work, and has the fix of core/move_race.h. */
+/* True if the capture has responded, takes work, and has a version that is drained by default. */
+static bool is_in_order(const struct td_probed_capture *capture)
+{
+	if (capture->reachability != TD_PROBED_ALIVE || capture->status.liveness != TD_ALIVE)
+		return false;
+	return !td_version_loses_rows_in_drain(capture->status.version);
+}
+
+/* TiCDC can still list the predecessor's capture, which is down. */
 static bool allow_moves(const struct td_probed_capture *captures, size_t count)
 {
-	char lacking[TD_VERSION_MAX];
-
 	for (size_t i = 0; i < count; i++)
-		if (captures[i].reachability == TD_PROBED_ALIVE &&
-		    captures[i].status.liveness != TD_ALIVE)
+		if (captures[i].reachability != TD_PROBED_DOWN && !is_in_order(&captures[i]))
 			return false;
-	return td_versions_have_move_fix(captures, count, lacking);
+	return true;
 }
 
 /* Notes the local capture's address and place. Returns false if it does not run. */

@@ -46,7 +46,9 @@ def scenario_refill_leaves_no_table_to_follow_a_returning_maintainer():
 
 
 def scenario_refill_spares_a_changefeed_that_has_just_hung():
+    """A later version than v8.5 is refilled, too."""
     with cluster_of("N1", **SIZE) as cluster:
+        set_version(cluster, "v26.9.0")
         stop = Stop(cluster).delete()
         stop.drained()
         cluster.fault("connection_hangs", changefeeds=[SICK])
