@@ -3,6 +3,7 @@
  * with an annotation, because a backup and restore may drop the status. */
 #include "reports/status_writer.h"
 
+#include "api/drainrequest_status.h"
 #include "api/lagging_field.h"
 #include "base/json.h"
 #include "base/log.h"

@@ -2,6 +2,7 @@
 #include "fuzz.h"
 #include "managed/lease.h"
 #include "api/drainrequest.h"
+#include "api/drainrequest_status.h"
 #include "api/pod.h"
 #include "core/core_state.h"
 

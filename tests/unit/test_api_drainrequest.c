@@ -1,5 +1,6 @@
 /* A DrainRequest as people write it, as a backup brings it back, and as it is written. */
 #include "api/drainrequest.h"
+#include "api/drainrequest_status.h"
 
 #include "base/hash.h"
 #include "base/json.h"

@@ -2,6 +2,7 @@
 #include "core_script.h"
 
 #include "api/drainrequest.h"
+#include "api/drainrequest_status.h"
 #include "core/shared_timing.h"
 #include "base_test.h"
 #include "messages/drain_phrases.h"
