@@ -1,5 +1,5 @@
 /* Moves work off one capture (the "source"). It reads the source's metrics, lists its tables, and
- * asks TiCDC for the moves that moves/drain_scheduler.h chooses. Only moves/refill.h moves other
+ * asks TiCDC for the moves that moves/drain_scheduler.h chooses. Only moves/rebalance.h moves other
  * work. */
 #ifndef TD_MOVES_EXECUTOR_H
 #define TD_MOVES_EXECUTOR_H

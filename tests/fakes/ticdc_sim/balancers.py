@@ -58,6 +58,8 @@ def _balance_tables(cluster, changefeed, now):
 
 
 def _balance_maintainers(cluster):
+    if cluster.faults.find("maintainers_unbalanced"):
+        return
     running = [changefeed for changefeed in cluster.changefeeds.values() if changefeed.running()]
     sees_drain = any(capture.liveness_seen for capture in cluster.members())
     has_operators = cluster.maintainer_operators or any(map(cluster.pending_stops, cluster.members()))

@@ -1,8 +1,8 @@
-/* Which tables a refill takes. TiCDC's own balancer is the measure: it fills a capture up to the average, rounded
+/* Which tables a new capture gets. TiCDC's own balancer is the measure: it fills a capture up to the average, rounded
  * down, from the captures that have the most. */
 #include "base_test.h"
 
-#include "moves/refill_plan.h"
+#include "moves/rebalance_plan.h"
 
 #define TABLES_MAX 100
 #define SHARES_MAX 4
@@ -33,7 +33,8 @@ static void assert_chosen(const struct listing *listing, size_t index, size_t ca
 
 	td_buf_init(&chosen, sizeof(listing->others));
 	td_buf_init(&text, 1000);
-	td_refill_choose_tables(&listing->list, (struct td_refill_place){.index = index, .captures = captures}, &chosen);
+	td_rebalance_choose_tables(&listing->list, (struct td_rebalance_place){.index = index, .captures = captures},
+				   &chosen);
 	for (size_t i = 0; i < chosen.len / sizeof(struct td_table); i++) {
 		const struct td_table *table = (const struct td_table *)(const void *)chosen.data + i;
 
@@ -79,7 +80,7 @@ static void split_tables_neither_count_nor_move(void **state)
 	assert_chosen(&listing, 0, 2, "11 13");
 }
 
-static void redo_dispatchers_count_apart(void **state)
+static void redo_dispatchers_count_apart_and_move_first(void **state)
 {
 	struct listing listing = {.own = {{.id = 1}, {.id = 2}}, .list.count = 2};
 
@@ -87,6 +88,8 @@ static void redo_dispatchers_count_apart(void **state)
 	add_share(&listing, 10, 2, 0);
 	add_share(&listing, 10, 4, 1);
 	assert_chosen(&listing, 0, 2, "10r 11r");
+	listing.list.count = 0;
+	assert_chosen(&listing, 0, 2, "10r 11r 10");
 }
 
 static void two_new_captures_take_different_tables(void **state)
@@ -113,7 +116,7 @@ int main(void)
 		cmocka_unit_test(the_fullest_captures_give_until_the_average_is_reached),
 		cmocka_unit_test(the_tables_that_are_here_count),
 		cmocka_unit_test(split_tables_neither_count_nor_move),
-		cmocka_unit_test(redo_dispatchers_count_apart),
+		cmocka_unit_test(redo_dispatchers_count_apart_and_move_first),
 		cmocka_unit_test(two_new_captures_take_different_tables),
 		cmocka_unit_test(a_changefeed_without_other_captures_needs_nothing),
 	};

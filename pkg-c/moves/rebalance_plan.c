@@ -1,5 +1,5 @@
-/* Implements refill_plan.h. */
-#include "moves/refill_plan.h"
+/* Implements rebalance_plan.h. */
+#include "moves/rebalance_plan.h"
 
 #include "base/memory.h"
 
@@ -25,9 +25,9 @@ static size_t count_whole(const struct td_table *tables, size_t count, int mode)
 	return whole;
 }
 
-/* Two captures that are refilled at the same time begin at different tables of each source. */
-static struct source *find_sources(const struct td_table_list *list, struct td_refill_place place,
-				   int mode)
+/* Two captures that join at the same time begin at different tables of each source. */
+static struct source *find_sources(const struct td_table_list *list,
+				   struct td_rebalance_place place, int mode)
 {
 	struct source *sources = td_alloc(list->share_count * sizeof(*sources));
 	const struct td_table *tables = list->other_tables;
@@ -65,8 +65,8 @@ static struct td_table take_table(struct source *source)
 	return table;
 }
 
-static void choose_in_mode(const struct td_table_list *list, struct td_refill_place place, int mode,
-			   struct td_buf *into)
+static void choose_in_mode(const struct td_table_list *list, struct td_rebalance_place place,
+			   int mode, struct td_buf *into)
 {
 	struct source *sources = find_sources(list, place, mode);
 	size_t own = count_whole(list->tables, list->count, mode);
@@ -82,11 +82,12 @@ static void choose_in_mode(const struct td_table_list *list, struct td_refill_pl
 	free(sources);
 }
 
-void td_refill_choose_tables(const struct td_table_list *list, struct td_refill_place place,
-			     struct td_buf *into)
+void td_rebalance_choose_tables(const struct td_table_list *list, struct td_rebalance_place place,
+				struct td_buf *into)
 {
 	if (!list->other_tables)
 		return;
-	for (int mode = 0; mode < MODES; mode++)
+	/* An ordinary dispatcher starts only when the redo log advances, so those move last. */
+	for (int mode = MODES - 1; mode >= 0; mode--)
 		choose_in_mode(list, place, mode, into);
 }
