@@ -99,6 +99,19 @@ static void an_error_is_followed_up_even_if_the_last_answer_is_valid_again(void 
 	assert_int_equal(due_ms(TD_CHECK_TEMPLATE, &result, TD_PACE_IDLE, 0), 900000);
 }
 
+static void a_lasting_error_is_followed_up_if_its_check_is_skipped_again(void **state)
+{
+	struct td_check_result result = answered_at(0);
+
+	(void)state;
+	result.kind = TD_RESULT_SKIPPED;
+	assert_int_equal(due_ms(TD_CHECK_NAMESPACE, &result, TD_PACE_WAITING, 0), INT64_MAX);
+	td_streak_update(&result.errors, true, 20000);
+	result.error_ms = 60000;
+	result.error_lasts = true;
+	assert_int_equal(due_ms(TD_CHECK_NAMESPACE, &result, TD_PACE_WAITING, 0), 70000);
+}
+
 static void a_late_response_is_old_unless_the_peer_is_always_slow(void **state)
 {
 	struct td_query_time time = {0};
@@ -165,6 +178,7 @@ int main(void)
 		cmocka_unit_test(an_action_needs_answers_from_after_the_last_action),
 		cmocka_unit_test(refusals_and_errors_are_repeated_with_backoff),
 		cmocka_unit_test(an_error_is_followed_up_even_if_the_last_answer_is_valid_again),
+		cmocka_unit_test(a_lasting_error_is_followed_up_if_its_check_is_skipped_again),
 		cmocka_unit_test(a_late_response_is_old_unless_the_peer_is_always_slow),
 		cmocka_unit_test(errors_of_a_starting_api_server_do_not_count_at_once),
 		cmocka_unit_test(a_new_generation_drops_every_result_for_a_single_pod),

@@ -69,6 +69,9 @@ int64_t td_check_schedule(struct td_check_result *result, uint64_t key,
 							   : answer_due_ms(result, demand);
 	if (!result->errors.is_running)
 		return due_ms;
+	/* A skipped check is never due, so its error would block the controller for ever. */
+	if (result->kind == TD_RESULT_SKIPPED)
+		return retry_ms;
 	/* A new error is followed up until it has passed or lasts, even if the last answer is
 	 * valid. The controller keeps listing the pods for as long as that is open. */
 	return result->error_lasts && due_ms > retry_ms ? due_ms : retry_ms;
