@@ -37,6 +37,7 @@ static struct stalled_pod {
 	int64_t peer_drain_ms;	      /* its sidecar could see the drain of another terminating pod */
 	int64_t lowest_lag_ms[FEEDS]; /* since the pod began to stop */
 	int64_t still_ms[FEEDS];      /* the changefeed had stood still since before a classic pod's deletion */
+	int64_t ddls_ms[FEEDS];	      /* it had the changefeed's maintainer, and DDLs may have withheld its drain */
 	const char *cause;	      /* as of may_stop_ms */
 	bool has_warning;
 	bool stopped_beside[FEEDS];
@@ -357,8 +358,10 @@ static void note_cause(const struct pod *pod, struct stalled_pod *state)
 {
 	const char *cause;
 
-	for (int feed = 0; feed < FEEDS; feed++)
+	for (int feed = 0; feed < FEEDS; feed++) {
 		note_if(world.ticdc.arch == CLASSIC && has_stood_still_since_deletion(pod, feed), &state->still_ms[feed]);
+		note_if(may_wait_for_ddls(pod) && piece_of(feed, 0)->at == pod->capture, &state->ddls_ms[feed]);
+	}
 	cause = find_stall(pod);
 	if (!cause)
 		return;
@@ -544,7 +547,7 @@ const char *admit_stop_for_stall(const struct pod *pod)
 	for (int feed = 0; feed < FEEDS; feed++) {
 		bool has_lagged =
 			can_list_checkpoints() && is_recent(later(lagged_ms[feed], state->still_ms[feed]), READ_MS);
-		bool may_run_ddls = may_wait_for_ddls(pod) && piece_of(feed, 0)->at == pod->capture;
+		bool may_run_ddls = is_recent(state->ddls_ms[feed], READ_MS);
 		bool is_closing = is_paused(feed) && holds_work_of(pod, feed);
 		bool holds_jumped_table = has_jumped(feed) && changefeeds[feed].jump_capture == pod->capture;
 
