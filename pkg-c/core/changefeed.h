@@ -173,6 +173,10 @@ struct td_known_changefeed {
 	/* True if the last read has shown a maintainer of it, or a DDL, on any capture. */
 	bool has_any_maintainer;
 	bool runs_any_ddl;
+	/* How many of its DDLs the captures have executed, and whether any has ended between the
+	 * last two reads. */
+	uint32_t executed_ddls;
+	bool has_ended_ddl;
 
 	/* ---- from the drain ---- */
 

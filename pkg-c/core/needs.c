@@ -119,7 +119,8 @@ static bool may_have_missed_pause(struct td_changefeed_facts facts)
 }
 
 /* True if another capture executes a DDL of the changefeed, and this one is known to have neither
- * that DDL nor the maintainer. A checkpoint that advances shows that the DDL is no long one. */
+ * that DDL nor the maintainer. A checkpoint that advances shows that the DDL is no long one. So do
+ * DDLs that end, which can go on beside a hung sink. */
 static bool runs_ddl_elsewhere(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
@@ -129,7 +130,7 @@ static bool runs_ddl_elsewhere(struct td_changefeed_facts facts)
 		return false;
 	if (changefeed->has_maintainer_here || changefeed->executes_ddl_here)
 		return false;
-	return td_checkpoint_may_be_still(&changefeed->listed);
+	return td_checkpoint_may_be_still(&changefeed->listed) && !changefeed->has_ended_ddl;
 }
 
 static bool has_jumped(struct td_changefeed_facts facts)

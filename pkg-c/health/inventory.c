@@ -324,6 +324,16 @@ bool td_inventory_has_moves(const struct td_inventory *inventory, const char *ca
 	return false;
 }
 
+uint32_t td_inventory_count_executed_ddls(const struct td_inventory *inventory,
+					  const char *changefeed)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < inventory->count; i++)
+		count += td_operators_of(&inventory->captures[i].operators, changefeed)->ddls;
+	return count;
+}
+
 /* A maintainer also adds the tables that ran nowhere when it started. So its count shows a new
  * table only beside a DDL. */
 struct td_creations td_inventory_find_creations(const struct td_inventory *inventory,

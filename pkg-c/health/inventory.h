@@ -117,6 +117,10 @@ bool td_inventory_has_maintainer(const struct td_inventory *inventory, const cha
 bool td_inventory_has_moves(const struct td_inventory *inventory, const char *capture_id,
 			    const char *changefeed);
 
+/* Returns how many DDLs of the changefeed the captures that have responded have executed. */
+uint32_t td_inventory_count_executed_ddls(const struct td_inventory *inventory,
+					  const char *changefeed);
+
 /* What a maintainer on another capture shows of new tables. */
 struct td_creations {
 	/* True if such a capture has responded. */

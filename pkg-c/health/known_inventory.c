@@ -124,6 +124,17 @@ static struct td_hold_reading read_hold(struct td_changefeed_facts facts,
 		.wall_ms = inventory->began_wall_ms};
 }
 
+/* The counts are comparable only if the previous read belongs to this drain, and has missed no
+ * capture. */
+static void follow_ddls(struct td_known_changefeed *changefeed,
+			const struct td_inventory *inventory, bool is_comparable)
+{
+	uint32_t count = td_inventory_count_executed_ddls(inventory, changefeed->name);
+
+	changefeed->has_ended_ddl = is_comparable && count > changefeed->executed_ddls;
+	changefeed->executed_ddls = count;
+}
+
 static void note_end(struct td_known_changefeeds *known, const struct td_inventory *inventory)
 {
 	bool has_captures = inventory->err.code == TD_OK;
@@ -141,6 +152,8 @@ static void note_end(struct td_known_changefeeds *known, const struct td_invento
 bool td_known_add_inventory(struct td_known_changefeeds *known,
 			    const struct td_inventory *inventory, bool are_captures_alive)
 {
+	bool follows_full_read =
+		known->inventory.has_all_captures && known->inventory.began_ms >= known->since_ms;
 	bool shows_hold = false;
 
 	note_end(known, inventory);
@@ -151,6 +164,7 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 		struct td_hold_reading reading;
 
 		td_known_add_hazards(changefeed, inventory);
+		follow_ddls(changefeed, inventory, follows_full_read);
 		changefeed->has_any_maintainer =
 			td_inventory_has_maintainer(inventory, changefeed->name);
 		/* A move may have begun since the capture's own last read, whose successor ends

@@ -419,12 +419,13 @@ static void a_request_waits_for_its_moment_only_until_the_lists_have_failed_for_
 
 static void a_ddl_puts_off_the_pause_only_in_a_pod_that_is_known_to_have_no_part_in_it(void **state)
 {
-	enum { NO_PART, HAS_MAINTAINER, EXECUTES_DDL, IS_UNREAD, LACKS_METRIC, CASES };
+	enum { NO_PART, HAS_MAINTAINER, EXECUTES_DDL, IS_UNREAD, LACKS_METRIC, IS_QUICK, CASES };
 
 	(void)state;
 	for (int i = 0; i < CASES; i++) {
 		begin(90000, 90000);
 		test.changefeed.runs_any_ddl = true;
+		test.changefeed.has_ended_ddl = i == IS_QUICK;
 		test.changefeed.has_maintainer_here = i == HAS_MAINTAINER;
 		test.changefeed.executes_ddl_here = i == EXECUTES_DDL;
 		test.drain.has_load = i != IS_UNREAD;
