@@ -45,7 +45,7 @@ void judge_drain_begins(const struct pod *caller, int capture, int64_t read_ms);
 void judge_hand_off(const struct pod *caller, int capture); /* for each of its moves */
 void judge_resignation(const struct daemon *caller);
 /* When its request is sent. `waits`: for the end of the move. */
-void judge_single_move(const struct pod *caller, int feed, int number, bool waits);
+void judge_single_move(const struct pod *caller, int feed, int number, int destination, bool waits);
 void judge_reports_end(void);
 
 #endif

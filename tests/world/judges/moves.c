@@ -223,7 +223,18 @@ static void judge_first_move(const struct pod *caller, const struct pod *pod, in
 	followers_note_move(pod);
 }
 
-void judge_single_move(const struct pod *caller, int feed, int number, bool waits)
+/* A new pod fetches a table. The limit allows for a lag that has grown since the sidecar's list. */
+static void judge_rebalance(int feed)
+{
+	int64_t lag_ms = sim_now_ms() - world.checkpoint_ms[feed];
+
+	sim_count(MOVE_TO_NEW_POD);
+	if (lag_ms > SECONDS(20))
+		sim_object("a new pod fetches a table of %s, which lags by %lld ms", changefeed_names[feed],
+			   (long long)lag_ms);
+}
+
+void judge_single_move(const struct pod *caller, int feed, int number, int destination, bool waits)
 {
 	const struct ticdc *ticdc = &world.ticdc;
 	const struct piece *piece = piece_of(feed, number);
@@ -235,6 +246,8 @@ void judge_single_move(const struct pod *caller, int feed, int number, bool wait
 		sim_object("the move of a split table of %s cannot gain", changefeed_names[feed]);
 	if (ticdc->arch == UNDRAINABLE && !world.traits.has_all_at_once)
 		sim_object("a table of %s is handed off, although no setting allows that", changefeed_names[feed]);
+	if (ticdc->arch == NATIVE && !is_wanted && destination == caller->capture)
+		judge_rebalance(feed);
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)
 		return;
 	if (!waits && goes_first(pod, feed)) {
