@@ -15,11 +15,6 @@ static const struct named_cells named[] = {
 	{"new,@(2-ordered,request,ticdc-hung,1|3-parallel,request,ticdc-hung,2),*",
 	 {560, 0},
 	 .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
-	/* In 3 % of these lives, TiCDC's count of the sick pod's tables stays above 0 while the checkpoints advance. Both
-	 * pods then wait for their deadline. */
-	{"classic,2-ordered,delete-all,puller-hung,0,-20",
-	 {580, 2},
-	 .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The sink blocks just after the first drain has begun. The pods wait for the stall, and then exit slowly in turn. */
 	{"classic,*,delete-all,kafka-blocked,0,2", {95, 3}, .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The changefeeds stay paused while pod follows pod, also after the sick pod's restart. One that is resumed in
