@@ -156,6 +156,7 @@ struct td_pod_overview td_pod_overview_take(const struct td_context *context)
 {
 	int64_t wall_ms = td_loop_wall_ms(context->loop);
 	struct td_pod_overview pods = {0};
+	const struct td_pod *previous = NULL;
 	const struct td_kube_object *object;
 
 	for (size_t i = 0; (object = td_informer_at(context->pods, i)); i++) {
@@ -164,7 +165,12 @@ struct td_pod_overview td_pod_overview_take(const struct td_context *context)
 		if (!td_pod_may_serve(pod))
 			continue;
 		pods.count++;
+		pods.has_mixed_revisions |= previous && previous->revision != pod->revision;
+		previous = pod;
 		pods.started_wall_ms = td_max_ms(pods.started_wall_ms, pod->started_wall_ms);
+		if (!pod->ready)
+			pods.unready_wall_ms =
+				td_max_ms(pods.unready_wall_ms, pod->started_wall_ms);
 		pods.running += pod->ip[0] && !pod->is_down;
 		pods.has_terminating |= grace_end_wall_ms(context, object) > wall_ms - STUCK_POD_MS;
 	}

@@ -55,6 +55,10 @@ struct td_pod_overview {
 	int64_t stopped_wall_ms;
 	/* When the newest pod started, or 0. */
 	int64_t started_wall_ms;
+	/* The same among the pods that are not Ready. */
+	int64_t unready_wall_ms;
+	/* The pods are of several revisions, as during a StatefulSet's rolling update. */
+	bool has_mixed_revisions;
 };
 
 struct td_pod_overview td_pod_overview_take(const struct td_context *context);

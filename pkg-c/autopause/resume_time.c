@@ -6,6 +6,8 @@
 
 /* A pod's owner creates the next pod within this time after the last has gone or started. */
 #define NEXT_POD_MS 30000
+/* A pod that is not Ready this long after its start may stay so, and no longer delays a resume. */
+#define NEW_POD_READY_MS 30000
 
 void td_resume_time_observe(struct td_resume_time *time)
 {
@@ -28,6 +30,15 @@ static int64_t last_stop_wall_ms(const struct td_resume_time *time,
 	return td_max_ms(time->terminating_wall_ms, reported_wall_ms);
 }
 
+/* True if a rolling update waits for a new pod that is about to become Ready. The next pod then
+ * terminates at once, and would have to pause again what has just been resumed. The resumer's
+ * interval begins when the new pod is Ready, and so covers the moment until that deletion. */
+static bool is_next_stop_near(const struct td_pod_overview *pods, int64_t wall_ms)
+{
+	return pods->has_mixed_revisions &&
+	       td_pause_is_recent(pods->unready_wall_ms, NEW_POD_READY_MS, wall_ms);
+}
+
 bool td_resume_time_has_come(const struct td_resume_time *time, const struct td_kube_object *report,
 			     unsigned joined)
 {
@@ -45,7 +56,7 @@ bool td_resume_time_has_come(const struct td_resume_time *time, const struct td_
 	/* A resume stays due until a further pod stops. */
 	if (pause->due_wall_ms > gone_wall_ms)
 		return true;
-	if (joined && joined >= pods.count && !may_get_pod)
+	if (joined && joined >= pods.count && !may_get_pod && !is_next_stop_near(&pods, wall_ms))
 		return true;
 	return !td_pause_is_recent(gone_wall_ms, TD_RESUME_LIMIT_MS, wall_ms);
 }

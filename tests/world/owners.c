@@ -146,6 +146,8 @@ bool owners_roll(int64_t began_ms)
 	struct pod *next = NULL;
 	int in_service = 0;
 
+	for (int i = 0; i < world.owner_count; i++)
+		world.owners[i].updated_ms = later(world.owners[i].updated_ms, began_ms);
 	FOR_EACH_REPLICA (pod) {
 		in_service += is_in_service(pod);
 		if (pod->created_ms < began_ms && (!next || pod->ordinal > next->ordinal))

@@ -68,6 +68,9 @@ json_t *pod_object_new(const struct pod *pod)
 
 	(void)json_object_set_new(metadata, "name", json_string(pod->name));
 	(void)json_object_set_new(metadata, "ownerReferences", json_pack("[o]", owner_reference_new(pod)));
+	if (pod->owner->kind == OWNER_STATEFULSET)
+		(void)json_object_set_new(json_object_get(metadata, "labels"), "controller-revision-hash",
+					  json_sprintf("%s-%lld", pod->owner->name, (long long)pod->owner->updated_ms));
 	return object;
 }
 

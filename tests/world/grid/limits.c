@@ -17,11 +17,12 @@ static const struct named_cells named[] = {
 	 .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The sink blocks just after the first drain has begun. The pods wait for the stall, and then exit slowly in turn. */
 	{"classic,*,delete-all,kafka-blocked,0,2", {95, 3}, .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
-	/* The changefeeds stay paused while pod follows pod, also after the sick pod's restart. One that is resumed in
-	 * the second between two pods makes the next pod wait 11 s for its new pause. */
-	{"new,@(3-parallel,node-drains|[45]-parallel,@(node-drains|rolling-*)),puller-hung,*,-20",
-	 {180, 2},
-	 .cause = "an-automatic-pause"},
+	/* Nothing announces the next node's drain, so its pod may have to pause what has just been resumed. */
+	{"new,[345]-parallel,node-drains,puller-hung,*,-20", {180, 2}, .cause = "an-automatic-pause"},
+	/* A resume between two pods cures nothing before the sick pod's restart, so each pod pauses again. */
+	{"new,[45]-parallel,rolling-20s,puller-hung,0,-20", {165, 2}, .cause = "an-automatic-pause"},
+	/* The changefeeds stay paused while pod follows pod, also after the sick pod's restart. */
+	{"new,5-parallel,rolling-1s,puller-hung,4,-20", {165, 2}, .cause = "an-automatic-pause"},
 	/* The sick pod's hook first pauses its changefeed, whose resume then waits for the replacement. */
 	{"new,*,request,@(sink-hung|queue-blocked),*", {110, 3}, .cause = "an-automatic-pause"},
 	{"new,5-parallel,request,puller-hung,*,-150", {110, 3}, .cause = "an-automatic-pause"},
