@@ -15,6 +15,11 @@ static const struct named_cells named[] = {
 	{"new,@(2-ordered,request,ticdc-hung,1|3-parallel,request,ticdc-hung,2),*",
 	 {560, 0},
 	 .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
+	/* The only destination prepares no table, so the pod can wait 70 s. That delays its replacement, to which TiCDC's
+	 * balance then moves tables of the sick pod. */
+	{"classic,2-ordered,delete-coordinator,puller-hung,0,-150",
+	 {90, 1},
+	 .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* The sink blocks just after the first drain has begun. The pods wait for the stall, and then exit slowly in turn. */
 	{"classic,*,delete-all,kafka-blocked,0,2", {95, 3}, .cause = "a-restart-that-would-fix-a-stall-has-to-wait"},
 	/* Nothing announces the next node's drain, so its pod may have to pause what has just been resumed. */
