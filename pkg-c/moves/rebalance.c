@@ -142,6 +142,13 @@ static void end_turn(struct turn *turn)
 	begin_turns(turn->rebalance);
 }
 
+/* A maintainer that moves refuses requests for a moment, so a failure is no warning. */
+static void log_failure(const struct turn *turn, const struct td_error *err)
+{
+	td_log(TD_LOG_INFO, "rebalance_failed", "changefeed", turn->changefeed, "error", err->text,
+	       NULL);
+}
+
 static void on_move(const struct td_response *response, const struct td_error *err, void *userdata);
 
 static void move_next_table(struct turn *turn)
@@ -169,8 +176,7 @@ static void on_move(const struct td_response *response, const struct td_error *e
 		move_next_table(turn);
 		return;
 	}
-	td_log(TD_LOG_DEBUG, "move_refused", "changefeed", turn->changefeed, "error", err->text,
-	       NULL);
+	log_failure(turn, err);
 	end_turn(turn);
 }
 
@@ -181,13 +187,15 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 	/* A maintainer that has come here balances its tables itself. */
 	bool has_returned = strcmp(list->maintainer, rebalance->address) == 0;
 
-	if (err->code != TD_OK)
+	if (err->code != TD_OK) {
+		log_failure(turn, err);
 		set_due(turn, now(rebalance) + BALANCE_PERIOD_MS);
-	else if (!has_returned)
+	} else if (!has_returned) {
 		td_rebalance_choose_tables(list, rebalance->place, &turn->tables);
+	}
 	if (turn->tables.len)
 		td_log(TD_LOG_INFO, "rebalance", "changefeed", turn->changefeed, "message",
-		       "the sidecar moves this pod's share of the changefeed's tables here", NULL);
+		       "the sidecar asks TiCDC for this pod's share of the tables", NULL);
 	move_next_table(turn);
 }
 
