@@ -2,6 +2,7 @@
 #include "new_tables.h"
 
 #include "../simulation/model.h"
+#include "judges/truth.h"
 
 #define PERIOD_MS 500	     /* the changefeeds take turns */
 #define WINDOW_MS SECONDS(6) /* for so long after its maintainer's move, table 0 may be behind */
@@ -57,6 +58,19 @@ static bool has_just_followed(const struct piece *maintainer, const struct piece
 	return table->sent_ms >= maintainer->move_ms && sim_now_ms() - maintainer->move_ms < WINDOW_MS;
 }
 
+/* True if both have left the drained capture. A maintainer that the balancer had moved before anybody asked for that
+ * drain is a return: without a hook, the pod's stop would send the table after it, too. */
+static bool is_part_of_drain(const struct piece *maintainer, const struct piece *table)
+{
+	int target = world.ticdc.target;
+	int64_t wanted_ms;
+
+	if (table->from != target || maintainer->from != target)
+		return false;
+	wanted_ms = truth_of(world.capture_pods[target])->wanted_ms;
+	return wanted_ms == NEVER || maintainer->move_ms >= wanted_ms;
+}
+
 static void note_losses(int feed)
 {
 	const struct piece *maintainer = piece_of(feed, 0);
@@ -66,10 +80,11 @@ static void note_losses(int feed)
 		return;
 	for (int number = 1; number <= TABLES; number++) {
 		const struct piece *table = piece_of(feed, number);
-		bool is_in_drain = table->from == world.ticdc.target && maintainer->from == world.ticdc.target;
+		bool is_in_drain;
 
 		if (!has_just_followed(maintainer, table))
 			continue;
+		is_in_drain = is_part_of_drain(maintainer, table);
 		sim_count(is_in_drain ? NEW_TABLE_LOSS_IN_DRAIN : NEW_TABLE_LOSS_IN_RETURN);
 		sim_trace("TiCDC", "* %s can lose a new table's rows: a table has followed its maintainer",
 			  changefeed_names[feed]);
