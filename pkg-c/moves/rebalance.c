@@ -56,7 +56,8 @@ struct td_rebalance {
 	struct td_checkpoints checkpoints;
 	/* The search for the next changefeed goes on at this index, modulo their number. */
 	size_t cursor;
-	/* When each changefeed that has had a turn may get the next, by its name. */
+	/* When each changefeed that has had a turn may get the next, by its name. INT64_MAX means
+	 * never. */
 	json_t *due_ms;
 	struct turn turns[TURNS_MAX];
 };
@@ -129,6 +130,12 @@ static bool try_to_pay(struct td_rebalance *rebalance, unsigned cost)
 static void set_due(const struct turn *turn, int64_t due_ms)
 {
 	json_object_set_new(turn->rebalance->due_ms, turn->changefeed, json_integer(due_ms));
+}
+
+static int64_t due_ms_of(const struct td_rebalance *rebalance,
+			 const struct td_checkpoint *checkpoint)
+{
+	return json_integer_value(json_object_get(rebalance->due_ms, checkpoint->name));
 }
 
 /* A changefeed that needed moves gets a further turn, because a move can fail, and a new table can
@@ -225,9 +232,8 @@ static bool is_healthy(const struct td_checkpoint *checkpoint, int64_t now_ms)
 
 static bool is_due(const struct td_rebalance *rebalance, const struct td_checkpoint *checkpoint)
 {
-	int64_t due_ms = json_integer_value(json_object_get(rebalance->due_ms, checkpoint->name));
-
-	return due_ms <= now(rebalance) && is_healthy(checkpoint, now(rebalance));
+	return due_ms_of(rebalance, checkpoint) <= now(rebalance) &&
+	       is_healthy(checkpoint, now(rebalance));
 }
 
 /* Limited connections allow one turn at a time, because the lists would otherwise use them up. */
@@ -337,6 +343,20 @@ static void on_captures(struct td_probed_capture *captures, size_t count,
 		schedule_look(rebalance);
 }
 
+/* True if each changefeed has had a turn in which it needed no move. */
+static bool is_balanced(const struct td_rebalance *rebalance)
+{
+	const struct td_checkpoints *checkpoints = &rebalance->checkpoints;
+
+	for (size_t i = 0; i < TURNS_MAX; i++)
+		if (rebalance->turns[i].call)
+			return false;
+	for (size_t i = 0; i < checkpoints->count; i++)
+		if (due_ms_of(rebalance, &checkpoints->at[i]) != INT64_MAX)
+			return false;
+	return checkpoints->count > 0;
+}
+
 static void look(void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
@@ -347,7 +367,7 @@ static void look(void *userdata)
 							  .except = "",
 							  .timeout_ms = TD_PROBE_MS};
 
-	if (now(rebalance) >= rebalance->until_ms) {
+	if (now(rebalance) >= rebalance->until_ms || is_balanced(rebalance)) {
 		td_checkpoints_done(&rebalance->checkpoints);
 		json_object_clear(rebalance->due_ms);
 	} else if (may_move(rebalance)) {
