@@ -58,7 +58,6 @@ int main(int argc, char **argv)
 		"gate: opened for lack of access to TiCDC",
 		"gate: opened because no other capture can take work",
 		"gate: opened because all pods stop for good",
-		"moves: a table was moved in a batch",
 		"report: Drained, by the pod's own sidecar",
 		"report: Drained, by a helper",
 		"report: Undrained, by the pod's own sidecar",
