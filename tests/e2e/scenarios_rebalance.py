@@ -18,7 +18,6 @@ REBALANCE_S = 8
 def replace(cluster, stop: Stop) -> str:
     """Returns the ID of the replacement's capture."""
     cluster.wait_replaced(stop.pod, stop.uid)
-    wait_for("the replacement is Ready", lambda: cluster.is_ready(stop.pod), 60)
     return cluster.capture_of(stop.pod)["id"]
 
 
@@ -32,6 +31,7 @@ def requests_towards(cluster, capture: str) -> Counter:
 
 
 def assert_no_rebalance(cluster, capture: str) -> None:
+    wait_for("the replacement is Ready", lambda: all(map(cluster.is_ready, cluster.pods)), 60)
     time.sleep(REBALANCE_S)  # nothing shows that the sidecar has refrained
     assert not requests_towards(cluster, capture), requests_towards(cluster, capture)
 
