@@ -103,6 +103,6 @@ def scenario_rebalance_with_tls_stays_within_its_connections():
     with cluster_without_returns(tls=True) as cluster:
         capture = drain_and_replace(cluster)
         wait_for("the moves have begun", lambda: requests_towards(cluster, capture))
-        time.sleep(REBALANCE_S)
+        time.sleep(REBALANCE_S)  # no further request may follow
         requests = requests_towards(cluster, capture)
         assert list(requests.values()) == [SHARE] * 3, requests
