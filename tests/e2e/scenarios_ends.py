@@ -158,7 +158,8 @@ def scenario_who_is_waited_for_is_there():
 @alarms.expect_risk()  # TiCDC ends amid moves that have held the checkpoints back.
 def scenario_all_processes_end_in_the_middle():
     """Etcd stands still for longer than TiCDC's leases last, so every process ends by itself, also those of the pods that could help."""
-    with cluster_of("N1", early_allowed=True, grace=200, sim_args=("--move-ms", "30000")) as cluster, Said(cluster) as said:
+    with cluster_of("N1", early_allowed=True, grace=200, changefeeds=6, tables=54) as cluster, Said(cluster) as said:
+        cluster.fault("freeze")
         stop = Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop), 60)
         cluster.fault("etcd_pause", ms=20000)
