@@ -25,7 +25,7 @@ _CASE_SIDES = {**_SIDES, NO_PAUSE: "without the pause"}
 _TIMED_CASES = ("first-pod-hangs-2s", "last-pod-hangs-2s", "held-first")
 # Only the rows of these cases count, so their runs can share a machine.
 _LOSS_CASES = ("backlogs-20s-two-pods", "crash", "hangs-3s-two-pods", "hangs-two-pods", "locks-3s-long", "locks-20s",
-               "tables-at-moves", "tables-throughout")
+               "tables-at-joins", "tables-at-moves", "tables-throughout")
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
 
