@@ -59,6 +59,8 @@ def scenario_tables_leave_first_in_a_request_with_tls():
         assert not followers_of(cluster, stop)
 
 
+# If these slow moves overlap for 10 s, the checkpoint stands still as beside a hung sink, and the stop is marked.
+@alarms.expect_risk()
 def scenario_tables_that_are_created_too_fast_end_the_wait_without_a_drain():
     """A move takes longer than the next table needs to land in the emptied pod."""
     with cluster_of("N1", early_allowed=True, changefeeds=3, tables=27, grace=600,
