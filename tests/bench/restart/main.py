@@ -17,7 +17,7 @@ import time
 import pd
 from arguments import Arguments, read_arguments
 from api_client import ApiError
-from cases import CASES, NO_HOOK, PLACES
+from cases import CASES, CURL_LOOP, PLACES
 from console import say
 from draw import draw, pictured_runs
 from figures import add_figures
@@ -35,7 +35,7 @@ from waiting import BadResponse, Interrupted, check_interrupt, interrupted
 _DEFAULT_ROUNDS = 3
 _DEFAULT_LIMIT_S = 15 * 60
 _OVERHEAD_S = 25  # of a run: its tables, its cluster, the comparison and the clean-up
-_RETURN_S = 120  # of the tables, after a drain of the new architecture
+_RETURN_S = 120  # of the tables after a drain of the new architecture, unless a sidecar fetches them
 _STOP_S = 4  # of a healthy pod, on average over the sides
 # What the programs and servers around a run can cause. A wait that times out is an AssertionError.
 _FAILURES = (AssertionError, OSError, RuntimeError, subprocess.SubprocessError, ApiError, BadResponse, SqlError)
@@ -55,7 +55,7 @@ def _estimate_s(arguments: Arguments, side: str) -> int:
     restart_s = len(case.stops) * (_STOP_S + case.replacement_s + case.gap_s) - case.gap_s
     if case.has_sync_points:
         restart_s = (len(case.stops) + 1) * SYNC_POINT_INTERVAL_S
-    if _awaits_return(arguments) and side != NO_HOOK:
+    if _awaits_return(arguments) and side == CURL_LOOP:
         restart_s += _RETURN_S
     return _OVERHEAD_S + case.lead_s + restart_s + case.tail_s
 
