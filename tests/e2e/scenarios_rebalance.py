@@ -92,6 +92,20 @@ def scenario_rebalance_is_not_made_beside_a_drained_pod():
         assert_no_rebalance(cluster, replace(cluster, stop))
 
 
+def scenario_rebalance_is_not_made_beside_a_request_that_waits():
+    """TiCDC shows nothing of that drain yet, which could begin at any moment."""
+    with cluster_without_returns(pods=4) as cluster:
+        stop, waiting = (Stop(cluster, pod) for pod in followers(cluster)[:2])
+        stop.delete().drained()
+        cluster.fault("connection_hangs", changefeeds=[HUNG], ago_ms=20000)
+        cluster.apply("maintenance", podName=waiting.pod)
+        wait_for("the request waits", lambda: HUNG in cluster.status("maintenance").get("message", ""))
+        capture = replace(cluster, stop)
+        earlier = requests_towards(cluster, capture)  # on a busy machine, the replacement can come first
+        time.sleep(REBALANCE_S)  # nothing shows that the sidecar has refrained
+        assert requests_towards(cluster, capture) == earlier, requests_towards(cluster, capture)
+
+
 def scenario_rebalance_is_not_made_beside_a_version_whose_moves_can_race():
     with cluster_without_returns(sidecar_args=ALL_AT_ONCE) as cluster:
         set_version(cluster, RACY)
