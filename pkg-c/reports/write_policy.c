@@ -126,6 +126,17 @@ static enum td_access works_if(bool condition)
 	return condition ? TD_ACCESS_WORKS : TD_ACCESS_UNPROVEN;
 }
 
+/* A native drain is detected with a drain request for a made-up capture. That request counts, too,
+ * because the real one may wait long, and other helpers would begin the same drain meanwhile. */
+static bool has_accepted_drain_request(const struct td_core *core)
+{
+	bool has_accepted_probe = td_core_status(core).family == TD_FAMILY_NATIVE &&
+				  td_core_has_succeeded(core, TD_REQUEST_FAMILY) &&
+				  !td_core_is_failing(core, TD_REQUEST_FAMILY);
+
+	return has_accepted_probe || td_core_has_succeeded(core, TD_REQUEST_DRAIN);
+}
+
 enum td_access td_access_of(const struct td_core *core, const struct td_drain_status *status,
 			    int64_t now_ms)
 {
@@ -148,6 +159,6 @@ enum td_access td_access_of(const struct td_core *core, const struct td_drain_st
 	if (td_state_is_terminal(drain.state))
 		return works_if(has_counts);
 	if (drain.state == TD_STATE_ASKING)
-		return works_if(td_core_has_succeeded(core, TD_REQUEST_DRAIN) && !is_failing);
+		return works_if(has_accepted_drain_request(core) && !is_failing);
 	return works_if(!is_failing);
 }

@@ -215,6 +215,35 @@ static void a_helper_stays_until_ticdc_has_accepted_a_drain_call_of_the_pods_own
 	assert_int_equal(td_write_decide(&input), TD_WRITE_STATUS);
 }
 
+/* The real drain call waits for the guard, and until the tables of the pod's maintainers have left. */
+static void a_helper_takes_the_report_once_ticdc_has_accepted_its_probe_of_the_drain(void **state)
+{
+	static const struct {
+		enum td_family family;
+		bool has_probed, probe_fails, drain_call_fails;
+		enum td_write write;
+	} cases[] = {
+		{TD_FAMILY_NATIVE, true, false, false, TD_WRITE_STATUS},
+		{TD_FAMILY_NATIVE, false, false, false, TD_WRITE_NOTHING},
+		{TD_FAMILY_NATIVE, true, true, false, TD_WRITE_NOTHING},
+		{TD_FAMILY_NATIVE, true, false, true, TD_WRITE_NOTHING},
+		{TD_FAMILY_CLASSIC, true, false, false, TD_WRITE_NOTHING}, /* its status alone shows that family */
+	};
+	const struct td_drainrequest object = {.has_status = true, .help = TD_HELP_WANTED};
+	struct td_write_input input = {.object = &object, .helper = "ticdc-0"};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_core core = {.state = TD_STATE_ASKING, .family = cases[i].family};
+
+		core.polls[TD_REQUEST_FAMILY].fresh_ms = cases[i].has_probed;
+		core.polls[TD_REQUEST_FAMILY].failing_ms = cases[i].probe_fails;
+		core.polls[TD_REQUEST_DRAIN].failing_ms = cases[i].drain_call_fails;
+		input.access = td_access_of(&core, &(struct td_drain_status){0}, 60000);
+		assert_int_equal(td_write_decide(&input), cases[i].write);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -223,6 +252,7 @@ int main(void)
 		cmocka_unit_test(no_helper_replaces_a_helper_that_has_written_since),
 		cmocka_unit_test(access_follows_from_what_ticdc_has_answered),
 		cmocka_unit_test(a_helper_stays_until_ticdc_has_accepted_a_drain_call_of_the_pods_own_sidecar),
+		cmocka_unit_test(a_helper_takes_the_report_once_ticdc_has_accepted_its_probe_of_the_drain),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
