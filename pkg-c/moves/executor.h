@@ -48,7 +48,7 @@ struct td_executor *td_executor_new(const struct td_executor_options *options);
 /* Frees the executor. Moves that TiCDC has accepted continue. Accepts NULL, and returns NULL. */
 struct td_executor *td_executor_free(struct td_executor *executor);
 
-/* Sets the captures that may get work. */
+/* Sets the captures that may get work. If the source is among them, it gets none. */
 void td_executor_set_destinations(struct td_executor *executor, const struct td_node *nodes,
 				  size_t count);
 void td_executor_observe(struct td_executor *executor, const struct td_capture_load *load);

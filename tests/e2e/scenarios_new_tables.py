@@ -59,6 +59,15 @@ def scenario_tables_leave_first_in_a_request_with_tls():
         assert not followers_of(cluster, stop)
 
 
+def scenario_tables_leave_first_when_the_name_of_their_pod_is_gone():
+    """A headless Service stops resolving the name of a terminating pod, which is the maintainers' address."""
+    with cluster_of("N1", changefeeds=6, tables=54, tls=True, names=True) as cluster:
+        stop = Stop(cluster).delete()
+        stop.drained(60)
+        assert not followers_of(cluster, stop)
+        assert '"event":"move_refused"' not in cluster.log_of(stop.pod)
+
+
 # If these slow moves overlap for 10 s, the checkpoint stands still as beside a hung sink, and the stop is marked.
 @alarms.expect_risk()
 def scenario_tables_that_are_created_too_fast_end_the_wait_without_a_drain():
