@@ -78,6 +78,16 @@ class Tables(unittest.TestCase):
         sim.sleep(6.5)
         self.assertEqual(sim.truth(NEW)["dispatchers"], 12)
 
+    def test_a_look_skips_a_changefeed_for_700_ms_after_its_move_has_begun(self):
+        for look_after_ms, returns in ((640, 0), (750, 2)):
+            sim = Sim(changefeeds=1)
+            name = "changefeed-000"
+            for table in [table for table in sim.tables(name)[sim.id(sim.leaving)] if table][:2]:
+                sim.move_table(name, table, sim.id(sim.staying))
+            sim.cluster.changefeeds[name].balance_ms = sim.cluster.now() + look_after_ms
+            sim.sleep(1)
+            self.assertEqual(sum(event["origin"] == sim.id(sim.staying) for event in sim.events("move_start")), returns)
+
     def test_a_drain_pauses_the_balance_for_two_minutes_but_not_for_maintainers_that_have_moved_since(self):
         sim = Sim()
         sim.stop_leaving(drained=True)

@@ -15,6 +15,9 @@ Not simulated: splits, merges, and the balance of split tables by their traffic.
 """
 
 _TABLES_PERIOD_MS = 5000
+# A maintainer keeps 500 ms between a move's two orders, and sees its end in the next poll, 200 ms later
+# (operator_controller.go). So a move's operator lasts at least this long, however quick the simulated move is.
+_SHORTEST_OPERATOR_MS = 700
 _TABLES_BATCH = 1024  # balance-move-batch-size
 _DRAIN_COOLDOWN_MS = 120000  # balanceDrainCooldown in maintainer/scheduler/drain_common.go
 
@@ -50,6 +53,8 @@ def _balance_tables(cluster, changefeed, now):
     if now < changefeed.balance_paused_until_ms:
         return
     if any(not span.node for span in spans) or cluster.span_operators_of(changefeed):
+        return
+    if now - changefeed.moved_table_ms < _SHORTEST_OPERATOR_MS:
         return
     for mode in changefeed.modes:
         places = {span: span.node for span in spans if span.mode == mode}

@@ -51,6 +51,7 @@ class Changefeed:
         self.created_ms = 0.0  # when its maintainer was created by an operator
         self.bootstrap_ms = 0.0  # when a maintainer that exists may finish bootstrapping
         self.balance_ms = None  # when its maintainer's balance timer fires next
+        self.moved_table_ms = float("-inf")  # when the last move of one of its tables began
         self.balance_paused_until_ms = 0.0  # by a drain that its present maintainer has seen
         self.spans = {(table, mode, part): Span(name, table, mode, part)
                       for mode in self.modes for table, count in parts.items() for part in range(count)}
