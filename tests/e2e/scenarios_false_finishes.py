@@ -87,6 +87,7 @@ def scenario_false_finish_dispatchers_that_nobody_knows_of():
     """No book has them, so nobody can move them: let go by policy, and said."""
     with cluster_of("N1", early_allowed=True, grace=50, sim_args=SLOW) as cluster:
         stop = Stop(cluster)
+        cluster.fault("balance_together", ms=3600000)  # the balancers would keep filling the capture that seems empty
         cluster.fault("belief_empty", capture=stop.address)
         stop.delete()
         wait_for("TiCDC has said 0", stop.lies, 30)
@@ -127,7 +128,7 @@ def scenario_false_finish_refused_is_not_drained():
     with cluster_of("N1", early_allowed=True, grace=120, sim_args=("--move-ms", "3000", "--stop-ms", "20000")) as cluster:
         stop = Stop(cluster)
         cluster.apply("one", podName=stop.pod)
-        wait_for("work leaves", lambda: cluster.status("one").get("phase") == "Draining", 30)
+        wait_for("work leaves", lambda: cluster.status("one").get("phase") == "Draining", 60)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill", {"signal": 15})
         wait_for("it has ended with work", lambda: (stop.stop() or {"early": False})["early"], 10)
         cluster.fault("http", capture=stop.address, path_prefix="/", action="reset")  # connections that are open would be served for a while

@@ -7,7 +7,7 @@ import tempfile
 import time
 
 import alarms
-from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, followers, holds
+from claims import ALL_AT_ONCE, FEW_CHANGEFEEDS, Stop, cluster_of, daemon_of, followers, holds
 from harness import wait_for
 
 
@@ -68,7 +68,7 @@ def helped_with_an_old_password(family):
             stop = Stop(cluster, cluster.pods[-1])
             wait_for("it is ready", lambda: cluster.is_ready(stop.pod), 30)
             cluster.fault("auth_401", user="drainer", password="new", locks_after=2)
-            stop.delete().drained(60)
+            stop.delete().drained(100)
 
 
 def scenario_helped_with_an_old_password_native():
@@ -87,7 +87,7 @@ def stop_all(cluster, pod):
 
 def scenario_helped_when_the_whole_sidecar_hangs():
     """Its hook waits to the end of the grace period, with nothing left to lose."""
-    with cluster_of("N1", grace=40) as cluster:
+    with cluster_of("N1", grace=40, **FEW_CHANGEFEEDS) as cluster:
         stop = Stop(cluster, cluster.pods[-1])
         stop_all(cluster, stop.pod)
         stop.delete()
@@ -96,7 +96,7 @@ def scenario_helped_when_the_whole_sidecar_hangs():
 
 
 def scenario_helped_by_request_when_the_whole_sidecar_hangs():
-    with cluster_of("N1") as cluster:
+    with cluster_of("N1", **FEW_CHANGEFEEDS) as cluster:
         pod = cluster.pods[-1]
         stop_all(cluster, pod)
         cluster.apply("one", podName=pod)

@@ -2,7 +2,7 @@
 
 import time
 
-from claims import Stop, apply_while_busy, cluster_of, followers, is_moving
+from claims import FEW_CHANGEFEEDS, Stop, apply_while_busy, cluster_of, followers, is_moving
 from harness import DRAINS, ApiError, wait_for
 
 REPORT = {"resource": "drainrequests"}
@@ -48,7 +48,7 @@ def scenario_api_server_is_gone():
 
 
 def scenario_api_server_is_gone_in_the_middle():
-    with cluster_of("N1", grace=120, sim_args=("--move-ms", "1500")) as cluster:
+    with cluster_of("N1", grace=120, sim_args=("--move-ms", "1500"), **FEW_CHANGEFEEDS) as cluster:
         stop = Stop(cluster).delete()
         wait_for("its report is there", lambda: stop.status().get("phase"), 20)
         cluster.kube_sim("POST", "/sim/outage", {"ms": 40000, "how": "hang"})

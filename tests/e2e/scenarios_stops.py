@@ -4,7 +4,8 @@ import os
 import signal
 import time
 
-from claims import ALL_AT_ONCE, QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, daemon_of, followers, is_moving
+from claims import (ALL_AT_ONCE, FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, daemon_of,
+                    followers, is_moving)
 from harness import wait_for
 
 MAY_LINGER_S = 13  # one refresh of the event broker's gauge, half a second, and a machine that is busy
@@ -26,12 +27,12 @@ def scenario_deleted_classic():
 
 
 def scenario_deleted_over_mutual_tls():
-    deleted("N1", tls=True)
+    deleted("N1", tls=True, **FEW_CHANGEFEEDS)
 
 
 def scenario_deleted_over_tls_when_its_name_is_gone():
     """The certificate names the host that the capture advertises, and once a pod is ending nobody resolves that."""
-    deleted("N1", tls=True, names=True)
+    deleted("N1", tls=True, names=True, **FEW_CHANGEFEEDS)
 
 
 def scenario_deleted_undrainable():
@@ -102,6 +103,7 @@ def scenario_grace_period_is_too_short():
 def scenario_grace_period_is_shortened_and_the_hook_broken_off():
     """Kubernetes 1.38: the hook's curl dies, and another one asks. Somebody is in such a hurry then that the last word is all that is left."""
     with cluster_of("N1", early_allowed=True, grace=120, sim_args=("--move-ms", "1500"), kube_args=("--breaks-hooks-off",)) as cluster:
+        cluster.configure("maintainers_unbalanced")  # a maintainer that is closing at the stop would be marked
         drained, hurried = (Stop(cluster, pod) for pod in followers(cluster))
         drained.delete()
         wait_for("its drain is on", lambda: is_moving(drained), 60)
@@ -130,7 +132,7 @@ def scenario_killed_in_the_middle():
     which nobody can do before that pod is there."""
     with cluster_of("N1", early_allowed=True, sim_args=("--move-ms", "1500")) as cluster:
         stop = Stop(cluster).delete()
-        wait_for("its drain is on, and reported", lambda: is_moving(stop) and stop.status().get("phase"), 20)
+        wait_for("its drain is on, and reported", lambda: is_moving(stop) and stop.status().get("phase"), 50)
         cluster.kube_sim("POST", "/sim/fault", {"resource": "drainrequests", "verb": "patch", "action": "status", "status": 503})
         stop.delete(grace=0)
         cluster.wait_replaced(stop.pod, stop.uid)

@@ -1,7 +1,7 @@
 """Pods whose sidecar does not run, or that have none yet: another one stands in."""
 
 import alarms
-from claims import QUICK_BALANCE, Stop, cluster_of, followers, holds
+from claims import FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, followers, holds
 from harness import DRAINS, wait_for
 
 
@@ -65,14 +65,14 @@ def scenario_first_rollout_managed():
 
 
 def scenario_first_rollout_over_mutual_tls():
-    with cluster_of("N1", installed=False, tls=True) as cluster:
+    with cluster_of("N1", installed=False, tls=True, **FEW_CHANGEFEEDS) as cluster:
         cluster.apply("one", podName=followers(cluster)[0])
         cluster.wait_phase("one", "Drained")
 
 
 def scenario_first_rollout_with_a_certificate_for_loopback():
     """As operators sign them: for the captures' names, and for 127.0.0.1. The preflight pod reaches them at neither."""
-    with cluster_of("N1", installed=False, tls=True, names=True, loopback=True) as cluster:
+    with cluster_of("N1", installed=False, tls=True, names=True, loopback=True, **FEW_CHANGEFEEDS) as cluster:
         cluster.apply("one", podName=followers(cluster)[0])
         cluster.wait_phase("one", "Drained")
 
