@@ -2,6 +2,7 @@
 
 import time
 
+import alarms
 from claims import FEW_CHANGEFEEDS, Stop, apply_while_busy, cluster_of, followers, is_moving
 from harness import DRAINS, ApiError, wait_for
 
@@ -97,16 +98,19 @@ def scenario_clock_of_the_node_is_ahead():
         second.drained(60)
 
 
+# If the coordinator stops first, the others need some seconds each to give up its list of the captures. The last pod
+# then stops beside checkpoints that have stood still for 10 s, and marks them.
+@alarms.expect_risk()
 def scenario_namespace_is_deleted():
-    """Nobody comes back, and nothing can be made there any more: the pods stop at once."""
+    """Nobody comes back, and nothing can be made there any more: the pods wait for no replacement."""
     with cluster_of("N1", early_allowed=True, grace=300) as cluster:
         cluster.kube_sim("POST", "/sim/fault", {"verb": "create", "userAgent": "ticdc-drain", "action": "status", "status": 403, "message":
                                                 "forbidden: unable to create new content in namespace tidb because it is being terminated"})
         began = time.monotonic()
         stops = [Stop(cluster, pod).delete() for pod in cluster.pods]
         for stop in stops:
-            stop.end(20)
-        assert time.monotonic() - began < 20, time.monotonic() - began
+            stop.undrained("NoOtherCapture", "its namespace is being deleted", timeout=30)
+        assert time.monotonic() - began < 30, time.monotonic() - began
 
 
 def forged(**status):

@@ -30,6 +30,8 @@ def scenario_race_ends_with_the_upgrade_of_the_last_capture():
             stop.undrained("Undrainable", "without a risk to the rows of new tables", "Upgrade TiCDC", timeout=40)
             assert not move_requests(cluster) and not drain_requests(cluster), f"{pod} has moved work"
             cluster.wait_replaced(pod, stop.uid)
+            # As in a rolling update. A stop amid the lag that the last undrained stop has left may be marked.
+            wait_for("the replacement is ready", lambda pod=pod: cluster.is_ready(pod), 90, 0.2)
         stop = Stop(cluster, max(cluster.pods, key=lambda pod: cluster.truth_of(pod)["dispatchers"])).delete()
         stop.drained()
         assert move_requests(cluster) and "wrong rows" not in stop.end(1)["message"], stop.end(1)

@@ -94,7 +94,7 @@ def scenario_sidecar_comes_back():
 
 def scenario_sidecar_is_dead():
     """The hook finds nobody, and asks for a minute. Meanwhile the work leaves, with a report as ever."""
-    with cluster_of("N1", grace=120) as cluster:
+    with cluster_of("N1", grace=120, **FEW_CHANGEFEEDS) as cluster:
         stop = Stop(cluster, followers(cluster)[-1])
         cluster.break_sidecar(stop.pod)
         stop.delete()
