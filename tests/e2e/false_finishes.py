@@ -110,7 +110,7 @@ def play(row):
         stop = Stop(cluster)
         if any("ms" in arguments for _, arguments in row.faults):
             # These moves are so quick that the balancers could return tables until the fault has run out.
-            cluster.fault("balance_together", ms=3600000)
+            cluster.configure("tables_unbalanced")
         if row.from_the_start:
             set_faults(cluster, stop, row.faults)
         stop.delete()

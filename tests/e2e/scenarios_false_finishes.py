@@ -87,7 +87,7 @@ def scenario_false_finish_dispatchers_that_nobody_knows_of():
     """No book has them, so nobody can move them: let go by policy, and said."""
     with cluster_of("N1", early_allowed=True, grace=50, sim_args=SLOW) as cluster:
         stop = Stop(cluster)
-        cluster.fault("balance_together", ms=3600000)  # the balancers would keep filling the capture that seems empty
+        cluster.configure("tables_unbalanced")  # the balancers would keep filling the capture that seems empty
         cluster.fault("belief_empty", capture=stop.address)
         stop.delete()
         wait_for("TiCDC has said 0", stop.lies, 30)

@@ -143,5 +143,5 @@ def scenario_account_is_gone_and_the_container_restarts():
 def scenario_restored_into_another_namespace():
     """A backup tool makes the pods anew with all that they had: their hooks still name the old ones. It takes longer than curl would ask again."""
     with cluster_of("N1", grace=240, sim_args=("--move-ms", "45000"), changefeeds=9, tables=30, hook_args=("--header", "Pod: before/ticdc-9")) as cluster:
-        cluster.fault("balance_together", ms=3600000)  # each return of a table would cost two of these slow moves
+        cluster.configure("tables_unbalanced")  # each return of a table would cost two of these slow moves
         Stop(cluster).delete().drained(230)

@@ -36,7 +36,9 @@ def scenario_tables_leave_before_their_maintainers():
         with cluster_of("N1", changefeeds=changefeeds, tables=tables, grace=600) as cluster:
             if changefeeds > 100:
                 # On a busy machine, so many balancers return tables faster than they leave, and the sidecar gives up.
-                cluster.fault("balance_together", ms=3600000)
+                cluster.configure("tables_unbalanced")
+            else:
+                cluster.configure("balance_together", ms=5000)  # each balancer has a timer of its own
             stop = Stop(cluster).delete()
             stop.drained(180)
             assert not followers_of(cluster, stop), (changefeeds, tables)

@@ -60,7 +60,7 @@ def scenario_10000_changefeeds():
         cluster.configure("crowd", changefeeds=10000)
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)
-        cluster.fault("balance_together", ms=3600000)  # returned tables would cost time that the crowd does not
+        cluster.configure("tables_unbalanced")  # returned tables would cost time that the crowd does not
         stop.delete().drained(30)
 
 

@@ -78,6 +78,13 @@ class Tables(unittest.TestCase):
         sim.sleep(6.5)
         self.assertEqual(sim.truth(NEW)["dispatchers"], 12)
 
+    def test_tables_can_be_left_unbalanced(self):
+        sim = Sim()
+        sim.fault("tables_unbalanced")
+        sim.start(NEW)
+        sim.sleep(11)
+        self.assertEqual(sim.truth(NEW)["dispatchers"], 0)
+
     def test_a_look_skips_a_changefeed_for_700_ms_after_its_move_has_begun(self):
         for look_after_ms, returns in ((640, 0), (750, 2)):
             sim = Sim(changefeeds=1)

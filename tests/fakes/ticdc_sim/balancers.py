@@ -50,7 +50,7 @@ def _balance_tables(cluster, changefeed, now):
         return
     if node.drain_target:
         changefeed.balance_paused_until_ms = now + _DRAIN_COOLDOWN_MS
-    if now < changefeed.balance_paused_until_ms:
+    if now < changefeed.balance_paused_until_ms or cluster.faults.find("tables_unbalanced"):
         return
     if any(not span.node for span in spans) or cluster.span_operators_of(changefeed):
         return

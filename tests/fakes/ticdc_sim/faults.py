@@ -38,6 +38,7 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "etcd_pause": {"ms"},  # it stands still; for longer than a lease lasts: every process ends by itself
     "id_change": set(),
     "maintainers_unbalanced": set(),  # the coordinator's balancer moves nothing
+    "tables_unbalanced": set(),  # the maintainers' balancers move nothing
     "fence": set(),
     "lease_lost": set(),  # at once as well: it says Stopping, closes its tables, answers for up to a second, and ends
     "lose": {"how"},  # at once as well, and its container goes on running; how: one of incidents.LOSSES, default vanish
