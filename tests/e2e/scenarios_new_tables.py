@@ -44,6 +44,13 @@ def scenario_tables_leave_before_their_maintainers():
             assert not followers_of(cluster, stop), (changefeeds, tables)
 
 
+def scenario_drain_ends_beside_balancers_that_each_have_their_own_timer():
+    """Ten of them often return the tables that leave first. The sidecar repeats the moves, or drains without them."""
+    with cluster_of("N1", grace=600) as cluster:
+        cluster.configure("balance_together", ms=5000)
+        Stop(cluster).delete().drained(120)
+
+
 def scenario_own_moves_raise_no_alarm():
     with cluster_of("N1", changefeeds=6, tables=54, sim_args=("--move-ms", "2000")) as cluster, Said(cluster) as said:
         stop = Stop(cluster).delete()
