@@ -127,7 +127,7 @@ class Workflows(unittest.TestCase):
 
     def test_each_test_of_ci_has_a_job(self):
         lines = re.findall(r"(?m)^(?:step|in_background) make (.*)$", read(".ci", "run"))
-        targets = [target for target in " ".join(lines).split() if target != "smoke-ready"]
+        targets = " ".join(lines).split()
         jobs = self.jobs("test.yaml").values()
         self.assertCountEqual([target for job in jobs for target in job["strategy"]["matrix"]["target"]], targets)
 
