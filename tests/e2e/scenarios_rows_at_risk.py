@@ -31,25 +31,32 @@ def hang_in(sick):
     return {"changefeed": f"default/{changefeed}", "checkpointTs": str(tso)}
 
 
+def forms_of(entry):
+    """If the pod's metrics are read before TiCDC's list, the sidecar keeps the last TSO before their millisecond."""
+    tso_before = (int(entry["checkpointTs"]) >> 18 << 18) - 1
+    return [entry, {**entry, "checkpointTs": str(tso_before)}]
+
+
 def assert_is_logged(stop, entry):
     def logged():
         lines = stop.cluster.log_of(stop.pod).splitlines()
         return [json.loads(line) for line in lines if '"event":"rows_at_risk"' in line]
     records = wait_for("the log has the checkpoint", logged, 10)
-    assert [{field: record[field] for field in entry} for record in records] == [entry], records
+    assert len(records) == 1 and {field: records[0][field] for field in entry} in forms_of(entry), records
 
 
 def assert_is_warned_of(stop, entry):
     assert_is_logged(stop, entry)
     warning = warning_about(stop, "RowsAtRisk")
-    assert f"{entry['changefeed']} at {entry['checkpointTs']}" in warning, warning
+    assert any(f"{form['changefeed']} at {form['checkpointTs']}" in warning for form in forms_of(entry)), warning
 
 
 def assert_is_reported(stop, entry):
     assert_is_warned_of(stop, entry)
     wait_for("the report has the list", lambda: stop.status().get("laggingChangefeeds"), 10)
     report = final_report(stop)
-    assert report["laggingChangefeeds"] == [{**entry, "atRisk": True, "reason": "SeemedHung"}], report
+    mark, = report["laggingChangefeeds"]
+    assert mark in forms_of({**entry, "atRisk": True, "reason": "SeemedHung"}), report
     assert "laggingChangefeedsOmitted" not in report and "garbage collection" in report["message"], report
     for pod in set(stop.cluster.pods) - {stop.pod}:
         wait_for("the metric shows the risk",
@@ -103,9 +110,10 @@ def scenario_rows_at_risk_outlast_the_sidecar():
     """The sidecar breaks in the drain, and the hang ends. A helper closes the report."""
     with cluster_of("N1", sim_args=("--move-ms", "3000"), **UNPAUSED) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
-        entry = {**hang_in(sick), "atRisk": True, "reason": "SeemedHung"}
+        forms = forms_of({**hang_in(sick), "atRisk": True, "reason": "SeemedHung"})
         healthy.delete()
-        wait_for("the report has the verdict", lambda: entry in healthy.status().get("laggingChangefeeds", []), 10)
+        entry, = wait_for("the report has the verdict",
+                          lambda: [mark for mark in healthy.status().get("laggingChangefeeds", []) if mark in forms], 10)
         cluster.break_sidecar(healthy.pod)
         cluster.fault("connection_hangs", enabled=False)
         wait_for("the report is closed", lambda: healthy.status().get("completionTime"), 60)
