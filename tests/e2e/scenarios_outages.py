@@ -50,9 +50,12 @@ def fault_once_draining(stop, name, **args):
 
 
 @contextlib.contextmanager
-def tables_following(stop):
-    """Refuses the moves that precede the drain that the block asks for, so that the tables follow their maintainers."""
-    stop.cluster.fault("http", method="POST", path_prefix="/api/v2/changefeeds/", action="status", status=500)
+def tables_following(stop, changefeed=""):
+    """Refuses the moves that precede the drain that the block asks for, so that the tables follow their maintainers.
+
+    The refusals end some time after the drain has begun. With `changefeed`, they spare all others.
+    """
+    stop.cluster.fault("http", method="POST", path_prefix=f"/api/v2/changefeeds/{changefeed}", action="status", status=500)
     yield
     wait_for("its drain has begun", lambda: is_moving(stop), 60)
     stop.cluster.fault("http", enabled=False)

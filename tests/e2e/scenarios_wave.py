@@ -144,7 +144,7 @@ def scenario_wave_waits_only_for_its_own_maintainer():
         def requests(changefeed):
             return sum(request["changefeed"] == changefeed for request in events(cluster, "move_request"))
 
-        with fault_once_draining(stop, "long_ddl", changefeeds=[held]), tables_following(stop):
+        with fault_once_draining(stop, "long_ddl", changefeeds=[held]), tables_following(stop, held):
             stop.delete()
         wait_for("its tables have left", lambda: stop.id not in cluster.sim("GET", "/sim/work")[free]["tables"])
         assert requests(free) > 40 and not requests(held), (requests(free), requests(held))
