@@ -111,9 +111,12 @@ def scenario_rows_at_risk_outlast_the_sidecar():
     with cluster_of("N1", sim_args=("--move-ms", "3000"), **UNPAUSED) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         forms = forms_of({**hang_in(sick), "atRisk": True, "reason": "SeemedHung"})
+
+        def verdicts():
+            return [mark for mark in healthy.status().get("laggingChangefeeds", []) if mark in forms]
+
         healthy.delete()
-        entry, = wait_for("the report has the verdict",
-                          lambda: [mark for mark in healthy.status().get("laggingChangefeeds", []) if mark in forms], 10)
+        entry, = wait_for("the report has the verdict", verdicts, 10)
         cluster.break_sidecar(healthy.pod)
         cluster.fault("connection_hangs", enabled=False)
         wait_for("the report is closed", lambda: healthy.status().get("completionTime"), 60)
