@@ -55,7 +55,8 @@ def tables_following(stop, changefeed=""):
 
     The refusals end some time after the drain has begun. With `changefeed`, they spare all others.
     """
-    stop.cluster.fault("http", method="POST", path_prefix=f"/api/v2/changefeeds/{changefeed}", action="status", status=500)
+    prefix = f"/api/v2/changefeeds/{changefeed}"
+    stop.cluster.fault("http", method="POST", path_prefix=prefix, action="status", status=500)
     yield
     wait_for("its drain has begun", lambda: is_moving(stop), 60)
     stop.cluster.fault("http", enabled=False)
