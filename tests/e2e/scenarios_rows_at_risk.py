@@ -6,7 +6,7 @@ The unit tests have the rules. These scenarios follow a TSO from TiCDC's list to
 import json
 
 import alarms
-from claims import PAUSE_OFF, Stop, cluster_of, followers
+from claims import PAUSE_OFF, Stop, cluster_of, followers, tso_before
 from harness import call, wait_for
 from rollout import condition
 from scenarios_drain_limit import final_report, held_seconds
@@ -33,8 +33,7 @@ def hang_in(sick):
 
 def forms_of(entry):
     """If the pod's metrics are read before TiCDC's list, the sidecar keeps the last TSO before their millisecond."""
-    tso_before = (int(entry["checkpointTs"]) >> 18 << 18) - 1
-    return [entry, {**entry, "checkpointTs": str(tso_before)}]
+    return [entry, {**entry, "checkpointTs": str(tso_before(int(entry["checkpointTs"])))}]
 
 
 def assert_is_logged(stop, entry):
