@@ -14,6 +14,8 @@ struct run {
 	int move_status;
 	int seconds;
 	struct td_connections *connections;
+	struct td_first_plan *first_plan;
+	const char *address;	/* that the capture advertises */
 	const char *changefeed; /* default/orders, if NULL */
 	const char *maintainer; /* the peer itself, if NULL */
 	const char *config;	/* of the changefeed */
@@ -47,7 +49,7 @@ static size_t count_requests(const struct peer *peer, const char *part)
 static void run_passes(struct peer *peer, struct run *run)
 {
 	const char *changefeed = run->changefeed ? run->changefeed : "default/orders";
-	const struct td_node nodes[] = {{.id = ID}, {.id = "busy"}, {.id = "idle"}};
+	struct td_node nodes[] = {{.id = ID}, {.id = "busy"}, {.id = "idle"}};
 	const struct td_config config = {.max_batch_size = {true, run->size_max},
 					 .ticdc_password_file = (char *)(run->has_password ? "password" : "")};
 	const struct td_context context = {
@@ -57,6 +59,7 @@ static void run_passes(struct peer *peer, struct run *run)
 						    .capture = ID,
 						    .family = run->is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
 						    .connections = run->connections,
+						    .first_plan = run->first_plan,
 						    .pass_settled = on_settled,
 						    .userdata = run};
 	const struct td_capture_load load = {.changefeeds = {&changefeed, &changefeed},
@@ -64,6 +67,8 @@ static void run_passes(struct peer *peer, struct run *run)
 	struct td_executor *executor = td_executor_new(&options);
 	struct td_timer *timer = td_timer_new(peer->loop, stop_loop, peer->loop);
 
+	if (run->address)
+		(void)snprintf(nodes[0].address, sizeof(nodes[0].address), "%s", run->address);
 	for (int second = 0; second < run->seconds; second++) {
 		td_executor_observe(executor, &load);
 		td_executor_begin_pass(executor, run->kinds, 0);
@@ -181,6 +186,28 @@ static void an_unsent_request_costs_neither_connections_nor_size(void **state)
 	run.connections = &connections;
 	run.maintainer = "127.0.0.1:1";
 	assert_int_equal(count_moves(*state, &run), 10);
+}
+
+/* Returns how many of a pass's first moves reach the pod's process, if nothing listens at the maintainer's address. */
+static size_t count_first_moves(struct peer *peer, const char *capture_address)
+{
+	struct td_known_changefeed orders = {.name = (char *)"default/orders", .first.unsent = 5};
+	struct td_known_changefeeds known = {.at = &orders, .count = 1};
+	struct td_first_plan plan = {.known = &known};
+	struct run run = batch(200, 1);
+
+	run.kinds = TD_MOVES_FIRST;
+	run.first_plan = &plan;
+	run.address = capture_address;
+	run.maintainer = "127.0.0.1:1";
+	return count_moves(peer, &run);
+}
+
+/* The pod's process would forward a move for a maintainer that has left, at more than the cost that was paid. */
+static void first_moves_skip_the_maintainers_address_only_if_it_is_the_pods(void **state)
+{
+	assert_int_equal(count_first_moves(*state, "127.0.0.1:1"), 5);
+	assert_int_equal(count_first_moves(*state, "127.0.0.1:2"), 0);
 }
 
 static void redo_dispatchers_go_first(void **state)
@@ -301,6 +328,7 @@ int main(void)
 		peer_test(a_batch_waits_until_the_maintainer_has_left),
 		peer_test(moves_stop_when_the_connections_are_spent),
 		peer_test(an_unsent_request_costs_neither_connections_nor_size),
+		peer_test(first_moves_skip_the_maintainers_address_only_if_it_is_the_pods),
 		peer_test(redo_dispatchers_go_first),
 		peer_test(a_split_table_gets_no_request_and_is_named),
 		peer_test(forgotten_tables_go_ten_at_a_time_even_after_a_minute),
