@@ -22,8 +22,9 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 from slices import chosen_slice  # noqa: E402
 
 BUILD = "build/mutate"
-# The check of the packages and make's built-in rules would take longer than most tests.
-MAKE = ["make", "--silent", "--no-builtin-rules", "--old-file=deps", "MODE=mutate"]
+# The check of the packages and make's built-in rules would take longer than most tests. A copy of the tree has no commit,
+# so make would write another version into the file that it shares with the original.
+MAKE = ["make", "--silent", "--no-builtin-rules", "--old-file=deps", "--old-file=%s/.version" % BUILD, "MODE=mutate"]
 # Of CPU time, for each process. The core never waits, so what hangs uses it up, in a child too; and no test fails because the machine
 # is busy.
 SECONDS = 5
@@ -170,12 +171,26 @@ def first_failure(tree, tests):
     return None
 
 
+def link_or_copy(source, destination):
+    """A copy of the built tree would take longer than most tests, so its files are hard links. The tools replace their
+    outputs, but the compiler writes into an existing file of dependencies, which would change the original."""
+    if source.endswith(".d"):
+        shutil.copy2(source, destination)
+    else:
+        os.link(source, destination)
+
+
 def judge(mutation):
-    with tempfile.TemporaryDirectory() as tree:
+    # Without the files of dependencies, make starts much sooner. Only a broken header needs them.
+    unneeded = ["__pycache__"] if mutation.file.endswith(".h") else ["__pycache__", "*.d"]
+    with tempfile.TemporaryDirectory(prefix="mutant-", dir="build") as tree:
+        tree = os.path.abspath(tree)
         shutil.copy2("Makefile", tree)
         for folder in ("charts", "cmd", "pkg-c", "tests", BUILD):
-            shutil.copytree(folder, os.path.join(tree, folder))
-        with open(os.path.join(tree, mutation.file), "w", encoding="utf-8") as file:
+            shutil.copytree(folder, os.path.join(tree, folder), ignore=shutil.ignore_patterns(*unneeded), copy_function=link_or_copy)
+        path = os.path.join(tree, mutation.file)
+        os.unlink(path)
+        with open(path, "w", encoding="utf-8") as file:
             file.write(mutation.broken())
         return first_failure(tree, tests_of(mutation))
 
