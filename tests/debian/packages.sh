@@ -10,14 +10,6 @@ set -eu
 has_program() { command -v "$1" >/dev/null; }
 has_library() { pkg-config --exists "$@" 2>/dev/null; }
 
-# Debian's python3 is too old, so it is only checked, and never installed.
-check_python() {
-  "${PYTHON:-python3}" -c 'import sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null && return
-  found=$("${PYTHON:-python3}" --version 2>/dev/null) || found=missing
-  echo "The tests need Python 3.15 or later, but ${PYTHON:-python3} is $found. Name another one with PYTHON=, or see CONTRIBUTING.md." >&2
-  return 1
-}
-
 is_installed() { # PACKAGE
   case $1 in
   pkg-config | skopeo) ! has_program "$1" || return 0 ;; # these often come from other packages
@@ -87,11 +79,6 @@ install_with_apt() { # PACKAGE...
   echo "  apt-get update && apt-get install -y --no-install-recommends$missing" >&2
   return 1
 }
-
-for package; do
-  shift
-  if [ "$package" = python3 ]; then check_python; else set -- "$@" "$package"; fi
-done
 
 if has_program apt-get && has_program dpkg-query; then
   install_with_apt "$@"

@@ -126,6 +126,19 @@ class Packages(unittest.TestCase):
         self.assertEqual(self.make("deps").returncode, 0)
         self.assertNotIn("python3", self.installed())
 
+    def test_make_demo_names_an_old_compiler_and_an_old_python_before_it_installs_anything(self):
+        self.be_debian(uid=0)
+        self.add_program("cc", '[ "$1" = -dumpversion ] && echo 12')
+        self.add_program("old", '[ "$1" = --version ] && echo Python 3.11.2')
+        (self.tree / "cmd/ticdc-drain-sidecar").mkdir(parents=True)
+        (self.tree / "cmd/ticdc-drain-sidecar/main.c").touch()
+        for arguments in ["demo"], ["-j2", "demo"], ["test"], ["lint"]:
+            done = self.make(*arguments, "PYTHON=old")
+            self.assertNotEqual(done.returncode, 0)
+            self.assertRegex(done.stderr, "GCC 16 or later, but cc is 12.*\n.*Python 3.15 or later, but old is Python 3.11.2")
+            self.assertEqual(done.stderr.count("CONTRIBUTING.md"), 1)
+            self.assertEqual(self.installed(), set())
+
     def test_a_missing_client_is_named_before_anything_is_built(self):
         self.be_debian(uid=0)
         (self.tree / "tests/cluster").mkdir()
