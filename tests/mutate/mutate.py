@@ -2,7 +2,8 @@
 """Mutations: the product is broken on purpose, one way at a time, and some test must notice.
 
 usage: mutate.py LIST[,LIST] [NAME ...]      (from the top of the tree, with everything built: make mutate and make mutate-rows do both)
-       mutate.py --check LIST ...     whether all that they break is still there
+       mutate.py --check LIST[,LIST]         whether all that they break is still there
+       mutate.py --unbroken LIST[,LIST]      whether their tests pass without a mutation, in the build that MODE names
 
 With SLICE=3/14 in the environment, only the third of 14 slices of the mutations runs.
 
@@ -13,6 +14,7 @@ import concurrent.futures
 import glob
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -21,10 +23,11 @@ import tempfile
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "night"))
 from slices import chosen_slice  # noqa: E402
 
-BUILD = "build/mutate"
+MODE = os.environ.get("MODE", "mutate")
+BUILD = "build/" + MODE
 # The check of the packages and make's built-in rules would take longer than most tests. A copy of the tree has no commit,
 # so make would write another version into the file that it shares with the original.
-MAKE = ["make", "--silent", "--no-builtin-rules", "--old-file=deps", "--old-file=%s/.version" % BUILD, "MODE=mutate"]
+MAKE = ["make", "--silent", "--no-builtin-rules", "--old-file=deps", "--old-file=%s/.version" % BUILD, "MODE=" + MODE]
 # Of CPU time, for each process. The core never waits, so what hangs uses it up, in a child too; and no test fails because the machine
 # is busy.
 SECONDS = 5
@@ -86,7 +89,7 @@ def scenario_of(mutation):
     sidecar = BUILD + "/ticdc-drain-sidecar"
     if mutation.file.startswith("charts/"):
         return sidecar, [sys.executable, "tests/charts/check.py", os.environ["TICDC_DRAIN_CACHE"], sidecar, mutation.scenario]
-    return sidecar, ["env", "MODE=mutate", "TMPDIR=build", sys.executable, "tests/e2e/run.py", mutation.scenario]
+    return sidecar, ["env", "MODE=" + MODE, "TMPDIR=build", sys.executable, "tests/e2e/run.py", mutation.scenario]
 
 
 def core_tests(path):
@@ -195,25 +198,49 @@ def judge(mutation):
         return first_failure(tree, tests_of(mutation))
 
 
+def check_unbroken(mutations):
+    """A test that fails anyway would catch each of its mutations. make e2e runs all scenarios that a mutation names."""
+    tests = sorted({(binary, tuple(command)) for mutation in mutations if not mutation.scenario for binary, command in tests_of(mutation)})
+    if any(mutation.scenario for mutation in mutations):
+        sample = Mutation("")
+        sample.scenario = "deleted_native"
+        tests.append(scenario_of(sample))
+    status, output = run([*MAKE, "-j%d" % os.cpu_count(), *{binary for binary, _ in tests}], ".")
+    if status:
+        sys.exit("mutate: the tests do not build:\n" + output)
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        results = list(pool.map(lambda test: run(test[1], "."), tests))
+    failures = ["---- %s\n%s" % (shlex.join(command), output) for (_, command), (status, output) in zip(tests, results) if status]
+    if failures:
+        sys.exit("mutate: these tests fail before any mutation:\n" + "\n".join(failures))
+    print("mutate: %d tests pass without a mutation" % len(tests), flush=True)
+
+
+def read_lists(paths):
+    mutations = {}
+    for path in paths.split(","):
+        for name, mutation in read_list(path).items():
+            if mutations.setdefault(name, mutation) is not mutation:
+                sys.exit("mutate: the lists are not true: two are named %s" % name)
+    return mutations
+
+
 def main():
     if sys.argv[1] == "--check":
-        for path in sys.argv[2:]:
-            read_list(path)
+        read_lists(sys.argv[2])
         return
-    mutations = {name: mutation for path in sys.argv[1].split(",") for name, mutation in read_list(path).items()}
+    if sys.argv[1] == "--unbroken":
+        check_unbroken(read_lists(sys.argv[2]).values())
+        return
+    mutations = read_lists(sys.argv[1])
     unknown = set(sys.argv[2:]) - set(mutations)
     if unknown:
         sys.exit("mutate: the list has no %s" % ", ".join(unknown))
     chosen = [mutations[name] for name in chosen_slice(sys.argv[2:] or mutations)]
-    scenarios, unbroken = any(mutation.scenario for mutation in chosen), Mutation("")
-    if scenarios:
-        unbroken.scenario = "deleted_native"  # that all others pass as well, `make e2e` tells
-    samples = [unbroken] if scenarios else chosen
-    caught = first_failure(".", sorted({(binary, tuple(command)) for sample in samples for binary, command in tests_of(sample)}))
-    if caught:
-        sys.exit("mutate: fails as it is, before any mutation: " + caught)
+    check_unbroken(chosen)
+    mostly_wait = all(mutation.scenario for mutation in chosen)
     missed = 0
-    with concurrent.futures.ThreadPoolExecutor(SCENARIOS if scenarios else os.cpu_count()) as pool:
+    with concurrent.futures.ThreadPoolExecutor(SCENARIOS if mostly_wait else os.cpu_count()) as pool:
         for mutation, caught in zip(chosen, pool.map(judge, chosen)):
             missed += not caught
             print("%s %-44s %s" % ("caught" if caught else "MISSED", mutation.name, caught or mutation.breaks), flush=True)
