@@ -739,6 +739,13 @@ class PodTest(PodCase):
         self.eventually(self.is_gone, "pod is removed")
         self.assertEqual(self.order("started").count(("side", "started")), 2)
 
+    def test_kill_can_choose_the_next_backoff(self):
+        self.pod([container("cdc")])
+        self.control("cdc", "kill", {"backoffSeconds": 300})
+        ended = self.first("exited")
+        self.eventually(lambda: len(self.timeline("started")) == 2, "container is restarted", passing=50)
+        self.assertGreaterEqual(self.timeline("started")[1]["t"] - ended["t"], 300000)
+
     def test_control_can_restart_a_container_while_terminating(self):
         fifo = Path(self.kube.logs.name, "restart")
         os.mkfifo(fifo)

@@ -68,6 +68,7 @@ class Container:
         self._image = spec.get("image", "")  # that it runs
         self._keeps_running = keeps_running
         self._kill_reason = None
+        self._next_backoff = None  # seconds, if the control API has chosen them
         self._stopping = threading.Lock()  # a liveness kill and a deletion take turns
 
     def alive(self):
@@ -85,7 +86,8 @@ class Container:
                 return
             if self._clock.monotonic() - begin > 2 * BACKOFF_MAX:
                 backoff = BACKOFF_FIRST
-            again_at = self._clock.monotonic() + backoff
+            again_at = self._clock.monotonic() + (self._next_backoff or backoff)
+            self._next_backoff = None
             if self.pod.wait(self.pod.terminating, lambda: again_at):
                 return
             backoff = min(2 * backoff, BACKOFF_MAX)
@@ -201,11 +203,12 @@ class Container:
             self.pod.wait(lambda: self.alive() or self.pod.terminating(), lambda: float("inf"))
             self.restart_while_terminating()
 
-    def kill(self, number, reason):
+    def kill(self, number, reason, backoff=None):
         """From the control API: signal the first process, as a crash or, with reason OOMKilled, the kernel. Returns whether it ran."""
         with self.pod.changed:
             if self.alive():
                 self._kill_reason = reason
+                self._next_backoff = backoff
                 self._note("killed", signal=number)
                 self.pod.processes.signal(self.process, number)
             return self.alive()

@@ -22,7 +22,7 @@
     POST   /sim/pods/NS/POD/kubelet-restart           {"awaySeconds": 2}: it ends, and after that time begins again
     POST   /sim/pods/NS/POD/node-lost                 its processes end, and no kubelet reports on it or removes it
     POST   /sim/pods/NS/POD/CONTAINER/ignore-sigterm  as a shell does that is the container's first process
-    POST   /sim/pods/NS/POD/CONTAINER/kill            {"signal": 9, "reason": "OOMKilled"}
+    POST   /sim/pods/NS/POD/CONTAINER/kill            {"signal": 9, "reason": "OOMKilled", "backoffSeconds": 300}
     POST   /sim/pods/NS/POD/CONTAINER/liveness-kill
     POST   /sim/pods/NS/POD/CONTAINER/restart         start an ended container although its pod terminates
 
@@ -170,7 +170,8 @@ def _pods(sim, method, parts, request):
         threading.Thread(target=container.liveness_kill, daemon=True).start()
     elif parts[3] == "ignore-sigterm":
         container.ignores_sigterm = True
-    elif parts[3] == "kill" and not container.kill(request.get("signal", 9), request.get("reason")):
+    elif parts[3] == "kill" and not container.kill(request.get("signal", 9), request.get("reason"),
+                                                   request.get("backoffSeconds")):
         raise ApiError(409, "the container is not running")
     elif parts[3] == "restart" and not (pod.terminating() and container.restart_while_terminating()):
         raise ApiError(409, "the pod is not terminating, or the container is running")
