@@ -18,7 +18,7 @@ import time
 
 import alarms
 from claims import Stop, assert_no_false_alarm, cluster_of, followers, holds
-from harness import FINAL, PODS, ROOT, wait_for
+from harness import FINAL, LONG_GRACE_S, PODS, ROOT, wait_for
 from scenarios_autopause import FIRST, LAG_MS, LIMIT_S, accepted, assert_are_resumed, let_lag
 
 COLUMN = re.compile(r"- {name: (\w+), type: (\w+), jsonPath: ([^,}]+)(.*)}")
@@ -26,9 +26,6 @@ BATCHES_SHOWN = 4
 WIDTH = 110
 CHANGEFEEDS = 12
 TABLES = 120
-# These limits are generous, so that a busy machine only makes the demo slower.
-GRACE_S = 600
-TIMEOUT_S = 120
 
 # The simulator's codes for the families. FAMILY= accepts them as well as the names.
 NATIVE, MANAGED, CLASSIC, UNDRAINABLE = "N1", "M", "C", "N0"
@@ -116,7 +113,7 @@ def show_batches(stop, events):
 
 def show_reports(stops, phase):
     for stop in stops:
-        stop.cluster.wait_phase(stop.report, phase, timeout=TIMEOUT_S)
+        stop.cluster.wait_phase(stop.report, phase)
     rows = [row_of(stop.cluster.drain(stop.report)) for stop in stops]
     show_drains(rows, "".join(f" {stop.report}" for stop in stops))
 
@@ -140,16 +137,16 @@ def follow(stop, phase="Drained"):
 
     print()
     say(f"{stop.pod} is terminating. It has {amount(stop.before, cluster.family)}.")
-    wait_for(f"{stop.pod} may stop", has_hook_ended, TIMEOUT_S, 0.1)
-    outcome = stop.end(TIMEOUT_S)
+    wait_for(f"{stop.pod} may stop", has_hook_ended, interval=0.1)
+    outcome = stop.end()
     show_once(outcome["message"])
     assert outcome["phase"] == phase, outcome
 
-    left = wait_for(f"{stop.pod} stops", stop.stop, TIMEOUT_S)["truth"]
+    left = wait_for(f"{stop.pod} stops", stop.stop)["truth"]
     assert holds(left) == (phase == "Undrained"), f"{phase}, but the simulator counts {left}"
     say(f"Checked: {stop.pod} stopped with {amount(left, cluster.family)}.")
-    cluster.wait_replaced(stop.pod, stop.uid, TIMEOUT_S)
-    wait_for(f"the new {stop.pod} is ready", lambda: cluster.is_ready(stop.pod), TIMEOUT_S)
+    cluster.wait_replaced(stop.pod, stop.uid)
+    wait_for(f"the new {stop.pod} is ready", lambda: cluster.is_ready(stop.pod))
 
 
 def busiest_follower(cluster):
@@ -178,7 +175,7 @@ def drain_request(cluster):
             rows.append(row)
         return row["PHASE"] in FINAL
 
-    wait_for("the DrainRequest ends", has_ended, TIMEOUT_S)
+    wait_for("the DrainRequest ends", has_ended)
     show_drains(rows, " -w")
     assert rows[-1]["PHASE"] == "Drained", rows[-1]
     assert not stop.stop(), f"the request has stopped {stop.pod}"
@@ -249,7 +246,7 @@ DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drai
 def play(family, scenes):
     print(f"\n#### {TITLES[family]}: 3 pods, {CHANGEFEEDS} changefeeds, {TABLES} tables")
     new_cluster = cluster_of(family, early_allowed=family == UNDRAINABLE, changefeeds=CHANGEFEEDS, tables=TABLES,
-                             grace=GRACE_S, sim_args=("--move-ms", "250"))
+                             grace=LONG_GRACE_S, sim_args=("--move-ms", "250"))
     # A scene's Warnings stay in the cluster, so they are expected until its end.
     with contextlib.ExitStack() as expectations, new_cluster as cluster:
         for scene in scenes:

@@ -3,20 +3,21 @@
 import time
 
 import alarms
-from claims import FEW_CHANGEFEEDS, Stop, apply_while_busy, cluster_of, followers, is_moving
-from harness import DRAINS, ApiError, wait_for
+from claims import FEW_CHANGEFEEDS, Stop, apply_while_busy, cluster_of, drains_held, followers, is_moving, suspended
+from harness import DRAINS, LONG_GRACE_S, PODS, UNTIL_ENDED_MS, ApiError, wait_for
 
 REPORT = {"resource": "drainrequests"}
+FIRST_STATUS_S = 10  # a request for no pod is given up at this age
 
 
 def drained_although(*steps):
     """Each step is a POST to kube-sim's control API, before the pod is deleted. Nor does it stay when it is drained."""
-    with cluster_of("N1", grace=120) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
         stop = Stop(cluster)
         for path, body in steps:
             cluster.kube_sim("POST", path, body)
-        stop.delete().drained(40)
-        wait_for("it has stopped", lambda: stop.event("exited", "ticdc-drain"), 15)
+        stop.delete().drained()
+        wait_for("it has stopped", lambda: stop.event("exited", "ticdc-drain"))
 
 
 def scenario_admission_refuses_reports():
@@ -31,12 +32,13 @@ def scenario_rights_are_gone():
 
 
 def scenario_reports_hang():
+    """test_sidecar_prestop_policy.c checks how soon the sidecar stops without its last word."""
     drained_although(("/sim/fault", {**REPORT, "verb": "create", "action": "hang"}))
 
 
 def scenario_api_server_is_gone():
     """As behind a mesh's proxy, which ends when the pod is deleted: the hooks alone say that it stops."""
-    with cluster_of("N1", grace=120) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
         stop = Stop(cluster)
         for resource in ("drainrequests", "pods"):
             cluster.kube_sim("POST", "/sim/fault", {"resource": resource, "userAgent": "ticdc-drain", "action": "drop"})
@@ -44,16 +46,17 @@ def scenario_api_server_is_gone():
         def is_deaf():  # also to a watch that was just being opened
             cluster.kube_sim("POST", "/sim/drop-watches", {"how": "reset"})
             return not any(watch["resource"] == "pods" for watch in cluster.kube_sim("GET", "/sim/watches"))
-        wait_for("nobody hears of pods", is_deaf, 10)
-        stop.delete().drained(40)
+        wait_for("nobody hears of pods", is_deaf)
+        stop.delete().drained()
 
 
 def scenario_api_server_is_gone_in_the_middle():
-    with cluster_of("N1", grace=120, sim_args=("--move-ms", "1500"), **FEW_CHANGEFEEDS) as cluster:
-        stop = Stop(cluster).delete()
-        wait_for("its report is there", lambda: stop.status().get("phase"), 20)
-        cluster.kube_sim("POST", "/sim/outage", {"ms": 40000, "how": "hang"})
-        stop.drained(38)
+    with cluster_of("N1", grace=LONG_GRACE_S, **FEW_CHANGEFEEDS) as cluster:
+        with drains_held(cluster):
+            stop = Stop(cluster).delete()
+            wait_for("its report is there", lambda: stop.status().get("phase"))
+            cluster.kube_sim("POST", "/sim/outage", {"ms": UNTIL_ENDED_MS, "how": "hang"})
+        stop.drained()
 
 
 def scenario_watches_are_silent():
@@ -72,7 +75,7 @@ def scenario_load_balancer_cuts_watches():
             """A watch that is cut within its first second is a failure. One that was cut stays listed for a moment."""
             return sum(start not in cut and time.time() - start / 1000 > 2 for start in watch_starts())
         def wait_for_watches():
-            wait_for("each sidecar watches pods and DrainRequests", lambda: old_watches() >= 2 * len(cluster.pods), 60, 0.2)
+            wait_for("each sidecar watches pods and DrainRequests", lambda: old_watches() >= 2 * len(cluster.pods), interval=0.2)
         before, cut = failures(), []
         for how in ("reset", "close", "reset"):
             wait_for_watches()
@@ -84,18 +87,19 @@ def scenario_load_balancer_cuts_watches():
 
 def scenario_clock_of_the_node_is_ahead():
     """By an hour. Everything that has a date looks long past, and nothing ends early."""
-    with cluster_of("N1", grace=90, kube_args=("--behind", "3600")) as cluster:
-        first, second = (Stop(cluster, pod) for pod in followers(cluster))
+    with cluster_of("N1", grace=LONG_GRACE_S, kube_args=("--behind", "3600")) as cluster:
+        first, second = (Stop(cluster, pod) for pod in reversed(followers(cluster)))
+        began = time.monotonic()
         cluster.apply("nobody", podName="ticdc-9")
-        time.sleep(3)  # the request's age is the subject: it is too young to be given up
-        assert not cluster.status("nobody"), cluster.status("nobody")
-        apply_while_busy(cluster, "one", first.pod)
         cluster.wait_phase("nobody", "Failed")
-        first.delete().drained(20)
+        age_s = time.monotonic() - began
+        assert age_s > FIRST_STATUS_S - 1, age_s  # the API's dates are whole seconds
+        apply_while_busy(cluster, "one", first.pod)
+        first.delete().drained()
         cluster.fault("freeze")
         second.delete().hold(9)
         cluster.sim("DELETE", "/sim/fault")
-        second.drained(60)
+        second.drained()
 
 
 # If the coordinator stops first, the others need some seconds each to give up its list of the captures. The last pod
@@ -103,27 +107,31 @@ def scenario_clock_of_the_node_is_ahead():
 @alarms.expect_risk()
 def scenario_namespace_is_deleted():
     """Nobody comes back, and nothing can be made there any more: the pods wait for no replacement."""
-    with cluster_of("N1", early_allowed=True, grace=300) as cluster:
+    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S) as cluster:
         cluster.kube_sim("POST", "/sim/fault", {"verb": "create", "userAgent": "ticdc-drain", "action": "status", "status": 403, "message":
                                                 "forbidden: unable to create new content in namespace tidb because it is being terminated"})
-        began = time.monotonic()
-        stops = [Stop(cluster, pod).delete() for pod in cluster.pods]
+        for pod in cluster.pods:
+            cluster.kube("PATCH", f"{PODS}/{pod}", {"metadata": {"annotations": {"kube-sim/recreate": "false"}}})
+        cluster.fault("freeze")  # or a pod could drain before its sidecar has had the 403
+        with suspended(cluster, *cluster.pods):  # so that each sidecar sees all deletions at once
+            stops = [Stop(cluster, pod).delete() for pod in cluster.pods]
         for stop in stops:
-            stop.undrained("NoOtherCapture", "its namespace is being deleted", timeout=30)
-        assert time.monotonic() - began < 30, time.monotonic() - began
+            opened = stop.undrained("NoOtherCapture", "its namespace is being deleted")
+            assert opened["ending"] == "namespace_deleted", opened
 
 
 def forged(**status):
     """Somebody was faster in making the pod's own report, and writes into it while the pod is drained."""
-    with cluster_of("N1", grace=90, sim_args=("--move-ms", "3000")) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
         stop = Stop(cluster)
         cluster.apply(stop.report, podName=stop.pod, podUID=stop.uid)
-        stop.delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 60)
-        if status:
-            cluster.kube("PATCH", f"{DRAINS}/{stop.report}/status", {"status": status})
-        stop.drained(50)
-        wait_for("it says the truth", lambda: stop.said("10 changefeeds and 200 tables were moved"), 10)
+        with drains_held(cluster):
+            stop.delete()
+            wait_for("its drain is on", lambda: is_moving(stop))
+            if status:
+                cluster.kube("PATCH", f"{DRAINS}/{stop.report}/status", {"status": status})
+        stop.drained()
+        wait_for("it says the truth", lambda: stop.said("10 changefeeds and 200 tables were moved"))
 
 
 def scenario_report_was_made_by_somebody_else():
@@ -135,12 +143,16 @@ def scenario_report_is_forged():
 
 
 def scenario_report_is_deleted_in_the_middle():
-    with cluster_of("N1", grace=90, sim_args=("--move-ms", "1500")) as cluster:
-        stop = Stop(cluster).delete()
-        wait_for("its report is there", lambda: stop.status().get("phase"), 20)
-        cluster.kube("DELETE", f"{DRAINS}/{stop.report}")
-        stop.drained(50)
-        wait_for("it is made again", lambda: stop.status().get("phase") == "Drained", 10)
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+        with drains_held(cluster):
+            stop = Stop(cluster).delete()
+            wait_for("its report is there", lambda: stop.status().get("phase"))
+            cluster.kube("DELETE", f"{DRAINS}/{stop.report}")
+            wait_for("it is made again", lambda: stop.status().get("phase"))
+            helpers = [pod for pod in cluster.pods if '"event":"stands_in"' in cluster.log_of(pod)]
+            assert not helpers, f"not its own sidecar has made it again, but {helpers}"
+        stop.drained()
+        cluster.wait_phase(stop.report, "Drained")
 
 
 def scenario_report_never_starts_a_drain():
@@ -148,29 +160,29 @@ def scenario_report_never_starts_a_drain():
         stop = Stop(cluster)
         cluster.apply("one", podName=stop.pod, podUID=stop.uid)
         cluster.apply("dry", podName=stop.pod, dryRun=True)  # drains come first
-        cluster.wait_phase("dry", "DryRun", timeout=20)
+        cluster.wait_phase("dry", "DryRun")
         assert all(capture["liveness"] == 0 for capture in cluster.captures())
 
 
 def scenario_many_requests():
     """Some of them huge: they are nobody's, and the pod drains all the same."""
-    with cluster_of("N1", grace=120) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
         for number in range(150):
             cluster.apply(f"r{number}", podName="nobody", reason="x" * (200000 if number % 10 == 0 else 10))
         stop = Stop(cluster)
         cluster.apply("dry", podName=stop.pod, dryRun=True)  # its answer shows that the sidecar has seen the others
-        cluster.wait_phase("dry", "DryRun", timeout=30)
+        cluster.wait_phase("dry", "DryRun")
         assert not [event for event in cluster.judge()["timeline"] if event["event"] == "drain_answer"], "a drain has begun"
-        stop.delete().drained(60)
+        stop.delete().drained()
 
 
 def scenario_lease_is_forged():
     """By a holder that no pod is."""
-    with cluster_of("M") as cluster:
+    with cluster_of("M", grace=LONG_GRACE_S) as cluster:
         try:
             cluster.kube("POST", "/apis/coordination.k8s.io/v1/namespaces/tidb/leases", {
                 "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "ticdc-drain-ticdc"},
                 "spec": {"holderIdentity": "somebody", "leaseDurationSeconds": 3600, "leaseTransitions": 9}})
         except ApiError as error:
             assert error.status == 409, error
-        Stop(cluster).delete().drained(45)
+        Stop(cluster).delete().drained()
