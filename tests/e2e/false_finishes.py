@@ -21,13 +21,14 @@ The sidecar prevents each kind of false finish in this way:
 
 from dataclasses import dataclass
 
-from claims import ALL, PAUSE_OFF, WORK, Stop, cluster_of
-from harness import wait_for
+from claims import ALL, PAUSE_OFF, WORK, Stop, cluster_of, holds, is_moving
+from harness import LONG_GRACE_S, UNTIL_ENDED_MS, wait_for
 
 SLOW = ("--move-ms", "200")
 SHARED = (*SLOW, "--data-sharing")
 TABLES = ("dispatchers",)
 DRAIN = "/api/v1/captures/drain"
+LINGER_MS = 9000  # less than the 15 s after which a sidecar takes a broker's readers for leaked
 
 
 @dataclass
@@ -41,11 +42,13 @@ class Row:
     sim: tuple = ()
     from_the_start: bool = True  # else the lie begins when work has begun to leave
     sidecar: tuple = ()
+    ending: str = ""  # if the sidecar soon gives up beside this lie: the ending's name. Nothing heals then.
 
 
 ROWS = {
     "zero_at_once": Row("as from the counter of those that cannot drain", (("early_zero", {}), ("freeze", {})), says_zero=True),
-    "legacy_peer": Row("0 because a peer lacks the protocol", (("legacy_peer", {"capture": "other"}),), says_zero=True),
+    "legacy_peer": Row("0 because a peer lacks the protocol", (("legacy_peer", {"capture": "other"}),), says_zero=True,
+                       ending="hand_off_over"),
     "field_is_missing": Row("{} read as 0", (("missing_field", {}), ("freeze", {}))),
     "error_500": Row("an error read as 0", (("http", {"path_prefix": DRAIN, "action": "status", "status": 500}), ("freeze", {}))),
     "unauthorized": Row("401 read as 'unsupported'", (("auth_401", {}),)),
@@ -54,25 +57,26 @@ ROWS = {
     "nobody_is_listed": Row("an empty list read as 'alone'", (("captures_empty", {}), ("freeze", {}))),
     "list_is_garbage": Row("the same", (("http", {"path_prefix": "/api/v1/captures", "action": "garbage", "method": "GET"}), ("freeze", {}))),
     "dead_twin": Row("another id has its address", (("duplicate_address", {"capture": "mine"}), ("freeze", {}))),
-    "broker_lingers": Row("the event broker still feeds dispatchers", (("broker_linger", {"capture": "mine", "ms": 9000}),),
-                             kinds=ALL, seconds=6, sim=SHARED),
+    "broker_lingers": Row("the event broker still feeds dispatchers", (("broker_linger", {"capture": "mine", "ms": LINGER_MS}),),
+                             kinds=ALL, sim=SHARED),
     "nobody_says_who_reads": Row("the same, and it does not say whether others read through it",
-                                    (("broker_linger", {"capture": "mine", "ms": 9000}),
-                                     ("http", {"path_prefix": "/config", "action": "status", "status": 500})), kinds=ALL, seconds=6),
+                                    (("broker_linger", {"capture": "mine", "ms": LINGER_MS}),
+                                     ("http", {"path_prefix": "/config", "action": "status", "status": 500})), kinds=ALL),
     "broker_gauge_drifts": Row("its other gauge says 0 meanwhile", (("negative_broker_gauge", {"capture": "mine", "value": 0}),
-                                                                    ("broker_linger", {"capture": "mine", "ms": 9000})), kinds=ALL, seconds=6,
+                                                                    ("broker_linger", {"capture": "mine", "ms": LINGER_MS})), kinds=ALL,
                                   sim=SHARED),
-    "backoff_at_the_start": Row("not counted while they close", (("backoff", {"changefeeds": 3, "ms": 20000}),), says_zero=True,
+    "backoff_at_the_start": Row("not counted while they close", (("backoff", {"changefeeds": 3, "ms": UNTIL_ENDED_MS}),), says_zero=True,
                                 sidecar=PAUSE_OFF),
-    "backoff_in_the_middle": Row("the same", (("backoff", {"changefeeds": 3, "ms": 20000}),), sim=("--move-ms", "3000"), from_the_start=False),
+    "backoff_in_the_middle": Row("the same", (("backoff", {"changefeeds": 3, "ms": UNTIL_ENDED_MS}),), from_the_start=False),
     "not_bootstrapped": Row("maintainers list table 0 alone", (("unbootstrapped", {"changefeeds": 3}),), says_zero=True),
     "placed_nowhere": Row("listed under node ''", (("spans_nowhere", {"capture": "mine"}), ("freeze", {"work": "dispatchers"}))),
     "redo": Row("only mode 0 has left", (("freeze", {"work": "dispatchers", "mode": 1}),), sim=("--redo", "6")),
     "maintainers": Row("only tables have left", (("freeze", {"work": "maintainers"}),)),
     # These changefeeds also stand still, and a classic pod only waits for them with Hold.
-    "warning": Row("changefeeds that warn are not counted", (("backoff", {"changefeeds": 10, "ms": 20000}),), "C", TABLES, True,
+    "warning": Row("changefeeds that warn are not counted", (("backoff", {"changefeeds": 10, "ms": UNTIL_ENDED_MS}),), "C", TABLES, True,
                    sidecar=("--on-timeout", "Hold")),
-    "old_replica": Row("tables that close are not counted, as by a new owner", (("replica_linger", {"capture": "mine", "ms": 20000}), ("early_zero", {})),
+    "old_replica": Row("tables that close are not counted, as by a new owner", (("replica_linger", {"capture": "mine", "ms": UNTIL_ENDED_MS}),
+                                                                                 ("early_zero", {})),
                        "C", TABLES, True, 7),
     "moves_of_others": Row("somebody else's moves never arrive", (("unrelated_moves", {"capture": "mine"}),)),
     "fenced": Row("liveness 2, and nothing was drained", (("fence", {"capture": "mine"}), ("freeze", {}))),
@@ -81,7 +85,7 @@ ROWS = {
     "no_such_route": Row("404 read as 'nothing to drain'", (("http", {"path_prefix": DRAIN, "action": "status", "status": 404}), ("freeze", {}))),
 }
 for _state in ("finished", "stopped"):  # TiCDC lists them nowhere, and their dispatchers are still closing
-    ROWS[f"changefeeds_{_state}"] = Row("not counted", (("rest", {"changefeeds": 10, "state": _state, "ms": 20000}),), says_zero=True)
+    ROWS[f"changefeeds_{_state}"] = Row("not counted", (("rest", {"changefeeds": 10, "state": _state, "ms": UNTIL_ENDED_MS}),), says_zero=True)
 
 
 def with_tables_on(cluster, stop, count):
@@ -105,20 +109,51 @@ def set_faults(cluster, stop, faults):
             cluster.fault(name, **arguments)
 
 
+def set_faults_in_the_middle(cluster, stop, faults):
+    cluster.fault("freeze", work="dispatchers")
+    stop.delete()
+    wait_for("tables begin to leave", lambda: is_moving(stop) and not stop.truth()["maintainers"]
+             and cluster.sim("GET", "/sim/state")["moving"]["dispatchers"])
+    set_faults(cluster, stop, faults)
+    cluster.fault("freeze", enabled=False)
+
+
+def heal(cluster):
+    """A changefeed that was put to rest leaves no fault to clear. It closes when it is put to rest again."""
+    faults = [event["fault"] for event in cluster.judge()["timeline"] if event["event"] == "fault"]
+    for fault in faults:
+        if fault["name"] == "rest":
+            cluster.fault("rest", changefeed=fault["changefeed"], state=fault["state"], ms=1)
+    cluster.sim("DELETE", "/sim/fault")
+
+
+def assert_waits_for_broker(cluster, stop):
+    """The readers leave by themselves, so the judge's record of the stop decides."""
+    wait_for("the broker has no reader left", lambda: not holds(stop.truth(), ALL))
+    heal(cluster)
+    empty_s = stop.drained(kinds=ALL)
+    assert empty_s > LINGER_MS / 1000 - 1, f"no reader has lingered, so this proves nothing: {empty_s}"
+
+
 def play(row):
-    with cluster_of(row.family, grace=150, sim_args=row.sim or SLOW, sidecar_args=row.sidecar) as cluster:
+    with cluster_of(row.family, early_allowed=bool(row.ending), grace=LONG_GRACE_S,
+                    sim_args=row.sim or SLOW, sidecar_args=row.sidecar) as cluster:
         stop = Stop(cluster)
         if any("ms" in arguments for _, arguments in row.faults):
-            # These moves are so quick that the balancers could return tables until the fault has run out.
+            # These moves are so quick that the balancers could return tables again and again.
             cluster.configure("tables_unbalanced")
         if row.from_the_start:
             set_faults(cluster, stop, row.faults)
-        stop.delete()
-        if not row.from_the_start:
-            wait_for("work leaves", lambda: cluster.sim("GET", "/sim/state")["moving"]["dispatchers"], 30)
-            set_faults(cluster, stop, row.faults)
+            stop.delete()
+        else:
+            set_faults_in_the_middle(cluster, stop, row.faults)
         if row.says_zero:
-            wait_for("TiCDC has said 0", lambda: stop.lies(row.kinds), 30)
-        stop.hold(row.seconds, row.kinds)
-        cluster.sim("DELETE", "/sim/fault")
-        stop.drained(100, row.kinds)
+            wait_for("TiCDC has said 0", lambda: stop.lies(row.kinds))
+        if row.ending:
+            assert stop.undrained("Undrainable")["ending"] == row.ending
+        elif "brokers" in row.kinds:
+            assert_waits_for_broker(cluster, stop)
+        else:
+            stop.hold(row.seconds, row.kinds)
+            heal(cluster)
+            stop.drained(kinds=row.kinds)
