@@ -15,8 +15,8 @@ def begin_drain(cluster):
     stop = Stop(cluster, cluster.pods[-1])
     cluster.fault("freeze", work="dispatchers")
     cluster.release(rollout="AllPods")
-    request = wait_for("the rollout requests a drain", lambda: own_drains(cluster), 60)[0]["metadata"]["name"]
-    wait_for("TiCDC drains the capture", lambda: cluster.capture_of(stop.pod)["liveness"], 30)
+    request = wait_for("the rollout requests a drain", lambda: own_drains(cluster))[0]["metadata"]["name"]
+    wait_for("TiCDC drains the capture", lambda: cluster.capture_of(stop.pod)["liveness"])
     return stop, request
 
 
@@ -40,10 +40,10 @@ def scenario_controller_reports_lost_protection():
     with rollout_of(first={"rollout": "AllPods"}) as cluster:
         def wait_gauge(value):
             line = f"\nticdc_drain_protection_lost {value}\n"
-            wait_for(f"the gauge is {value}", lambda: line in cluster.ask_sidecar("preflight", "/metrics"), 45)
+            wait_for(f"the gauge is {value}", lambda: line in cluster.ask_sidecar("preflight", "/metrics"))
 
         cluster.release(rollout="Look")
-        wait_for("there is an Event", lambda: "SidecarTemplate" in warnings(cluster, "ProtectionLost"), 45)
+        wait_for("there is an Event", lambda: "SidecarTemplate" in warnings(cluster, "ProtectionLost"))
         wait_for("the condition is False", lambda: condition(status_of(cluster), "NewPodsProtected")[0] == "False")
         wait_gauge(1)
         cluster.release(rollout="AllPods")
@@ -61,9 +61,9 @@ def scenario_controller_reports_sidecars_outside_its_selector():
         cluster.release(rollout="AllPods")
         cluster.wait_reason("Complete")
         cluster.kube("PATCH", f"{PODS}/ticdc-2", {"metadata": {"labels": {"app": "other"}}})
-        wait_for("there is an Event", lambda: "SidecarTemplate" in warnings(cluster, "ProtectionLost"), 30)
+        wait_for("there is an Event", lambda: "SidecarTemplate" in warnings(cluster, "ProtectionLost"))
         wait_for("the condition names the cure", lambda: "podSelector" in (
-            condition(status_of(cluster), "NewPodsProtected")[1] or ""), 30)
+            condition(status_of(cluster), "NewPodsProtected")[1] or ""))
 
 
 def scenario_controller_sees_a_pod_orphaned_and_adopted():
@@ -75,7 +75,7 @@ def scenario_controller_sees_a_pod_orphaned_and_adopted():
             for pod in cluster.pods:
                 cluster.kube("PATCH", f"{PODS}/{pod}", {"metadata": {"ownerReferences": references}})
             wait_for(f"PodRecreated is {expected}",
-                     lambda wanted=expected: condition(cluster.template()["status"], "PodRecreated")[0] == wanted, 30)
+                     lambda wanted=expected: condition(cluster.template()["status"], "PodRecreated")[0] == wanted)
 
 
 @alarms.expect("NoPods", "Undrained")
@@ -86,7 +86,7 @@ def scenario_controller_beside_a_suspended_cluster():
         cluster.kube("PATCH", f"{PINGCAP}/clusters/basic", {"spec": {"suspendAction": {"suspendCompute": True}}})
         for pod in cluster.pods:
             cluster.delete_pod(pod, grace=5)
-        status = cluster.wait_reason("NoPods", 60)
+        status = cluster.wait_reason("NoPods")
         failed = [item["type"] for item in status["conditions"] if item["status"] == "False"]
         assert (failed, condition(status, "Ready")[0]) == (["Stalled"], "True"), status
         cluster.kube("PATCH", f"{PINGCAP}/clusters/basic", {"spec": {"suspendAction": None}})

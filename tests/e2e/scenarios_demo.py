@@ -20,7 +20,7 @@ def scenario_demo_is_interrupted():
         with subprocess.Popen(DEMO, env={**os.environ, "TMPDIR": folder, "KEEP": ""}, stdout=output, stderr=output,
                               start_new_session=True) as demo:
             try:
-                wait_for("the first scene begins", lambda: "\n== " in said(), 120)
+                wait_for("the first scene begins", lambda: "\n== " in said())
             finally:
                 os.killpg(demo.pid, signal.SIGINT)
         assert demo.returncode == 130 and said().endswith("Interrupted.\n"), said()

@@ -6,7 +6,7 @@ import socket
 import alarms
 from certificates import make_authority, sign
 from claims import Stop, cluster_of
-from harness import NAMESPACE, PEERS, PODS, Cluster, wait_for
+from harness import LONG_GRACE_S, NAMESPACE, PEERS, PODS, UNTIL_ENDED_MS, Cluster, wait_for
 from rollout import STATEFULSETS, Rollout, condition
 from scenarios_rollout import untouched
 
@@ -54,7 +54,7 @@ def declaring(**options):
     with socket.socket() as default_port:
         default_port.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         default_port.bind(("127.0.0.1", 8300))
-        with cluster_of("N1", kind=Declaring, **options) as cluster:
+        with cluster_of("N1", kind=Declaring, grace=LONG_GRACE_S, **options) as cluster:
             yield cluster
 
 
@@ -80,20 +80,21 @@ def scenario_certificate_of_another_name_is_refused():
         sign(cluster.dir, "server", ["*.other-peer.tidb.svc", "*.ticdc-peer.other.svc"])
         cluster.create_pod("ticdc-3")
         wait_for("an event says why the pod is not Ready", lambda: any(
-            event["reason"] == "NotReady" and "subject name" in event["message"] for event in cluster.events()), 60)
+            event["reason"] == "NotReady" and "subject name" in event["message"] for event in cluster.events()))
         assert not cluster.is_ready("ticdc-3")
 
 
 @alarms.expect("NotReady")
 def scenario_hook_comes_before_the_port_is_known():
     """A restarted sidecar cannot read its pod. The default port refuses it for longer than a TiCDC may be silent."""
-    with declaring(grace=120) as cluster:
+    with declaring() as cluster:
         stop = Stop(cluster)
-        cluster.kube_sim("POST", "/sim/outage", {"ms": 40000, "how": "refuse"})
+        cluster.kube_sim("POST", "/sim/outage", {"ms": UNTIL_ENDED_MS, "how": "refuse"})
         cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{stop.pod}/ticdc-drain/kill")
-        wait_for("the sidecar starts again", lambda: cluster.log_of(stop.pod).count('"event":"started"') == 2, 20)
+        wait_for("the sidecar starts again", lambda: cluster.log_of(stop.pod).count('"event":"started"') == 2)
         stop.hooks_only("ticdc", "ticdc-drain").hold(33)
-        stop.drained(80)
+        cluster.kube_sim("POST", "/sim/outage", {"ms": 0})
+        stop.drained()
 
 
 class OfOperator(Rollout):
@@ -127,7 +128,7 @@ def scenario_controller_takes_the_port_from_the_pod():
     """It also drains the first pod, which has no sidecar, at that port."""
     with cluster_of("N1", kind=OfOperator) as cluster:
         cluster.release(rollout="AllPods")
-        wait_for("the first pod is replaced", cluster.with_sidecar, 90)
+        wait_for("the first pod is replaced", cluster.with_sidecar)
 
 
 def scenario_no_pod_is_touched_while_the_tls_secret_is_missing():
@@ -136,13 +137,13 @@ def scenario_no_pod_is_touched_while_the_tls_secret_is_missing():
     with cluster_of("N1", kind=OfOperator, secret=secret, tls=True, labels={}, early_allowed=True) as cluster:
         with untouched(cluster, 3):
             cluster.release(rollout="AllPods")
-            status = cluster.wait_reason("Refused", 20)
+            status = cluster.wait_reason("Refused")
         assert status["message"].endswith(f"--set-string 'ticdc.tls.secretName={secret}'"), status
         assert condition(status, "PodsFound")[0] == condition(status, "NewPodsProtected")[0] == "False", status
 
         old = cluster.uids()["ticdc-1"]
         cluster.delete_pod("ticdc-1")
-        wait_for("the pod is created again", lambda: cluster.uids()["ticdc-1"] not in (old, None), 60)
+        wait_for("the pod is created again", lambda: cluster.uids()["ticdc-1"] not in (old, None))
         assert not cluster.with_sidecar(), "a sidecar without the Secret would keep the pod from becoming Ready"
 
 
@@ -153,5 +154,5 @@ def scenario_ticdc_that_starts_does_not_require_tls():
         cluster.fault("not_ready")
         cluster.release(rollout="Look")
         wait_for("the first look has ended",
-                 lambda: cluster.template().get("status", {}).get("reason") in ("Looking", "Refused"), 90)
+                 lambda: cluster.template().get("status", {}).get("reason") in ("Looking", "Refused"))
         assert "TiCDC requires TLS" not in cluster.template()["status"]["message"], cluster.template()

@@ -5,11 +5,13 @@ import os
 import alarms
 from certificates import make_authority, sign
 from claims import cluster_of
-from harness import DRAINS, wait_for
+from harness import DRAINS, PATIENCE_S, wait_for
 from rollout import condition
 from scenarios_rollout import is_complete, own_drains, rollout_of, untouched
 
 NEW_TEXT = "ticdc-drain/00000002.00000001"
+# The controller lists the changefeeds once a minute while all of them advance.
+NEXT_LIST_S = PATIENCE_S + 60
 
 
 def protected_cluster(family="N1", **options):
@@ -20,7 +22,7 @@ def assert_upgrade_is_held(cluster, reason, cure):
     """Upgrades the release to the cluster's present options, for which each pod would be replaced."""
     with untouched(cluster, 3):
         cluster.release(rollout="AllPods", made_with=NEW_TEXT)
-        status = cluster.wait_reason("Refused", 40)
+        status = cluster.wait_reason("Refused")
     drainable = next(item for item in status["conditions"] if item["type"] == "Drainable")
     assert (drainable["status"], drainable["reason"]) == ("False", reason), status
     assert cure in drainable["message"] and drainable["message"] in status["message"], status
@@ -41,7 +43,7 @@ def scenario_dry_run_of_a_look_names_a_changefeed_until_it_recovers():
     with rollout_of(changefeeds=4, tables=24) as cluster:
         # The controller makes its dry runs as soon as it starts, and makes them again if they are deleted.
         dry_runs = [f"preflight-{pod}" for pod in cluster.pods]
-        wait_for("the first dry runs exist", lambda: all(map(cluster.drain, dry_runs)), 30)
+        wait_for("the first dry runs exist", lambda: all(map(cluster.drain, dry_runs)))
         cluster.fault("long_ddl", changefeeds=["changefeed-000"])
         for name in dry_runs:
             cluster.kube("DELETE", f"{DRAINS}/{name}")
@@ -50,7 +52,7 @@ def scenario_dry_run_of_a_look_names_a_changefeed_until_it_recovers():
         assert "would wait for changefeed default/changefeed-000" in status["message"], status
         assert drainable_reason(cluster) == "AwaitsChangefeed", status
         cluster.fault("long_ddl", enabled=False)
-        wait_for("the warning ends", lambda: "would wait" not in cluster.template()["status"]["message"], 60)
+        wait_for("the warning ends", lambda: "would wait" not in cluster.template()["status"]["message"])
 
 
 def scenario_dry_run_of_a_look_names_a_classic_stall_before_any_advice():
@@ -65,7 +67,7 @@ def scenario_dry_run_of_a_look_names_a_classic_stall_before_any_advice():
         assert "pause" not in message, message
 
         cluster.fault("connection_hangs", capture=stalled, enabled=False)
-        wait_for("the warning ends", lambda: "Do not roll out" not in cluster.template()["status"]["message"], 30)
+        wait_for("the warning ends", lambda: "Do not roll out" not in cluster.template()["status"]["message"])
 
 
 def scenario_dry_run_of_a_look_advises_no_rollout_while_lists_fail():
@@ -75,7 +77,7 @@ def scenario_dry_run_of_a_look_advises_no_rollout_while_lists_fail():
             message = cluster.template()["status"]["message"]
             assert "Do not roll out yet" in message, message
             return words in message
-        wait_for(words, has_words, 60)
+        wait_for(words, has_words)
 
     with rollout_of("C", changefeeds=3, tables=24) as cluster:
         stalled = cluster.capture_of("ticdc-0")["id"]
@@ -109,9 +111,9 @@ def scenario_dry_run_names_a_stalled_changefeed_after_the_rollout():
 
         def is_named():
             return "default/changefeed-000" in cluster.template().get("status", {}).get("message", "")
-        wait_for("the status names the changefeed", is_named, 120)
+        wait_for("the status names the changefeed", is_named, NEXT_LIST_S)
         assert condition(is_complete(cluster), "Drainable")[0] == "True"
-        wait_for("the reason says so, too", lambda: drainable_reason(cluster) == "AwaitsChangefeed", 30)
+        wait_for("the reason says so, too", lambda: drainable_reason(cluster) == "AwaitsChangefeed")
 
 
 def drainable_reason(cluster):
@@ -123,25 +125,25 @@ def scenario_dry_run_takes_a_lag_of_tikv_for_no_obstacle():
     """The plugin's check fails for a reason or a true condition AwaitsChangefeed, but this rollout does not wait."""
     with rollout_of(changefeeds=4, tables=24) as cluster:
         dry_runs = [f"preflight-{pod}" for pod in cluster.pods]
-        wait_for("the first dry runs exist", lambda: all(map(cluster.drain, dry_runs)), 30)
+        wait_for("the first dry runs exist", lambda: all(map(cluster.drain, dry_runs)))
         cluster.configure("tikv_lags", ms=45000)
         for name in dry_runs:
             cluster.kube("DELETE", f"{DRAINS}/{name}")
         cluster.release(rollout="Look")
         cluster.wait_reason("Looking")
-        wait_for("the lag is named", lambda: drainable_reason(cluster) != "DryRun", 90)
+        wait_for("the lag is named", lambda: drainable_reason(cluster) != "DryRun", NEXT_LIST_S)
         assert drainable_reason(cluster) == "ChangefeedLags", cluster.template()["status"]
         for name in dry_runs:
             assert condition(cluster.status(name), "AwaitsChangefeed")[0] != "True", cluster.status(name)
         cluster.release(rollout="AllPods")
-        cluster.wait_reason("Complete", 240)
+        cluster.wait_reason("Complete", len(cluster.pods) * PATIENCE_S)
 
 
 @alarms.expect("NoSidecar")
 def scenario_dry_run_of_a_look_names_a_backlog_for_which_the_rollout_then_waits():
     with rollout_of(changefeeds=4, tables=24) as cluster:
         def await_message(words):
-            wait_for(words, lambda: words in cluster.template().get("status", {}).get("message", ""), 60)
+            wait_for(words, lambda: words in cluster.template().get("status", {}).get("message", ""))
         cluster.fault("connection_hangs", changefeeds=["changefeed-000"], ago_ms=120000, rate=1)
         cluster.release(rollout="Look")
         await_message("changefeed default/changefeed-000 lags by 1")
@@ -201,7 +203,7 @@ def scenario_dry_run_lacks_the_login_secret():
         assert_upgrade_is_held(cluster, "WrongValues", "ticdc.basicAuth.secretName exists")
         assert condition(cluster.template()["status"], "NewPodsProtected")[0] == "False"
         cluster.set_password("right")
-        wait_for("it is found", lambda: condition(cluster.template()["status"], "NewPodsProtected")[0] == "True", 10)
+        wait_for("it is found", lambda: condition(cluster.template()["status"], "NewPodsProtected")[0] == "True")
 
 
 @alarms.expect(*alarms.FAILED_CHECK)
@@ -220,5 +222,5 @@ def scenario_dry_run_hears_of_wrong_settings():
     with protected_cluster() as cluster:
         cluster.set_settings(f"ticdc-address: 127.0.0.1:{cluster.reserve_port()}\n")
         wait_for("both sidecars refuse it", lambda: all(
-            "\nticdc_drain_settings_ok 0\n" in cluster.ask_sidecar(pod, "/metrics") for pod in cluster.pods), 30)
+            "\nticdc_drain_settings_ok 0\n" in cluster.ask_sidecar(pod, "/metrics") for pod in cluster.pods))
         assert_upgrade_is_held(cluster, "WrongSettings", "ticdc.port")

@@ -9,10 +9,10 @@ import tempfile
 
 import alarms
 from certificates import make_authority, sign
-from claims import Stop, cluster_of, daemon_of, holds, is_moving
-from harness import call, wait_for
+from claims import Stop, cluster_of, daemon_of, drains_held, holds, is_moving
+from harness import LONG_GRACE_S, PATIENCE_S, call, wait_for
 
-SLOW = ("--move-ms", "4000")
+SLOW_MOVE_S = 45
 
 
 def first_process(cluster, pod):
@@ -25,7 +25,7 @@ def restart_daemon(cluster, pod, meanwhile=lambda: None):
     os.kill(first, signal.SIGSTOP)
     os.kill(daemon, signal.SIGKILL)
     try:
-        wait_for("its ports are free", lambda: open(f"/proc/{daemon}/stat", encoding="ascii").read().split(") ")[1][0] == "Z", 10)
+        wait_for("its ports are free", lambda: open(f"/proc/{daemon}/stat", encoding="ascii").read().split(") ")[1][0] == "Z")
         taken = meanwhile()
     finally:
         os.kill(first, signal.SIGCONT)
@@ -58,19 +58,20 @@ def without_account(cluster):
 @alarms.expect("NotReady")
 def scenario_metrics_port_is_taken_in_the_middle():
     """Metrics are missing, and the drain goes on. The hook is not disturbed when the port is free again."""
-    with cluster_of("N1", grace=120) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 60)
+        wait_for("its drain is on", lambda: is_moving(stop))
         ip = stop.address.split(":")[0]
-        with restart_daemon(cluster, stop.pod, lambda: take_port(ip, 8320)):
-            stop.hold(5)
-            cluster.fault("freeze", enabled=False)
-            assert "/readyz and /metrics are not served: listen on" in cluster.log_of(stop.pod)
         before = starts(cluster, stop.pod)
-        wait_for("it is served again", lambda: cluster.ask_sidecar(stop.pod, "/healthz"), 10)
-        stop.drained(100)
-        assert starts(cluster, stop.pod) == before, "the daemon was started anew"
+        with restart_daemon(cluster, stop.pod, lambda: take_port(ip, 8320)):
+            wait_for("it is said", lambda: "/readyz and /metrics are not served: listen on" in cluster.log_of(stop.pod))
+            asked = len(stop.answers())
+            wait_for("the drain goes on", lambda: len(stop.answers()) > asked + 1)
+        wait_for("it is served again", lambda: cluster.ask_sidecar(stop.pod, "/healthz"))
+        cluster.fault("freeze", enabled=False)
+        stop.drained()
+        assert starts(cluster, stop.pod) == before + 1, "the daemon was started anew"
 
 
 def answers(url, trust):
@@ -84,64 +85,70 @@ def scenario_certificate_comes_while_a_hook_waits():
     """The one of port 8320 is missing when the container starts. The pod is not Ready, and is drained all the same."""
     with tempfile.TemporaryDirectory() as folder:
         files = [os.path.join(folder, name) for name in ("server.crt", "server.key")]
-        with cluster_of("N1", grace=120, sim_args=SLOW, odd=("--tls-cert", files[0], "--tls-key", files[1])) as cluster:
+        with cluster_of("N1", grace=LONG_GRACE_S, odd=("--tls-cert", files[0], "--tls-key", files[1])) as cluster:
             stop = Stop(cluster, cluster.pods[-1])
             ip = stop.address.split(":")[0]
-            wait_for("an event tells it", lambda: any(event["reason"] == "NotReady" and files[0] in event["message"] for event in cluster.events()), 20)
+            wait_for("an event tells it", lambda: any(event["reason"] == "NotReady" and files[0] in event["message"] for event in cluster.events()))
+            cluster.fault("freeze")
             stop.delete()
-            wait_for("its drain is on", lambda: is_moving(stop), 60)
+            wait_for("its drain is on", lambda: is_moving(stop))
             daemon = daemon_of(cluster, stop.pod)
             make_authority(folder)
             sign(folder, "server", [ip])
             trust = ssl.create_default_context(cafile=os.path.join(folder, "ca.crt"))
-            wait_for("it is served", lambda: answers(f"https://{ip}:8320", trust), 10)
+            wait_for("it is served", lambda: answers(f"https://{ip}:8320", trust))
             assert daemon == daemon_of(cluster, stop.pod), "the daemon was started anew"
-            stop.drained(100)
+            cluster.fault("freeze", enabled=False)
+            stop.drained()
 
 
 @alarms.expect("NotReady")
 def scenario_gate_port_is_taken_before_a_drain():
     """The same sidecar drains the pod, and the hook finds its gate when the port is free again."""
-    with cluster_of("N1", grace=120) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
         stop = Stop(cluster)
         port = next(int(word.split(":")[2].split("/")[0]) for container in cluster.pod(stop.pod)["spec"]["containers"]
                     for word in container["lifecycle"]["preStop"]["exec"]["command"] if word.startswith("http://"))
         before = starts(cluster, stop.pod)
         with restart_daemon(cluster, stop.pod, lambda: take_port("127.0.0.1", port)):
-            wait_for("another daemon runs", lambda: starts(cluster, stop.pod) > before, 10)
+            wait_for("another daemon runs", lambda: starts(cluster, stop.pod) > before)
             stop.delete()
-            wait_for("it is empty", lambda: not holds(stop.truth()), 40)
-        stop.drained(60)
+            wait_for("it is empty", lambda: not holds(stop.truth()))
+        stop.drained()
         assert starts(cluster, stop.pod) == before + 1, "the daemon was started anew"
 
 
 def scenario_account_is_gone_and_the_daemon_restarts():
     """A drain that has begun needs nothing of Kubernetes, also when its daemon is started again."""
-    with cluster_of("N1", grace=120, sim_args=SLOW) as cluster:
-        stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 60)
-        with without_account(cluster):
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster, contextlib.ExitStack() as until_drained:
+        with drains_held(cluster):
+            stop = Stop(cluster).delete()
+            wait_for("its drain is on", lambda: is_moving(stop))
+            until_drained.enter_context(without_account(cluster))
+            before = starts(cluster, stop.pod)
             restart_daemon(cluster, stop.pod)
-            stop.drained(100)
+            wait_for("another daemon runs", lambda: starts(cluster, stop.pod) > before)
+        stop.drained()
 
 
 def scenario_account_is_gone_and_the_container_restarts():
     """All of it, so that it knows nothing. It is there for the hook, and is ready when the account comes back."""
-    with cluster_of("N1", grace=120) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
         stop, other = (Stop(cluster, pod) for pod in cluster.pods[:2])
         with without_account(cluster):
             for pod in (stop.pod, other.pod):
                 before = first_process(cluster, pod)
                 cluster.kube_sim("POST", f"/sim/pods/tidb/{pod}/ticdc-drain/kill")
-                wait_for("its container has restarted", lambda p=pod, b=before: first_process(cluster, p) not in (0, None, b), 20)
-            stop.delete().drained(100)
+                wait_for("its container has restarted", lambda p=pod, b=before: first_process(cluster, p) not in (0, None, b))
+            stop.delete().drained()
             assert not cluster.is_ready(other.pod)
-        wait_for("it is ready", lambda: cluster.is_ready(other.pod), 60)
+        wait_for("it is ready", lambda: cluster.is_ready(other.pod))
 
 
 @alarms.expect("ChangefeedsPaused")  # These moves keep the checkpoints still for longer than the limit of the pause.
 def scenario_restored_into_another_namespace():
     """A backup tool makes the pods anew with all that they had: their hooks still name the old ones. It takes longer than curl would ask again."""
-    with cluster_of("N1", grace=240, sim_args=("--move-ms", "45000"), changefeeds=9, tables=30, hook_args=("--header", "Pod: before/ticdc-9")) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S, sim_args=("--move-ms", f"{SLOW_MOVE_S}000"), changefeeds=9, tables=30,
+                    hook_args=("--header", "Pod: before/ticdc-9")) as cluster:
         cluster.configure("tables_unbalanced")  # each return of a table would cost two of these slow moves
-        Stop(cluster).delete().drained(230)
+        Stop(cluster).delete().drained(PATIENCE_S + 3 * SLOW_MOVE_S)

@@ -7,7 +7,7 @@ import contextlib
 
 import alarms
 from claims import Stop, cluster_of
-from harness import NAMESPACE, PODS, Cluster, call, wait_for
+from harness import LONG_GRACE_S, NAMESPACE, PODS, UNTIL_ENDED_MS, Cluster, call, wait_for
 from rollout import Rollout, condition
 from scenarios_commands import Commands
 from scenarios_discovery import without_option
@@ -38,7 +38,7 @@ class BesideNeighbours(Cluster):
         for pod in self.pods:
             address = f"{self.pod(pod)['status']['podIP']}:8300"
             self._spawn("ticdc_sim", "capture", "--control", self.neighbours, "--listen", address)
-        wait_for("the other cluster runs", lambda: self.ask_neighbours("/sim/state")["ready"], 60)
+        wait_for("the other cluster runs", lambda: self.ask_neighbours("/sim/state")["ready"])
 
     def containers(self, name, port, app="ticdc"):
         ticdc, sidecar = super().containers(name, port, app)
@@ -71,7 +71,7 @@ class RolloutBesideNeighbours(BesideNeighbours, Rollout):
 
 @contextlib.contextmanager
 def on_host_network(ports, kind=BesideNeighbours, **options):
-    with cluster_of("N1", kind=kind, ports=ports, pods=2, **options) as cluster:
+    with cluster_of("N1", kind=kind, ports=ports, pods=2, grace=LONG_GRACE_S, **options) as cluster:
         yield cluster
         timeline = cluster.ask_neighbours("/sim/judge")["timeline"]
         assert not [event for event in timeline if event["event"] == "drain_answer"], timeline
@@ -83,11 +83,11 @@ def scenario_host_network_uses_the_port_named_ticdc():
 
 
 def scenario_host_network_helper_uses_the_only_port():
-    with on_host_network(ONLY, grace=40) as cluster:
+    with on_host_network(ONLY) as cluster:
         stop = Stop(cluster)
         stop_all(cluster, stop.pod)
         stop.delete()
-        wait_for("it is drained", lambda: stop.status().get("phase") == "Drained", 35)
+        wait_for("it is drained", lambda: stop.status().get("phase") == "Drained")
 
 
 @alarms.expect("NotReady", "Undrained")
@@ -96,8 +96,9 @@ def scenario_host_network_without_a_port_holds_no_pod():
         stop = Stop(cluster)
         Commands(cluster).refuses("changefeeds", says=CURE)
         cluster.apply("one", podName=stop.pod)
-        assert CURE in cluster.wait_phase("one", "Undrained", timeout=10)["message"]
-        stop.delete().undrained("NoAnswer", CURE, timeout=10)
+        assert CURE in cluster.wait_phase("one", "Undrained")["message"]
+        assert '"ending":"port_undeclared"' in cluster.log_of(stop.pod)
+        assert stop.delete().undrained("NoAnswer", CURE)["ending"] == "port_undeclared"
 
 
 @alarms.expect("NotReady")
@@ -106,23 +107,24 @@ def scenario_host_network_with_several_ports_drains_once_the_value_is_set():
         return "\nticdc_drain_ready 1\n" in cluster.ask_sidecar(pod, "/metrics")
 
     with on_host_network(SEVERAL) as cluster:
-        wait_for("a Warning names the value", lambda: any(CURE in event["message"] for event in cluster.events()), 30)
+        wait_for("a Warning names the value", lambda: any(CURE in event["message"] for event in cluster.events()))
         assert all(cluster.is_ready(pod) and not can_drain(pod) for pod in cluster.pods)
         cluster.set_port()
-        wait_for("the sidecars have the value", lambda: all(map(can_drain, cluster.pods)), 30)
+        wait_for("the sidecars have the value", lambda: all(map(can_drain, cluster.pods)))
         Stop(cluster).delete().drained()
 
 
 @alarms.expect("NotReady")
 def scenario_host_network_guesses_no_port_before_the_pod_is_read():
     """A restarted sidecar cannot read its pod, so it does not even know that it shares the node's network."""
-    with on_host_network(NAMED, grace=120) as cluster:
+    with on_host_network(NAMED) as cluster:
         stop = Stop(cluster)
-        cluster.kube_sim("POST", "/sim/outage", {"ms": 15000, "how": "refuse"})
+        cluster.kube_sim("POST", "/sim/outage", {"ms": UNTIL_ENDED_MS, "how": "refuse"})
         cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{stop.pod}/ticdc-drain/kill")
-        wait_for("the sidecar starts again", lambda: cluster.log_of(stop.pod).count('"event":"started"') == 2, 20)
+        wait_for("the sidecar starts again", lambda: cluster.log_of(stop.pod).count('"event":"started"') == 2)
         stop.hooks_only("ticdc", "ticdc-drain").hold(8)
-        stop.drained(80)
+        cluster.kube_sim("POST", "/sim/outage", {"ms": 0})
+        stop.drained()
 
 
 @alarms.expect("NoSidecar", *alarms.FAILED_CHECK)
@@ -130,10 +132,10 @@ def scenario_host_network_without_a_port_refuses_the_rollout():
     with on_host_network([], kind=RolloutBesideNeighbours) as cluster:
         with untouched(cluster, 3):
             cluster.release(rollout="AllPods")
-            status = cluster.wait_reason("Refused", 40)
+            status = cluster.wait_reason("Refused")
         assert CURE in status["message"] and condition(status, "PodsFound")[0] == "False", status
         cluster.set_port()
-        wait_for("the first pod is replaced", cluster.with_sidecar, 90)
+        wait_for("the first pod is replaced", cluster.with_sidecar)
 
 
 @alarms.expect(*alarms.FAILED_CHECK)
@@ -142,8 +144,8 @@ def scenario_host_network_without_a_port_gets_a_new_image_in_place():
     with on_host_network([], kind=RolloutBesideNeighbours, first={"rollout": "AllPods"}) as cluster:
         with untouched(cluster):
             cluster.release(rollout="AllPods", made_with="ticdc-drain/00000001.00000002", image="ticdc-drain:2")
-            wait_for("both sidecars have restarted", lambda: cluster.restarts("ticdc-drain") == [1, 1], 90)
-            assert CURE in cluster.wait_reason("Refused", 60)["message"]
+            wait_for("both sidecars have restarted", lambda: cluster.restarts("ticdc-drain") == [1, 1])
+            assert CURE in cluster.wait_reason("Refused")["message"]
             assert all(map(cluster.is_ready, cluster.pods))
             cluster.set_port()
             is_complete(cluster)

@@ -1,7 +1,7 @@
 """A second cluster of TiDB Operator comes into the namespace, with TLS that the release does not have."""
 
 from claims import cluster_of
-from harness import wait_for
+from harness import PATIENCE_S, wait_for
 from rollout import STATEFULSETS, Rollout, condition
 from scenarios_discovery import OPERATOR
 from scenarios_rollout import is_complete, own_drains
@@ -34,7 +34,8 @@ class TwoClusters(Rollout):
         statefulset = self.kube("GET", f"{STATEFULSETS}/ticdc")
         statefulset["spec"]["replicas"] = replicas
         self.kube("PUT", f"{STATEFULSETS}/ticdc", statefulset)
-        wait_for(f"there are {replicas} pods", lambda: sum(map(bool, self.uids().values())) == replicas, 90)
+        wait_for(f"there are {replicas} pods", lambda: sum(map(bool, self.uids().values())) == replicas,
+                 PATIENCE_S + self.grace)
 
     def status_about_both(self):
         status = self.template()["status"]
@@ -50,7 +51,7 @@ def scenario_later_cluster_with_other_tls_is_named_and_left_alone():
         later = cluster.add_later_cluster()
         assert len(later["spec"]["containers"]) == 1 and not later["metadata"].get("annotations"), later
 
-        status = cluster.wait_reason("Refused", 30)
+        status = cluster.wait_reason("Refused")
         assert "limits this release to basic" in status["message"], status
         assert status["message"].endswith("instance=later,cluster=later,ticdc.tls.secretName=later-tls'"), status
         assert condition(status, "NewPodsProtected")[0] == "False", status
