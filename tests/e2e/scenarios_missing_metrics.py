@@ -4,7 +4,7 @@ import functools
 
 import alarms
 from claims import Stop, cluster_of
-from harness import wait_for
+from harness import PATIENCE_S, wait_for
 from scenarios_autopause import FIRST, SMALL
 from scenarios_commands import Commands
 from scenarios_rollout import is_complete, rollout_of
@@ -25,8 +25,8 @@ def drain_goes_by_the_count(family):
         cluster.apply("dry", podName=stop.pod, dryRun=True)
         status = cluster.wait_phase("dry", "DryRun")
         assert TABLES[family] in status["message"] and "tablesLeft" not in status, status
-        stop.delete().drained(120)
-        wait_for("the report names the metric", lambda: stop.said("is empty", TABLES[family]), 20)
+        stop.delete().drained()
+        wait_for("the report names the metric", lambda: stop.said("is empty", TABLES[family]))
 
 
 def drainable_message(cluster):
@@ -39,7 +39,7 @@ def rollout_warns_and_evicts_only_empty_pods(family):
         cluster.fault("metrics_absent_series", names=[TABLES[family]])
         cluster.release(rollout="AllPods")
         is_complete(cluster)
-        wait_for("the status warns", lambda: TABLES[family] in drainable_message(cluster), 30)
+        wait_for("the status warns", lambda: TABLES[family] in drainable_message(cluster))
 
 
 for name, play in (("drain", drain_goes_by_the_count), ("rollout", rollout_warns_and_evicts_only_empty_pods)):
@@ -52,7 +52,7 @@ def closing_changefeed_is_not_replayed(family, metrics):
         commands = Commands(cluster)
         checkpoint = commands.checkpoint(FIRST)
         cluster.fault("metrics_absent_series", names=metrics)
-        cluster.fault("rest", changefeed=FIRST, state="stopped", ms=60000)
+        cluster.fault("rest", changefeed=FIRST, state="stopped", ms=10 * PATIENCE_S * 1000)  # it never closes in this scenario
         commands.refuses("replay", FIRST, "--from", checkpoint - 1, says="has not finished")
 
 

@@ -5,6 +5,7 @@ from harness import wait_for
 from rollout import condition
 from scenarios_rollout import is_complete, rollout_of
 from scenarios_single_moves import QUICK, first_move_requests, move_requests, native_cluster, plain_stop
+from steps import LONG_GRACE_S
 
 RACY = "v8.5.7"
 REDO = ("--redo", "1")
@@ -27,14 +28,14 @@ def scenario_race_ends_with_the_upgrade_of_the_last_capture():
         set_version(cluster, RACY)
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
-            stop.undrained("Undrainable", "without a risk to the rows of new tables", "Upgrade TiCDC", timeout=40)
+            stop.undrained("Undrainable", "without a risk to the rows of new tables", "Upgrade TiCDC")
             assert not move_requests(cluster) and not drain_requests(cluster), f"{pod} has moved work"
             cluster.wait_replaced(pod, stop.uid)
             # As in a rolling update. A stop amid the lag that the last undrained stop has left may be marked.
-            wait_for("the replacement is ready", lambda pod=pod: cluster.is_ready(pod), 90, 0.2)
+            wait_for("the replacement is ready", lambda pod=pod: cluster.is_ready(pod), interval=0.2)
         stop = Stop(cluster, max(cluster.pods, key=lambda pod: cluster.truth_of(pod)["dispatchers"])).delete()
         stop.drained()
-        assert move_requests(cluster) and "wrong rows" not in stop.end(1)["message"], stop.end(1)
+        assert move_requests(cluster) and "wrong rows" not in stop.end()["message"], stop.end()
 
 
 def scenario_race_forbids_the_drain_only_in_versions_that_may_have_it():
@@ -67,27 +68,28 @@ def scenario_race_is_named_by_the_controller_until_the_upgrade():
         set_version(cluster, RACY)
         cluster.release(rollout="Look")
         cluster.wait_reason("Looking")
-        wait_for("the condition is false", lambda: drainable()[0] == "False", 10)
+        wait_for("the condition is false", lambda: drainable()[0] == "False")
         assert RACY in drainable()[1] and "Upgrade TiCDC" in drainable()[1], drainable()
         set_version(cluster, "v8.5.8")
         cluster.release(rollout="AllPods")
         is_complete(cluster)
-        assert drainable()[0] == "True" and "Upgrade" not in drainable()[1], drainable()
+        wait_for("the condition is true", lambda: drainable()[0] == "True")
+        assert "Upgrade" not in drainable()[1], drainable()
 
 
 def scenario_race_leaves_an_undrainable_pod_without_a_hand_off():
-    with cluster_of("N0", early_allowed=True, changefeeds=1, tables=60, sidecar_args=QUICK) as cluster:
+    with cluster_of("N0", early_allowed=True, changefeeds=1, tables=60, grace=LONG_GRACE_S, sidecar_args=QUICK) as cluster:
         Stop(cluster).delete().undrained("Undrainable", "20 tables were not moved", "v8.5.6", "allAtOnce=true")
         assert not move_requests(cluster)
 
 
 def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
     """TiCDC drains nothing while a capture lacks the drain protocol."""
-    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60, grace=90) as cluster:
+    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60, grace=LONG_GRACE_S) as cluster:
         stop, old = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.fault("legacy_peer", capture=old.address)
         set_version(cluster, "v8.5.6", [old.pod])
-        stop.delete().undrained("Undrainable", "20 tables were not moved", "the cluster has a version", timeout=40)
+        stop.delete().undrained("Undrainable", "20 tables were not moved", "the cluster has a version")
         assert not move_requests(cluster)
 
 
@@ -96,11 +98,11 @@ def scenario_race_keeps_batches_off_until_their_size_is_set():
     with native_cluster(1000) as cluster:
         set_version(cluster, "v9.0.0")
         stop = plain_stop(cluster).delete(120)
-        wait_for("the report names the value", lambda: stop.said("v9.0.0", "maxBatchSize=100"), 45, 0.5)
+        wait_for("the report names the value", lambda: stop.said("v9.0.0", "maxBatchSize=100"), interval=0.5)
         assert not move_requests(cluster)
         cluster.set_settings("max-batch-size: 100\n")
         assert first_move_requests(cluster, 1)[0]["waits"]
-        stop.drained(90)
+        stop.drained()
 
 
 def scenario_race_is_accepted_by_each_value_only_for_its_own_moves():

@@ -24,10 +24,12 @@ def scenario_another_container_restarts_in_the_middle():
         pod = followers(cluster)[0]
         cluster.fault("freeze", work="maintainers")  # so that the drain stays half done
         cluster.apply("one", podName=pod)
-        wait_for("its tables are moved", lambda: re.match(r"[12]\d\d/200", cluster.status("one").get("tables", "")), 60, 0.1)
+        wait_for("its tables are moved", lambda: re.match(r"[12]\d\d/200", cluster.status("one").get("tables", "")), interval=0.1)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{pod}/log-shipper/kill")
+        wait_for("the pod's status shows the restart",
+                 lambda: any(container["restartCount"] for container in cluster.pod(pod)["status"]["containerStatuses"]))
         cluster.sim("DELETE", "/sim/fault")
-        status = cluster.wait_phase("one", "Drained", timeout=60)
+        status = cluster.wait_phase("one", "Drained")
         assert status["tables"] == "200/200", status
         assert not holds(cluster.truth_of(pod)), cluster.truth_of(pod)
 
@@ -38,23 +40,24 @@ def scenario_request_for_the_other_cluster_whose_sidecar_hangs():
         for name in ("new-0", "new-1"):
             cluster.create_pod(name, app="new")
         for name in ("new-0", "new-1"):
-            wait_for("it is there", lambda pod=name: cluster.capture_of(pod) and cluster.is_ready(pod), 60)
+            wait_for("it is there", lambda pod=name: cluster.capture_of(pod) and cluster.is_ready(pod))
         stop_all(cluster, "new-1")
         busy = daemon_of(cluster, "new-0")
         os.kill(busy, signal.SIGSTOP)
         cluster.apply("one", podName="new-1")
-        wait_for("the busy one is started again", lambda: daemon_of(cluster, "new-0") not in (0, busy), 30)
+        wait_for("the busy one is started again", lambda: daemon_of(cluster, "new-0") not in (0, busy))
         assert cluster.status("one").get("phase") != "Failed", cluster.status("one")
-        cluster.wait_phase("one", "Drained", timeout=65)
+        cluster.wait_phase("one", "Drained")
 
 
 def scenario_preflight_looks_again_when_a_setting_changes():
+    """Without a change, a dry run that has succeeded is repeated only after ten minutes."""
     with cluster_of("N1", installed=False) as cluster:
-        def answers(phase, timeout):
+        def answers(phase):
             for pod in cluster.pods:
-                wait_for(f"{pod}: {phase}", lambda name=f"preflight-{pod}": cluster.status(name).get("phase") == phase, timeout)
-        answers("DryRun", 20)
+                wait_for(f"{pod}: {phase}", lambda name=f"preflight-{pod}": cluster.status(name).get("phase") == phase)
+        answers("DryRun")
         cluster.set_settings(f"ticdc-address: 127.0.0.1:{cluster.reserve_port()}\n")
-        answers("Failed", 60)
+        answers("Failed")
         cluster.set_settings("")
-        answers("DryRun", 25)
+        answers("DryRun")

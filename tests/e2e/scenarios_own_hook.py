@@ -35,7 +35,7 @@ def hooked(own_hook=OWN_HOOK, **options):
 def assert_is_refused(cluster, mode):
     with untouched(cluster):
         cluster.release(rollout=mode)
-        status = cluster.wait_reason("Refused", 40)
+        status = cluster.wait_reason("Refused")
     admitted = next(item for item in status["conditions"] if item["type"] == "PodAdmitted")
     assert (admitted["status"], admitted["reason"]) == ("False", "OwnHook"), status
     assert "ticdc.hook" in status["message"] and "remove it" in status["message"], status
@@ -76,7 +76,7 @@ def scenario_own_hook_in_the_overlay_of_the_operator_is_refused():
 def scenario_own_hook_that_only_asks_for_the_exit_timer_is_replaced():
     with hooked(["sh", "-c", "true"]) as cluster:
         cluster.release(rollout="AllPods")
-        wait_for("the first pod is replaced", cluster.with_sidecar, 90)
+        wait_for("the first pod is replaced", cluster.with_sidecar)
 
 
 def scenario_own_hook_stops_no_release_whose_pods_have_sidecars():

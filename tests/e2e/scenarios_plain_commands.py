@@ -9,7 +9,7 @@ from pathlib import Path
 
 from certificates import sign
 from claims import cluster_of
-from harness import PEERS, ROOT, wait_for
+from harness import PATIENCE_S, PEERS, ROOT, wait_for
 from scenarios_autopause import FIRST, accepted
 
 PASSWORD = "a \"long\" one: with \\n, $HOME, %s and 'quotes', which fills two lines of base64"
@@ -47,7 +47,7 @@ class Reader:
         """Returns the block's output and its errors."""
         script = KUBECTL + blocks_under("Changefeeds with curl")[0] + blocks_under(heading)[index]
         done = subprocess.run(["bash", "-uc", script], env={**self.variables, **variables}, cwd=self.folder,
-                              capture_output=True, text=True, check=False, timeout=90)
+                              capture_output=True, text=True, check=False, timeout=PATIENCE_S)
         return done.stdout + done.stderr
 
     def expect(self, pattern, heading, index=0, **variables):

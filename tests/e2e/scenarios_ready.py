@@ -4,6 +4,7 @@ import time
 
 from claims import Stop, cluster_of, followers
 from harness import ApiError, call, wait_for
+from steps import LONG_GRACE_S
 
 LIMIT_S = 10
 
@@ -11,18 +12,18 @@ LIMIT_S = 10
 def readyz(cluster, pod):
     """What the kubelet's probe is answered; "" while nobody does."""
     try:
-        return call(f"http://{cluster.pod(pod)['status']['podIP']}:8320", "GET", "/readyz", timeout=5)
+        return call(f"http://{cluster.pod(pod)['status']['podIP']}:8320", "GET", "/readyz")
     except ApiError as error:
         return str(error)
     except (OSError, KeyError, TypeError):
         return ""
 
 
-def lags(cluster):
-    """How many seconds each changefeed that should run is behind."""
+def oldest_checkpoint(cluster):
+    """Of the changefeeds that should run, in Unix seconds."""
     address = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
     items = call(f"http://{address}", "GET", "/api/v2/changefeeds")["items"]
-    return {item["id"]: time.time() - (item["checkpoint_tso"] >> 18) / 1000 for item in items if item["state"] == "normal"}
+    return min((item["checkpoint_tso"] >> 18) / 1000 for item in items if item["state"] == "normal")
 
 
 def events_of(cluster, uid, reason):
@@ -30,16 +31,19 @@ def events_of(cluster, uid, reason):
 
 
 def scenario_ready_when_changefeeds_have_caught_up():
-    """Its predecessor was killed, so its tables stand still until TiCDC notices the loss."""
-    with cluster_of("N1", early_allowed=True, grace=90) as cluster:
+    """Its predecessor was killed, so its tables stand still until TiCDC places them again."""
+    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S) as cluster:
         first, second = (Stop(cluster, pod) for pod in followers(cluster))
+        cluster.fault("basic_placement", enabled=False)
         first.delete(grace=0)
-        wait_for("the next one waits", lambda: "changefeeds have not caught up" in readyz(cluster, first.pod), 30)
+        wait_for("the next one waits", lambda: "changefeeds have not caught up" in readyz(cluster, first.pod))
+        wait_for("changefeeds are far behind", lambda: oldest_checkpoint(cluster) < time.time() - LIMIT_S)
         assert not cluster.is_ready(first.pod)
-        wait_for("changefeeds are far behind", lambda: max(lags(cluster).values()) > LIMIT_S, 30)
-        wait_for("it is ready", lambda: cluster.is_ready(first.pod), 60)
-        assert max(lags(cluster).values()) < LIMIT_S, lags(cluster)
-        second.delete().drained(60)
+        placed_at = time.time()
+        cluster.configure("basic_placement")
+        wait_for("it is ready", lambda: cluster.is_ready(first.pod))
+        assert oldest_checkpoint(cluster) > placed_at - LIMIT_S, (oldest_checkpoint(cluster), placed_at)
+        second.delete().drained()
 
 
 def ready_when_ticdc_takes_the_password(family):
@@ -48,10 +52,10 @@ def ready_when_ticdc_takes_the_password(family):
         stop = Stop(cluster).delete(grace=0)
         cluster.wait_replaced(stop.pod, stop.uid)
         uid = cluster.pod(stop.pod)["metadata"]["uid"]
-        wait_for("it is said", lambda: any("ticdc.basicAuth.secretName" in said for said in events_of(cluster, uid, "NotReady")), 60)
+        wait_for("it is said", lambda: any("ticdc.basicAuth.secretName" in said for said in events_of(cluster, uid, "NotReady")))
         assert not cluster.is_ready(stop.pod)
         cluster.set_password("new")
-        wait_for("it is ready", lambda: cluster.is_ready(stop.pod), 60)
+        wait_for("it is ready", lambda: cluster.is_ready(stop.pod))
 
 
 def scenario_ready_when_ticdc_takes_the_password_native():

@@ -2,14 +2,18 @@
 
 import alarms
 from claims import FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, followers, holds
-from harness import DRAINS, wait_for
+from harness import DRAINS, PATIENCE_S, wait_for
+from rollout import condition
+from steps import LONG_GRACE_S, frozen_moves
+
+HOOK_ASKS_S = 60
 
 
 def scenario_preflight():
     """Before any TiCDC pod is touched: what kind of TiCDC is this, and what would a drain of each pod move?"""
     with cluster_of("N1", installed=False) as cluster:
         for pod in cluster.pods:
-            status = cluster.wait_phase(f"preflight-{pod}", "DryRun", timeout=20)
+            status = cluster.wait_phase(f"preflight-{pod}", "DryRun")
             assert "200 tables" in status["message"] and status["family"] == "native", status
         assert not cluster.judge()["resigns"] and not any(c["liveness"] for c in cluster.captures())
 
@@ -18,7 +22,7 @@ def scenario_preflight_of_a_pod_that_starts():
     """TiCDC responds before it has registered. The dry run waits for the registration, and does not fail."""
     with cluster_of("C", installed=False, sim_args=("--register-ms", "5000")) as cluster:
         cluster.create_pod("ticdc-3")
-        cluster.wait_phase("preflight-ticdc-3", "DryRun", timeout=30)
+        cluster.wait_phase("preflight-ticdc-3", "DryRun")
 
 
 @alarms.expect("NoSidecar")
@@ -28,20 +32,20 @@ def scenario_pod_without_sidecar_beside_others():
         def told():
             return {event["involvedObject"]["name"] for event in cluster.events() if event["reason"] == "NoSidecar"}
         for pod in cluster.pods:
-            cluster.wait_phase(f"preflight-{pod}", "DryRun", timeout=20)
+            cluster.wait_phase(f"preflight-{pod}", "DryRun")
         assert not told()
         cluster.installed = True
         cluster.create_pod("ticdc-3")
-        wait_for("the new pod is ready", lambda: cluster.is_ready("ticdc-3"), 60)
-        cluster.kube("DELETE", f"{DRAINS}/preflight-ticdc-1")  # it looks again at once
-        wait_for("an event tells it", lambda: told() == {"ticdc-1"}, 30)
+        wait_for("the new pod is ready", lambda: cluster.is_ready("ticdc-3"))
+        cluster.kube("DELETE", f"{DRAINS}/preflight-ticdc-1")  # it looks again at once, and not after ten minutes
+        wait_for("an event tells it", lambda: told() == {"ticdc-1"})
 
 
 def protected_first_rollout(family):
     """Each pod is drained by a request before it is replaced. Nobody's hook waits: there is none."""
     with cluster_of(family, installed=False, sim_args=QUICK_BALANCE) as cluster:
         for pod in cluster.pods:
-            cluster.wait_phase(f"preflight-{pod}", "DryRun", timeout=20)
+            cluster.wait_phase(f"preflight-{pod}", "DryRun")
         for pod in reversed(cluster.pods):
             uid = cluster.pod(pod)["metadata"]["uid"]
             cluster.apply(f"first-{pod}", podName=pod)
@@ -49,7 +53,7 @@ def protected_first_rollout(family):
             cluster.delete_pod(pod)
             cluster.wait_replaced(pod, uid)
         wait_for("the last new pod has been looked at, too, and none was left with work",
-                 lambda: {drain.get("status", {}).get("phase") for drain in cluster.kube("GET", DRAINS)["items"]} == {"Drained", "DryRun"}, 20)
+                 lambda: {drain.get("status", {}).get("phase") for drain in cluster.kube("GET", DRAINS)["items"]} == {"Drained", "DryRun"})
 
 
 def scenario_first_rollout_native():
@@ -77,27 +81,32 @@ def scenario_first_rollout_with_a_certificate_for_loopback():
         cluster.wait_phase("one", "Drained")
 
 
+def is_helped(status):
+    return condition(status, "Helped")[0] == "True"
+
+
 def scenario_sidecar_comes_back():
     """Its crash loop, in which it runs again and again for a moment, disturbs nobody. When it runs for good it drains its pod alone."""
-    with cluster_of("M", tables=1800) as cluster:
+    with cluster_of("M") as cluster:
         stop = Stop(cluster, followers(cluster)[-1])
         cluster.break_sidecar(stop.pod)
-        cluster.apply("one", podName=stop.pod)
-        wait_for("work leaves", lambda: cluster.status("one").get("phase") == "Draining", 40)
-        cluster.mend_sidecar(stop.pod)
-        wait_for("it is back", lambda: '"event":"synced"' in "".join(cluster.log_of(stop.pod).split('"event":"started"')[2:]), 20)
+        with frozen_moves(cluster):
+            cluster.apply("one", podName=stop.pod)
+            assert is_helped(cluster.wait_phase("one", "Draining")), cluster.status("one")
+            cluster.mend_sidecar(stop.pod)
+            wait_for("its own sidecar has taken the request back", lambda: not is_helped(cluster.status("one")))
         logs = {pod: len(cluster.log_of(pod)) for pod in cluster.pods}
-        cluster.wait_phase("one", "Drained", timeout=100)
+        cluster.wait_phase("one", "Drained")
         others = "".join(cluster.log_of(pod)[logs[pod]:] for pod in cluster.pods if pod != stop.pod)
         assert f'"event":"drain","pod":"{stop.pod}"' not in others, others
 
 
 def scenario_sidecar_is_dead():
     """The hook finds nobody, and asks for a minute. Meanwhile the work leaves, with a report as ever."""
-    with cluster_of("N1", grace=120, **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1", grace=LONG_GRACE_S, **FEW_CHANGEFEEDS) as cluster:
         stop = Stop(cluster, followers(cluster)[-1])
         cluster.break_sidecar(stop.pod)
         stop.delete()
-        wait_for("it is drained", lambda: cluster.status(stop.report).get("phase") == "Drained", 40)
+        wait_for("it is drained", lambda: cluster.status(stop.report).get("phase") == "Drained")
         assert not holds(stop.truth()), stop.truth()
-        wait_for("the judge has its stop", stop.stop, 90)
+        wait_for("the judge has its stop", stop.stop, PATIENCE_S + HOOK_ASKS_S)

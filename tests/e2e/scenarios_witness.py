@@ -8,7 +8,7 @@ from scenarios_rollout import rollout_of
 
 def wait_gauge(cluster, value):
     line = f"\nticdc_drain_protection_lost {value}\n"
-    wait_for(f"the gauge is {value}", lambda: line in cluster.ask_sidecar("preflight", "/metrics"), 90)
+    wait_for(f"the gauge is {value}", lambda: line in cluster.ask_sidecar("preflight", "/metrics"))
 
 
 @alarms.expect("NotReady", "RolloutNotPossible")
@@ -18,9 +18,9 @@ def scenario_witness_is_ready_only_while_it_can_write_the_status():
         cluster.set_rights({**RIGHTS, **OPTIONAL, "sidecartemplates/status": []})
         cluster.release(rollout="NewPods")
         wait_gauge(cluster, 1)
-        wait_for("the controller is not Ready", lambda: not cluster.is_ready("preflight"), 30)
+        wait_for("the controller is not Ready", lambda: not cluster.is_ready("preflight"))
         cluster.set_rights({**RIGHTS, **OPTIONAL})
-        wait_for("the controller is Ready", lambda: cluster.is_ready("preflight"), 60)
+        wait_for("the controller is Ready", lambda: cluster.is_ready("preflight"))
         template = cluster.template()
         assert template["status"]["observedGeneration"] == template["metadata"]["generation"], template
         wait_gauge(cluster, 0)
