@@ -1,17 +1,20 @@
-/* What users have stored opens whole in every later release. The folder stored/ has objects and settings files as release
- * 0.16.0 stores them, and as the first commits of their formats did: 63cea1d for DrainRequests and the Lease, and 63f47e8
- * for the SidecarTemplate and the settings file.
+/* What users have stored opens whole in every later release. The folder stored/ has objects and settings files as the
+ * releases 0.16.0 and 0.17.0 store them, and as the first commits of their formats did: 63cea1d for DrainRequests and the
+ * Lease, and 63f47e8 for the SidecarTemplate and the settings file.
  *
  * Each version wrote its own files. Its sidecars, controller and commands ran against its kube-sim and ticdc-sim, and the
  * objects were then read from kube-sim. Helm rendered the SidecarTemplates and the settings from its chart. The awk program
- * of the plugin's command "off" turned settings.yaml into settings-off.yaml.
+ * of the plugin's command "off" turned the settings.yaml of 0.16.0 into settings-off.yaml. For 0.17.0, kube-sim got the merge
+ * patches that the plugin's commands "off" and "close" send, which gave configmap-off.json and report-closed.json.
  *
  * Never edit or regenerate those files. If a test here fails, fix the reader or the CRD. A new format gets a new folder. */
 #include "api/drainrequest.h"
+#include "api/repair_field.h"
 #include "base/date.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "controller/objects/sidecartemplate.h"
+#include "daemon/off_switch.h"
 #include "incident/notes.h"
 #include "managed/lease.h"
 #include "settings/parse.h"
@@ -29,8 +32,8 @@
 #define FIRST_CAPTURE "008a05a6-c464-4159-8324-c9859b810e76"
 #define SECOND_CAPTURE "cd447e35-b8b6-48fe-842e-3d437204e52d"
 
-/* This is 2027-01-05T17:00:00Z, about half an hour after the objects were stored. */
-#define START_S 1799168400
+/* This is 2027-01-09T22:00:00Z, which is after each stored note, and less than a week after the first. */
+#define START_S 1799532000
 
 /* A note is void after a week, so the date must not be the real one. The clock of virtual_time.c starts at this time. */
 time_t time(time_t *ret)
@@ -149,6 +152,22 @@ static void a_report_of_0_16_0_opens(void **state)
 	assert_time_equal(report.finished_wall_ms, "2027-01-05T16:25:22Z");
 }
 
+static void a_report_of_0_17_0_opens(void **state)
+{
+	const struct td_drainrequest report = open_drainrequest(STORED "0.17.0/report-drained.json");
+
+	(void)state;
+	assert_is_report_of_drained_pod(&report);
+	assert_string_equal(report.pod, "ticdc-1");
+	assert_string_equal(report.report_of, "3cd031aa-b480-4143-a83e-153d3e653803");
+	assert_string_equal(report.capture, SECOND_CAPTURE);
+	assert_int_equal(report.initial.maintainers, 1);
+	assert_int_equal(report.initial.dispatchers, 6);
+	assert_time_equal(report.began_wall_ms, "2027-01-09T21:34:43Z");
+	assert_time_equal(report.seen_empty_wall_ms, "2027-01-09T21:34:46Z");
+	assert_time_equal(report.finished_wall_ms, "2027-01-09T21:34:46Z");
+}
+
 static void a_report_of_the_first_format_opens(void **state)
 {
 	const struct td_drainrequest report = open_drainrequest(STORED "63cea1d/report-drained.json");
@@ -184,13 +203,33 @@ static void a_report_of_0_16_0_keeps_its_risk_and_its_open_pause(void **state)
 	assert_time_equal(report.pause.due_wall_ms, "2027-01-05T16:26:19Z");
 }
 
-static void the_lagging_changefeeds_of_0_16_0_keep_their_checkpoints(void **state)
+/* The caller frees the result with td_lagging_list_done(). */
+static struct td_lagging_list open_lagging_list(const char *path)
 {
-	json_t *report = load_object(STORED "0.16.0/report-paused.json");
+	json_t *report = load_object(path);
 	struct td_lagging_list list = {0};
 
-	(void)state;
 	td_lagging_field_read(report, &list);
+	json_decref(report);
+	return list;
+}
+
+/* The caller frees the result with td_pause_record_done(). */
+static struct td_pause_record open_pause_record(const char *path)
+{
+	json_t *report = load_object(path);
+	struct td_pause_record record = {0};
+
+	td_pause_field_read(td_pause_field_get(report), &record);
+	json_decref(report);
+	return record;
+}
+
+static void the_lagging_changefeeds_of_0_16_0_keep_their_checkpoints(void **state)
+{
+	struct td_lagging_list list = open_lagging_list(STORED "0.16.0/report-paused.json");
+
+	(void)state;
 	assert_int_equal(list.count, 2);
 	assert_int_equal(list.omitted, 0);
 	assert_string_equal(list.at[0].name, "default/changefeed-001");
@@ -201,16 +240,13 @@ static void the_lagging_changefeeds_of_0_16_0_keep_their_checkpoints(void **stat
 	assert_false(list.at[1].is_at_risk);
 	assert_false(list.at[1].is_undecided);
 	td_lagging_list_done(&list);
-	json_decref(report);
 }
 
 static void a_pause_of_0_16_0_keeps_what_its_resume_needs(void **state)
 {
-	json_t *report = load_object(STORED "0.16.0/report-paused.json");
-	struct td_pause_record record = {0};
+	struct td_pause_record record = open_pause_record(STORED "0.16.0/report-paused.json");
 
 	(void)state;
-	td_pause_field_read(td_pause_field_get(report), &record);
 	assert_int_equal(record.pods, 2);
 	assert_time_equal(record.due_wall_ms, "2027-01-05T16:26:19Z");
 	assert_int_equal(record.count, 1);
@@ -222,7 +258,91 @@ static void a_pause_of_0_16_0_keeps_what_its_resume_needs(void **state)
 	assert_int_equal(record.at[0].reason, TD_PAUSE_CAPTURE_SILENT);
 	assert_non_null(strstr(record.at[0].message, "the metrics of ticdc-1 cannot be read"));
 	td_pause_record_done(&record);
-	json_decref(report);
+}
+
+static void a_report_of_0_17_0_keeps_its_jump_and_its_open_pause(void **state)
+{
+	const struct td_drainrequest report = open_drainrequest(STORED "0.17.0/report-paused.json");
+	const struct td_reported_jumps *jumps = td_drainrequest_jumps(&report);
+
+	(void)state;
+	assert_true(report.lagging.has_risk);
+	assert_false(report.lagging.is_settled);
+	assert_non_null(jumps);
+	assert_int_equal(jumps->oldest_tso, 471736079799025663);
+	assert_true(td_reported_jumps_contain(jumps, "default/changefeed-000"));
+	assert_false(td_reported_jumps_contain(jumps, "default/changefeed-001"));
+	assert_int_equal(report.pause.open, 1);
+	assert_int_equal(report.pause.pods, 3);
+	assert_time_equal(report.pause.paused_wall_ms, "2027-01-09T21:34:44Z");
+}
+
+static void a_risk_of_0_17_0_keeps_its_reason(void **state)
+{
+	struct td_lagging_list list = open_lagging_list(STORED "0.17.0/report-paused.json");
+
+	(void)state;
+	assert_int_equal(list.count, 2);
+	assert_string_equal(list.at[0].name, "default/changefeed-000");
+	assert_int_equal(list.at[0].checkpoint_tso, 471736079799025663);
+	assert_true(list.at[0].is_at_risk);
+	assert_int_equal(list.at[0].risk, TD_RISK_JUMP);
+	assert_string_equal(list.at[1].name, "default/changefeed-001");
+	assert_int_equal(list.at[1].checkpoint_tso, 471736079799025671);
+	assert_false(list.at[1].is_at_risk);
+	assert_int_equal(list.at[1].risk, TD_RISK_NONE);
+	td_lagging_list_done(&list);
+}
+
+static void a_pause_of_0_17_0_keeps_what_its_resume_needs(void **state)
+{
+	struct td_pause_record record = open_pause_record(STORED "0.17.0/report-paused.json");
+
+	(void)state;
+	assert_int_equal(record.count, 1);
+	assert_string_equal(record.at[0].changefeed, "default/changefeed-001");
+	assert_string_equal(record.at[0].create_time, "2027-01-09T21:34:40.025000095Z");
+	assert_int_equal(record.at[0].checkpoint_tso, 471736079799025671);
+	assert_int_equal(record.at[0].state, TD_PAUSE_PAUSED);
+	assert_non_null(strstr(record.message, "default/changefeed-000 is not paused"));
+	td_pause_record_done(&record);
+}
+
+static void a_pause_that_0_17_0_has_ended_stays_ended(void **state)
+{
+	struct td_pause_record record = open_pause_record(STORED "0.17.0/report-replayed.json");
+
+	(void)state;
+	assert_int_equal(record.count, 1);
+	assert_int_equal(record.at[0].state, TD_PAUSE_ENDED);
+	assert_int_equal(record.at[0].reason, TD_PAUSE_RUNNING);
+	assert_int_equal(record.at[0].attempts, 1);
+	assert_time_equal(record.due_wall_ms, "2027-01-09T21:34:54Z");
+	td_pause_record_done(&record);
+}
+
+static void the_repairs_of_0_17_0_still_count(void **state)
+{
+	static const struct {
+		const char *path;
+		bool is_replayed, is_closed;
+	} cases[] = {
+		{STORED "0.17.0/report-paused.json", false, false},
+		{STORED "0.17.0/report-replayed.json", true, false},
+		{STORED "0.17.0/report-closed.json", true, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		json_t *report = load_object(cases[i].path);
+
+		print_message("%s\n", cases[i].path);
+		assert_int_equal(td_repair_has_replay(report, "default/changefeed-000"), cases[i].is_replayed);
+		assert_false(td_repair_has_replay(report, "default/changefeed-001"));
+		assert_int_equal(td_repair_is_closed(report), cases[i].is_closed);
+		assert_int_equal(open_drainrequest(cases[i].path).lagging.is_settled, cases[i].is_replayed);
+		json_decref(report);
+	}
 }
 
 /* A request stays open while its drained pod runs. */
@@ -249,6 +369,20 @@ static void a_request_of_0_16_0_opens(void **state)
 	assert_int_equal(request.restart_s, 3600);
 	assert_true(request.restarts_pod);
 	assert_time_equal(request.kept_since_wall_ms, "2027-01-05T16:26:35Z");
+}
+
+static void a_request_of_0_17_0_opens(void **state)
+{
+	const struct td_drainrequest request = open_drainrequest(STORED "0.17.0/request.json");
+
+	(void)state;
+	assert_is_open_request_of_drained_pod(&request);
+	assert_string_equal(request.pod, "ticdc-2");
+	assert_string_equal(request.taken_by, "03962875-6be6-43e0-993b-422d69dc6e1c");
+	assert_string_equal(request.capture, FIRST_CAPTURE);
+	assert_int_equal(request.timeout_s, 300);
+	assert_int_equal(request.restart_s, 3600);
+	assert_time_equal(request.kept_since_wall_ms, "2027-01-09T21:34:54Z");
 }
 
 static void a_request_of_the_first_format_opens(void **state)
@@ -321,6 +455,17 @@ static void a_lease_of_0_16_0_opens(void **state)
 	assert_time_equal(view.state.start_wall_ms, "2027-01-05T16:25:42Z");
 }
 
+static void a_lease_of_0_17_0_opens(void **state)
+{
+	const struct td_lease_view view = open_lease(STORED "0.17.0/lease.json");
+
+	(void)state;
+	assert_string_equal(view.holder, "ticdc-2_2fb417ca-6207-4b3f-918b-848370209e8c");
+	assert_second_capture_drains_after_first(&view.state);
+	assert_int_equal(view.state.initial.dispatchers, 20);
+	assert_time_equal(view.state.start_wall_ms, "2027-01-09T21:34:53Z");
+}
+
 static void a_lease_of_the_first_format_opens(void **state)
 {
 	const struct td_lease_view view = open_lease(STORED "63cea1d/lease.json");
@@ -332,15 +477,24 @@ static void a_lease_of_the_first_format_opens(void **state)
 	assert_time_equal(view.state.start_wall_ms, "2027-01-05T16:26:47Z");
 }
 
-/* A note's key is a hash of the changefeed's name and of its creation time, which TiCDC has reported as below. */
-static struct td_note open_note_of_0_16_0(enum td_note_kind kind, const char *changefeed)
+/* A note's key is a hash of the changefeed's name and of its creation time, as TiCDC has reported it. */
+struct noted_lease {
+	const char *path;
+	const char *create_time;
+};
+
+static const struct noted_lease lease_of_0_16_0 = {STORED "0.16.0/lease.json", "2027-01-05T16:25:17.848999977Z"};
+static const struct noted_lease lease_of_0_17_0 = {STORED "0.17.0/lease.json", "2027-01-09T21:34:39.908999919Z"};
+
+static struct td_note open_note(const struct noted_lease *lease, enum td_note_kind kind, const char *changefeed)
 {
-	struct td_pause subject = {.create_time = "2027-01-05T16:25:17.848999977Z"};
+	struct td_pause subject = {0};
 	struct td_invocation run = {.context.loop = td_loop_new()};
-	const struct td_notes notes = {.run = &run, .lease = load_object(STORED "0.16.0/lease.json")};
+	const struct td_notes notes = {.run = &run, .lease = load_object(lease->path)};
 	struct td_note note;
 
 	(void)td_strlcpy_utf8(subject.changefeed, sizeof(subject.changefeed), changefeed);
+	(void)td_strlcpy_utf8(subject.create_time, sizeof(subject.create_time), lease->create_time);
 	note = td_notes_get(&notes, kind, &subject);
 	json_decref(notes.lease);
 	td_loop_free(run.context.loop);
@@ -349,7 +503,7 @@ static struct td_note open_note_of_0_16_0(enum td_note_kind kind, const char *ch
 
 static void the_note_of_a_pause_of_0_16_0_opens(void **state)
 {
-	const struct td_note note = open_note_of_0_16_0(TD_NOTE_PAUSE, "default/changefeed-001");
+	const struct td_note note = open_note(&lease_of_0_16_0, TD_NOTE_PAUSE, "default/changefeed-001");
 
 	(void)state;
 	assert_int_equal(note.wall_ms, 1799166335672);
@@ -360,7 +514,7 @@ static void the_note_of_a_pause_of_0_16_0_opens(void **state)
 
 static void the_note_of_a_replay_of_0_16_0_opens(void **state)
 {
-	const struct td_note note = open_note_of_0_16_0(TD_NOTE_REPLAY, "default/changefeed-000");
+	const struct td_note note = open_note(&lease_of_0_16_0, TD_NOTE_REPLAY, "default/changefeed-000");
 
 	(void)state;
 	assert_int_equal(note.wall_ms, 1799166333419);
@@ -368,6 +522,22 @@ static void the_note_of_a_replay_of_0_16_0_opens(void **state)
 	assert_int_equal(note.from_tso, 471640617955098631);
 	assert_int_equal(note.reached_tso, 471640620576538631);
 	assert_true(note.has_begun);
+}
+
+static void the_notes_of_0_17_0_open(void **state)
+{
+	const struct td_note pause = open_note(&lease_of_0_17_0, TD_NOTE_PAUSE, "default/changefeed-001");
+	const struct td_note replay = open_note(&lease_of_0_17_0, TD_NOTE_REPLAY, "default/changefeed-000");
+
+	(void)state;
+	assert_int_equal(pause.wall_ms, 1799530487956);
+	assert_int_equal(pause.command_wall_ms, 1799530489978);
+	assert_int_equal(pause.checkpoint_tso, 471736120095014919);
+	assert_int_equal(replay.wall_ms, 1799530485836);
+	assert_int_equal(replay.checkpoint_tso, 471736118952067079);
+	assert_int_equal(replay.from_tso, 471736116330627079);
+	assert_int_equal(replay.reached_tso, 471736118952067079);
+	assert_true(replay.has_begun);
 }
 
 /* ---- SidecarTemplates ---- */
@@ -382,7 +552,7 @@ static struct td_sidecartemplate open_template(const char *path)
 	return template;
 }
 
-/* Both charts were rendered with these values. */
+/* All charts were rendered with these values. */
 static void assert_has_common_spec(const struct td_sidecartemplate *template)
 {
 	json_t *labels = parse("{'app': 'ticdc'}");
@@ -432,6 +602,25 @@ static void the_status_of_a_template_of_0_16_0_opens(void **state)
 	assert_int_equal(ready->status, TD_STATUS_FALSE);
 	assert_time_equal(ready->wall_ms, "2027-01-05T16:25:44Z");
 	assert_int_equal(template.last_transition[TD_CONDITION_STALLED].status, TD_STATUS_FALSE);
+}
+
+static void a_template_of_0_17_0_opens(void **state)
+{
+	const struct td_sidecartemplate template = open_template(STORED "0.17.0/sidecartemplate.json");
+	const struct td_last_transition *stalled = &template.last_transition[TD_CONDITION_STALLED];
+
+	(void)state;
+	assert_has_common_spec(&template);
+	assert_int_equal(template.mode, TD_ROLLOUT_ALL_PODS);
+	assert_string_equal(template.only, "ticdc");
+	assert_string_equal(template.made_with, "ticdc-drain/fb7d7dbb.196d16a2");
+	assert_string_equal(template.image, "registry.example/ticdc-drain:0.17.0");
+	assert_string_equal(template.release.chart_version, "0.17.0");
+	assert_string_equal(template.reason, "Paused");
+	assert_time_equal(template.injecting_since_wall_ms, "2027-01-09T21:34:44Z");
+	assert_int_equal(stalled->status, TD_STATUS_TRUE);
+	assert_time_equal(stalled->wall_ms, "2027-01-09T21:34:44Z");
+	assert_int_equal(template.last_transition[TD_CONDITION_DRAINABLE].status, TD_STATUS_TRUE);
 }
 
 /* The first format has no mode, no image hash and no status. It gave each new pod a sidecar. */
@@ -533,6 +722,38 @@ static void default_settings_of_0_16_0_open(void **state)
 	td_config_done(&config);
 }
 
+/* That version has added no key. */
+static void settings_of_0_17_0_open(void **state)
+{
+	struct td_config config = open_settings(STORED "0.17.0/settings.yaml");
+
+	(void)state;
+	assert_has_keys_of_0_16_0(&config, 240);
+	td_config_done(&config);
+}
+
+static void default_settings_of_0_17_0_open(void **state)
+{
+	struct td_config config = open_settings(STORED "0.17.0/settings-default.yaml");
+
+	(void)state;
+	assert_false(config.max_batch_size.is_set);
+	assert_false(config.max_drain_seconds.is_set);
+	assert_limit_equal(config.pause_lagging_seconds, 30);
+	td_config_done(&config);
+}
+
+static void a_pause_that_0_17_0_has_switched_off_stays_off(void **state)
+{
+	struct td_config config = open_settings(STORED "0.17.0/settings-no-pause.yaml");
+
+	(void)state;
+	assert_limit_equal(config.pause_lagging_seconds, 0);
+	assert_limit_equal(config.max_batch_size, 0);
+	assert_int_equal(config.all_at_once, TD_CHOICE_TRUE);
+	td_config_done(&config);
+}
+
 static void settings_of_the_first_format_open(void **state)
 {
 	struct td_config config = open_settings(STORED "63f47e8/settings.yaml");
@@ -544,28 +765,84 @@ static void settings_of_the_first_format_open(void **state)
 	td_config_done(&config);
 }
 
+/* ---- the off switch ---- */
+
+static void reply_with_configmap(struct peer *peer, const struct peer_request *request)
+{
+	if (strstr(request->uri, "watch=1"))
+		peer_stream_begin(peer, request);
+	else
+		peer_reply_json(request, 200,
+				json_pack("{s:{s:s}, s:[O]}", "metadata", "resourceVersion", "1", "items", peer->test));
+}
+
+static void store_position(bool is_off, void *ret_is_off)
+{
+	*(bool *)ret_is_off = is_off;
+}
+
+static void fail_with_error(const struct td_error *err, void *)
+{
+	fail_msg("%s", err->text);
+}
+
+static void drains_that_0_17_0_has_switched_off_stay_off(void **state)
+{
+	const struct td_sidecartemplate template = open_template(STORED "0.17.0/sidecartemplate.json");
+	json_t *configmap = load_object(STORED "0.17.0/configmap-off.json");
+	bool is_off = false;
+	struct td_off_switch off_switch = {.changed = store_position, .failed = fail_with_error, .userdata = &is_off};
+	struct td_context context = {.namespace_ = "tidb"};
+	struct peer peer;
+
+	(void)state;
+	peer_start(&peer, reply_with_configmap, configmap);
+	context.loop = peer.loop;
+	context.kube = peer.client;
+	td_off_switch_follow(&off_switch, &context, template.made_with);
+	peer_run_for(&peer, 2000);
+	assert_true(is_off);
+	KEEP_UNTIL_EXIT(off_switch.informer);
+	peer_stop(&peer);
+	json_decref(configmap);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_crds_know_every_stored_field),
 		cmocka_unit_test(a_report_of_0_16_0_opens),
+		cmocka_unit_test(a_report_of_0_17_0_opens),
 		cmocka_unit_test(a_report_of_the_first_format_opens),
 		cmocka_unit_test(a_report_of_0_16_0_keeps_its_risk_and_its_open_pause),
 		cmocka_unit_test(the_lagging_changefeeds_of_0_16_0_keep_their_checkpoints),
 		cmocka_unit_test(a_pause_of_0_16_0_keeps_what_its_resume_needs),
+		cmocka_unit_test(a_report_of_0_17_0_keeps_its_jump_and_its_open_pause),
+		cmocka_unit_test(a_risk_of_0_17_0_keeps_its_reason),
+		cmocka_unit_test(a_pause_of_0_17_0_keeps_what_its_resume_needs),
+		cmocka_unit_test(a_pause_that_0_17_0_has_ended_stays_ended),
+		cmocka_unit_test(the_repairs_of_0_17_0_still_count),
 		cmocka_unit_test(a_request_of_0_16_0_opens),
+		cmocka_unit_test(a_request_of_0_17_0_opens),
 		cmocka_unit_test(a_request_of_the_first_format_opens),
 		cmocka_unit_test(a_lease_of_0_16_0_opens),
+		cmocka_unit_test(a_lease_of_0_17_0_opens),
 		cmocka_unit_test(a_lease_of_the_first_format_opens),
 		cmocka_unit_test(the_note_of_a_pause_of_0_16_0_opens),
 		cmocka_unit_test(the_note_of_a_replay_of_0_16_0_opens),
+		cmocka_unit_test(the_notes_of_0_17_0_open),
 		cmocka_unit_test(a_template_of_0_16_0_opens),
 		cmocka_unit_test(the_status_of_a_template_of_0_16_0_opens),
+		cmocka_unit_test(a_template_of_0_17_0_opens),
 		cmocka_unit_test(a_template_of_the_first_format_opens),
 		cmocka_unit_test(settings_of_0_16_0_open),
 		cmocka_unit_test(drains_that_0_16_0_has_switched_off_stay_off),
 		cmocka_unit_test(default_settings_of_0_16_0_open),
+		cmocka_unit_test(settings_of_0_17_0_open),
+		cmocka_unit_test(default_settings_of_0_17_0_open),
+		cmocka_unit_test(a_pause_that_0_17_0_has_switched_off_stays_off),
 		cmocka_unit_test(settings_of_the_first_format_open),
+		cmocka_unit_test(drains_that_0_17_0_has_switched_off_stay_off),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,11 @@
+cluster: "ticdc"
+pod-selector: "app.kubernetes.io/component=ticdc"
+ticdc-address: null
+shutdown-reserve-seconds: 30
+grace-seconds: 600
+node-shutdown-seconds: 0
+on-timeout: Release
+replication-wait-seconds: 300
+replication-lag-seconds: 10
+log-level: info
+pause-lagging-seconds: 30

@@ -1,0 +1,13 @@
+cluster: "ticdc"
+pod-selector: "app.kubernetes.io/component=ticdc"
+ticdc-address: null
+shutdown-reserve-seconds: 30
+grace-seconds: 600
+node-shutdown-seconds: 0
+on-timeout: Release
+replication-wait-seconds: 300
+replication-lag-seconds: 10
+log-level: info
+max-batch-size: 0
+all-at-once: true
+pause-lagging-seconds: 0
