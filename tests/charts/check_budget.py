@@ -97,11 +97,9 @@ class BudgetCheck(Managed):
     def test_the_pod_is_back_before_the_controller_has_checked_again(self):
         self.assert_not_blamed(self.check(reason="PodAway"), "PASSED")
 
-    def test_the_refusal_of_0_16_0_is_not_blamed_while_a_pod_is_away(self):
+    def test_another_refusal_is_wrong_while_a_pod_is_away(self):
         self.api.objects["pods"].remove(self.pod)
         self.assertIn(f"WRONG  {LOOSEN}", self.check(reason="Refused"))
-        self.api.objects["configmaps"][0]["metadata"]["labels"]["helm.sh/chart"] = "ticdc-drain-0.16.0"
-        self.assert_not_blamed(self.check(reason="Refused"), "PASSED")
 
     def test_two_budgets_are_always_wrong(self):
         self.api.objects["pods"].remove(self.pod)

@@ -36,7 +36,7 @@ class HeldPauses(AtOneMoment):
     def test_off_names_an_open_pause_even_if_it_fails(self):
         add_report(self.api, entry(reason="ResumeFailed"))
         self.assertIn(SHOWN, self.call("off"))
-        self.api.metrics["http:ticdc-0:8320"] = "ticdc_drain_settings_ok 1\n"
+        self.api.metrics["http:ticdc-0:8320"] = "ticdc_drain_switched_off 0\n"
         self.assertIn(SHOWN, self.call("off", 1))
 
     def test_a_pause_of_the_command_is_named_with_the_way_to_end_it(self):

@@ -99,13 +99,11 @@ class Incidents(Stops):
         self.assertEqual(replays(self.both_ways("explain")), [("default/orders", tso(100))])
         self.assertIn("AT RISK", self.both_ways("status"))
 
-    def terminate(self, *entries, made_with=None, **status):
+    def terminate(self, *entries, **status):
         """Returns what explain says about a pod whose stop is under way."""
         self.protect_pods()
         metadata = self.ticdc_pods()[0]["metadata"]
         metadata.update(deletionTimestamp=ago(-510), deletionGracePeriodSeconds=600)
-        if made_with:
-            metadata["annotations"]["drain.ticdc.dev/made-with"] = made_with
         self.stop(90, *entries, uid=metadata["uid"], completionTime=None, startTime=ago(90), **status)
         return self.both_ways("explain", "ticdc-0")
 
@@ -121,13 +119,7 @@ class Incidents(Stops):
         self.assertRegex(said, "\nWait, and neither pause .*TiKV")
         self.assertNotRegex(said, "--lagging|--grace-period|--from|Incident|stuck")
 
-    def test_a_wait_of_0_16_0_may_be_for_tikv(self):
-        said = self.terminate(entry(100, None), made_with="ticdc-drain/a.b", phase="Pending",
-                              reason="WaitingForTiCDC", message="The pod waits for TiKV")
-        self.assertRegex(said, "The pod waits for TiKV\n(?s:.*)waits for TiKV, wait\\.")
-        self.assertNotRegex(said, "--lagging|--grace-period|--from|Incident")
-
-    def test_another_wait_of_a_current_sidecar_has_a_way_out(self):
+    def test_another_wait_has_a_way_out(self):
         self.assertIn("--grace-period", self.terminate(phase="Pending", reason="WaitingForTiCDC"))
 
     def test_check_fails_for_an_hour_after_the_end_of_a_risky_stop(self):

@@ -4,7 +4,7 @@ import unittest
 
 import check_system
 from check_plugin import Plugin
-from rendering import CHART, read, run, template, values
+from rendering import CHART, run, template, values
 
 MODES = "Look .*NewPods, AllPods and Remove"
 
@@ -31,18 +31,15 @@ class RemovedValues(unittest.TestCase):
                "fragment.for=statefulset", "sidecar.style=plain", "serviceAccount.tokenSecret=false")
     SYSTEM = ("takeOver=false", "pullSecrets={a}")
 
-    def test_each_is_refused_by_name_and_has_its_step(self):
-        steps = read("CHANGELOG.md").partition("### Removed values")[2].partition("\n#")[0]
+    def test_each_is_refused_by_name(self):
         for render, settings in (template, self.RELEASE), (check_system.template, self.SYSTEM):
             for setting in settings:
                 group = re.split("[.=]", setting)[0]
                 done = render(*values(setting))
                 self.assertEqual(done.returncode, 1, setting)
                 self.assertIn(group, done.stderr)
-                self.assertIn(f"`{group}", steps)
 
     def test_a_renamed_value_is_told_its_name(self):
-        self.assertRegex(template("--set=preflight.labels.a=b").stderr, "preflight.* Use controller")
         self.assertRegex(check_system.template("--set=pullSecrets={a}").stderr, "Use image.pullSecrets")
 
     def test_the_controller_cannot_be_switched_off(self):

@@ -1,17 +1,7 @@
-"""The plugin shows a risk as REPLAYED after a replay that its report records, or that 0.16.0 has noted in the Lease.
-
-check_awk.py has the cases in which a note counts."""
-import copy
-import re
-
+"""The plugin shows a risk as REPLAYED after a replay that its report records."""
 from check_held_pauses import HeldPauses, note
 from check_incidents import DAY, Stops, entry, replays
-from check_lost_rows import OURS, THEIRS, ago, tso
-
-
-def replay(seconds_ago, start, changefeed="default/orders"):
-    return note(seconds_ago, changefeed, commandMs=None, checkpoint=tso(seconds_ago), reached=tso(seconds_ago),
-                begun=True, **{"from": start})
+from check_lost_rows import ago, tso
 
 
 def recorded(seconds_ago, start):
@@ -20,9 +10,6 @@ def recorded(seconds_ago, start):
 
 
 class Replayed(Stops):
-    def add_replays(self, *notes, name="ticdc-drain-ticdc"):
-        HeldPauses.add_lease(self, *notes, name=name, kind="replay")
-
     def assert_replayed(self):
         check, explanation = self.said("check"), self.both_ways("explain", "ticdc-0")
         for said in self.both_ways("status"), check, explanation:
@@ -37,9 +24,8 @@ class Replayed(Stops):
         self.warn(890, "uid-900")
         return self.stop(900, entry(1000, True), message="Rows are AT RISK: hold garbage collection now", **status)
 
-    def test_a_recorded_replay_outlasts_the_note_of_a_second_replay(self):
+    def test_a_recorded_replay_ends_the_advice_to_replay(self):
         self.risky_stop(repair=recorded(720, tso(1000)))
-        self.add_replays(replay(10, tso(30)))
         self.assert_replayed()
 
     def test_the_role_view_sees_a_recorded_replay(self):
@@ -49,11 +35,13 @@ class Replayed(Stops):
         self.assertIn("have been REPLAYED", self.said("check"))
         self.assertRegex(self.said("explain"), "Incident .*: REPLAYED")
 
-    def test_a_note_of_0_16_0_still_counts(self):
+    def test_a_replay_that_only_the_lease_has_leaves_the_risk(self):
+        """The command resume copies such a note into the reports that it covers."""
         self.risky_stop()
+        replay = note(720, commandMs=None, checkpoint=tso(720), reached=tso(720), begun=True, **{"from": tso(1000)})
+        HeldPauses.add_lease(self, replay, kind="replay")
+        self.assertRegex(self.said("status"), "^Rows are AT RISK")
         self.assertIn("hold garbage collection now", self.said("explain", "ticdc-0"))
-        self.add_replays(replay(720, tso(1000)))
-        self.assert_replayed()
 
     def test_a_recorded_replay_covers_only_its_changefeed(self):
         for more in {"laggingChangefeedsOmitted": 1}, {"laggingChangefeeds": [entry(1000, True, "default/users")]}:
@@ -64,13 +52,11 @@ class Replayed(Stops):
 
     def test_an_older_checkpoint_without_a_risk_stays_in_sight(self):
         self.stop(950, entry(1100, False), pod="ticdc-1")
-        self.stop(900, entry(1000, True))
-        self.add_replays(replay(720, tso(1000)))
+        self.stop(900, entry(1000, True), repair=recorded(720, tso(1000)))
         self.assertIn(f"begin at the oldest checkpoint of the incident, {tso(1100)}", self.said("explain"))
 
     def test_only_the_other_changefeed_is_offered_a_replay(self):
-        self.stop(900, entry(1000, True), entry(950, True, "default/users"))
-        self.add_replays(replay(720, tso(1000)))
+        self.stop(900, entry(1000, True), entry(950, True, "default/users"), repair=recorded(720, tso(1000)))
         self.assertRegex(self.said("status"), "^Rows are AT RISK")
         said = self.said("explain")
         self.assertRegex(said, "default/orders at .*: REPLAYED")
@@ -78,31 +64,5 @@ class Replayed(Stops):
 
     def test_status_names_the_last_stop_that_is_not_replayed(self):
         self.stop(DAY, entry(DAY + 20, True), pod="ticdc-1")
-        self.stop(900, entry(1000, True))
-        self.add_replays(replay(720, tso(1000)))
+        self.stop(900, entry(1000, True), repair=recorded(720, tso(1000)))
         self.assertRegex(self.said("status"), f"^Rows are AT RISK.* ticdc-1 at {ago(DAY)}")
-
-    def test_a_replay_counts_only_for_the_cluster_of_its_lease(self):
-        self.stop(900, entry(1000, True))
-        self.add_replays(replay(720, tso(1000)), name="ticdc-drain-other")
-        self.assertRegex(self.said("status"), "^Rows are AT RISK")
-
-        other = copy.deepcopy(self.api.objects["configmaps"][0])
-        other["metadata"]["name"] = "other"
-        other["data"]["settings.yaml"] = f'cluster: "other"\npod-selector: "{THEIRS}"\n'
-        self.api.objects["configmaps"].append(other)
-        self.stop(800, entry(1000, True), pod="other-0", selector=THEIRS)
-        status = "status", "--release", "other"
-        self.assertRegex(self.said(*status), "^Rows are AT RISK.* ticdc-0 ")
-        self.assertRegex(self.said("explain", "other-0", "--release", "other"), "Incident .*: REPLAYED")
-
-        self.assertIn(OURS, self.api.objects["configmaps"][0]["data"]["settings.yaml"])
-        self.add_replays(replay(720, tso(1000)))
-        self.assertRegex(self.said(*status), "^Rows were at risk.* REPLAYED")
-
-    def test_a_forged_or_unreadable_note_leaves_the_risk(self):
-        self.stop(900, entry(1000, True))
-        self.add_replays("{", replay(720, "1; touch x"), replay(720, -1), re.sub("true", "0", replay(720, tso(1000))))
-        self.assertEqual(replays(self.both_ways("explain")), [("default/orders", tso(1000))])
-        self.api.forbidden.add("leases")
-        self.assertRegex(self.said("status"), "^Rows are AT RISK")

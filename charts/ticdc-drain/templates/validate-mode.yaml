@@ -4,8 +4,7 @@
   {{- $value := print (include "ticdc-drain.valuesPrefix" .) "sidecarTemplate.rollout" -}}
   {{- $problem := printf "Nothing was changed: the Helm value %s is missing. Its modes are Look (a dry run), NewPods, AllPods and Remove." $value -}}
   {{- if .Release.IsUpgrade -}}
-    {{- fail (cat $problem "If the release has a mode, this command would drop all your values: add -f with your values file, or --reset-then-reuse-values."
-      "If it has none, first take your step in CHANGELOG.md#removed-ways-to-install") -}}
+    {{- fail (cat $problem "This command would drop all your values: add -f with your values file, or --reset-then-reuse-values") -}}
   {{- end -}}
   {{- fail (printf "%s Begin with --set %s=Look (docs/install.md#look-first)" $problem $value) -}}
 {{- end -}}
