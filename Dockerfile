@@ -30,12 +30,12 @@ RUN make -j"$(nproc)" all CC=gcc
 # A stage of its own: for a new version, only one file is compiled again.
 FROM objects AS build
 COPY LICENSE ./
-ARG VERSION=0.17.0
+ARG VERSION=0.18.0
 RUN make all CC=gcc VERSION="$VERSION" && sh cmd/release/image-root.sh /image build/release/ticdc-drain-sidecar "$VERSION"
 
 FROM scratch
 COPY --from=build /image /
-ARG VERSION=0.17.0
+ARG VERSION=0.18.0
 LABEL org.opencontainers.image.title="ticdc-drain" \
       org.opencontainers.image.description="Drains a TiCDC capture before its pod stops. All licences are in /usr/share/doc" \
       org.opencontainers.image.licenses="Apache-2.0" \

@@ -11,7 +11,7 @@ spec:
   source:
     repoURL: ${REGISTRY}/charts
     chart: ticdc-drain-system
-    targetRevision: 0.17.0
+    targetRevision: 0.18.0
     helm:
       releaseName: ticdc-drain-system
       valuesObject:

@@ -7,7 +7,7 @@ metadata:
 spec:
   url: oci://${REGISTRY}/charts/ticdc-drain-system
   ref:
-    tag: 0.17.0
+    tag: 0.18.0
   layerSelector:
     mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
     operation: copy
