@@ -3,16 +3,13 @@
 import base64
 import json
 import ssl
-import time
 import urllib.error
 import urllib.request
 
 import node
 from machine import CACHE, LAST_RELEASE
-from scenarios_cold_start import our_warnings
-from scenarios_plugin import plugin
-from scenarios_stops import delete, expect_drained
-from scenarios_system import EveryPodGetsASidecar, package, wait_until_old_webhook_is_gone, webhook_pods
+from scenarios_system import (EveryPodGetsASidecar, package, upgrade_from_last_release, wait_until_old_webhook_is_gone,
+                              webhook_pods)
 from schedule import OWN_CLUSTER, runs
 from world import SYSTEM, SYSTEM_NAMESPACE, World, kubectl
 
@@ -44,24 +41,6 @@ def tells(world, path):
     return any(PRIVATE in patch_from(replica) for replica in webhook_pods())
 
 
-def miss_a_pod_in_the_upgrade(world, helm):
-    """The paused Deployment stands for a slow pull of the new image."""
-    kubectl("rollout", "pause", "-n", SYSTEM_NAMESPACE, f"deployment/{SYSTEM}")
-    helm("upgrade", SYSTEM, package(), "--reset-then-reuse-values")
-    pod = world.pod("ticdc-1")
-    expect_drained(world, "deletion in the upgrade", pod, delete(world, pod))
-    world.wait_settled()
-    assert len(world.pod("ticdc-1")["spec"]["containers"]) == 1
-    node.wait_for("a Warning names the pod", lambda: ("NoSidecar", "ticdc-1") in our_warnings(world), 60)
-    said = plugin(world, "check", check=False)
-    assert "ticdc-1" in said and "FAILED" in said, said
-    began = time.monotonic()
-    kubectl("rollout", "resume", "-n", SYSTEM_NAMESPACE, f"deployment/{SYSTEM}")
-    kubectl("rollout", "status", "-n", SYSTEM_NAMESPACE, f"deployment/{SYSTEM}")
-    print(f"     the webhook's pods were replaced in {time.monotonic() - began:.0f} s", flush=True)
-    wait_until_old_webhook_is_gone()
-
-
 def apply_a_rendering(helm):
     """As Argo CD does, with the certificate that the webhook serves already."""
     bundle = node.read(f"{CONFIGURATIONS}/{SYSTEM}")["webhooks"][0]["clientConfig"]["caBundle"]
@@ -78,14 +57,12 @@ def play(name, program):
 
     helm("install", SYSTEM, package(LAST_RELEASE, "last"), "--create-namespace", "--wait")
     with World(name, pods=2, values={"extraEnv[0].name": "TEAM_KEY", "extraEnv[0].value": PRIVATE}) as world:
-        assert tells(world, "/")
-        miss_a_pod_in_the_upgrade(world, helm)
         path = secret_path()
-        assert tells(world, path) and not tells(world, "/") and not tells(world, "/" + "0" * 40)
-
-        with EveryPodGetsASidecar(world, "a later upgrade"):
+        with upgrade_from_last_release(world):
             helm("upgrade", SYSTEM, package(), "--reset-then-reuse-values", "--wait")
         assert secret_path() == path
+        assert tells(world, path) and not tells(world, "/") and not tells(world, "/" + "0" * 40)
+
         with EveryPodGetsASidecar(world, "a rendering without a cluster"):
             apply_a_rendering(helm)
         assert secret_path() != path
@@ -101,7 +78,7 @@ def play(name, program):
 
 @runs(on=("1.34",), when=OWN_CLUSTER, seconds=200)
 def scenario_secret_path_with_helm_3(name):
-    """From the last release's system chart and back. A pod that the upgrade leaves without a sidecar is reported."""
+    """From the last release's system chart and back. The upgrade keeps the path, and a rendering changes it."""
     return play(name, f"{CACHE}/helm-3/bin/helm")
 
 

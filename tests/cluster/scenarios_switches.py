@@ -1,4 +1,4 @@
-"""The off switch and the end of the sidecars' token, with Helm 3 and 4, and across the upgrade from 0.16.0."""
+"""The off switch and the end of the sidecars' token, with Helm 3 and 4, and across the upgrade from 0.17.0."""
 
 import json
 
@@ -9,7 +9,7 @@ from scenarios_incident import paste
 from scenarios_publish import REMOVAL
 from scenarios_readme import CHECK, OFF, ON, REMOVE
 from scenarios_rollout import Rollout, ticdc
-from scenarios_upgrade import busiest_pod, delete_a_pod, delete_undrained, deliver_limit, switch_off_older_sidecars
+from scenarios_upgrade import busiest_pod, delete_a_pod, delete_undrained
 from schedule import runs
 from world import CHART, ROOT, wait_for
 
@@ -50,8 +50,7 @@ class OnCall(Rollout):
 
     def install_last_release(self):
         self.use(LAST_RELEASE / "charts/ticdc-drain", "last")
-        # The chart of 0.16.0 has a copy of a CRD, which Helm 4 would apply over the one that other scenarios use.
-        self.upgrade("sidecarTemplate.rollout=AllPods,maxDrainSeconds=90", "--skip-crds")
+        self.upgrade("sidecarTemplate.rollout=AllPods,maxDrainSeconds=90")
         self.wait_injecting()
         self.deploy_bare()
         self.wait_for_sidecars()
@@ -96,24 +95,22 @@ def keep_the_switch(name, helm):
 
 
 def switch_across_the_upgrade(name, helm):
-    """`off` before the upgrade holds after it, and after the way back it fails again. The removal ends the token."""
+    """`off` before the upgrade holds after it, and after the way back. The removal ends the token."""
     with OnCall(name, helm, pods=2, deploy=False) as world:
         world.early_allowed = True
         world.install_last_release()
         token = sidecar_token.read(world)
-        _, former_values = switch_off_older_sidecars(world)
-        delete_undrained(world, "off by the Helm command", busiest_pod(world))
+        world.paste(OFF)
+        delete_undrained(world, "off before the upgrade", busiest_pod(world))
 
         world.upgrade_to_this_release()
-        world.upgrade(former_values)
-        deliver_limit(world, is_zero=False)
         assert world.helm_values()["maxDrainSeconds"] == 90 and world.template()["spec"]["rollout"] == "AllPods"
-        delete_undrained(world, "off by the switch alone", busiest_pod(world))
+        delete_undrained(world, "off after the upgrade", busiest_pod(world))
 
         world.use(LAST_RELEASE / "charts/ticdc-drain", "last")
         world.roll_back(1)
         world.wait_for_sidecars()
-        assert world.is_switched_off() and "NOT switched off" in world.paste(OFF, status=1)
+        assert world.is_switched_off() and "The drains are switched off" in world.paste(OFF)
 
         world.upgrade_to_this_release()
         assert world.is_switched_off()

@@ -99,14 +99,10 @@ def wait_until_old_webhook_is_gone():
 
 @contextlib.contextmanager
 def upgrade_from_last_release(world):
-    """The policies miss no pod. The last release's webhook does not serve the secret path, so that has a gap."""
-    if HAS_POLICIES:
-        with EveryPodGetsASidecar(world, "upgrade of the system chart"):
-            yield
-        return
-    yield
-    wait_until_old_webhook_is_gone()
-    world.wait_injecting()
+    """No new pod lacks its sidecar, up to the end of the last release's webhook."""
+    with EveryPodGetsASidecar(world, "upgrade of the system chart"):
+        yield
+        wait_until_old_webhook_is_gone()
 
 
 def asked_labels():
