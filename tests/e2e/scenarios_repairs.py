@@ -10,6 +10,7 @@ from scenarios_autopause import FIRST, SMALL
 from scenarios_commands import Commands
 
 WARNING = "garbage collection"
+TWENTY_SECONDS_TSO = 20000 << 18
 
 
 def stop_beside_a_hang(cluster, commands):
@@ -17,7 +18,7 @@ def stop_beside_a_hang(cluster, commands):
     stopping, sick = followers(cluster)
     cluster.fault("connection_hangs", capture=cluster.capture_of(sick)["id"], changefeeds=[FIRST], ago_ms=80000)
     stop = Stop(cluster, stopping).delete()
-    wait_for("the report is finished", lambda: stop.status().get("completionTime"), 100, 0.2)
+    wait_for("the report is finished", lambda: stop.status().get("completionTime"), interval=0.2)
     entry, = stop.status()["laggingChangefeeds"]
     assert entry["atRisk"], entry
     cluster.wait_replaced(stopping, stop.uid)
@@ -27,7 +28,8 @@ def stop_beside_a_hang(cluster, commands):
 
 
 def catch_up(commands):
-    wait_for("it has caught up", lambda: commands.checkpoint(FIRST) >> 18 > time.time() * 1000 - 3000, 100, 0.5)
+    now_tso = int(time.time() * 1000) << 18
+    wait_for("it has caught up", lambda: commands.checkpoint(FIRST) > now_tso, interval=0.5)
 
 
 def recorded_starts(stop):
@@ -39,7 +41,7 @@ def expect_gauge(cluster, is_open):
         metrics = cluster.ask_sidecar(pod, "/metrics")
         sample = re.search(r"(?m)^ticdc_drain_last_rows_at_risk_timestamp_seconds (\d+)$", metrics)
         return sample and (sample[1] != "0") == is_open
-    wait_for(f"each sidecar's gauge is {'a time' if is_open else 0}", lambda: all(map(agrees, cluster.pods)), 20)
+    wait_for(f"each sidecar's gauge is {'a time' if is_open else 0}", lambda: all(map(agrees, cluster.pods)))
 
 
 def risky_cluster():
@@ -60,14 +62,14 @@ def scenario_repair_outlasts_a_second_replay():
         catch_up(commands)
 
         commands.run("pause", FIRST)
-        commands.run("replay", FIRST, "--from", int(time.time() - 20) * 1000 << 18, "--yes")
+        commands.run("replay", FIRST, "--from", commands.checkpoint(FIRST) - TWENTY_SECONDS_TSO, "--yes")
         catch_up(commands)
         commands.run("pause", FIRST)
         assert WARNING not in commands.run("resume", FIRST)
         assert recorded_starts(stop) == [tso], stop.status()
         expect_gauge(cluster, is_open=False)
 
-        # A replay by 0.16.0 has left only its note. The first of these two is in no note any more.
+        # An interrupted replay has left only its note. The first of these two is in no note any more.
         cluster.kube("PATCH", f"{DRAINS}/{stop.report}/status", {"status": {"repair": None}})
         expect_gauge(cluster, is_open=True)
         commands.run("pause", FIRST)
@@ -92,7 +94,7 @@ def scenario_repair_by_closing_ends_the_alert_and_the_question():
         assert WARNING not in commands.run("resume", FIRST)
         catch_up(commands)
 
-        wait_for("all are ready", lambda: all(map(cluster.is_ready, cluster.pods)), 60)
+        wait_for("all are ready", lambda: all(map(cluster.is_ready, cluster.pods)))
         later = Stop(cluster, stop.pod).delete()
         later.drained()
         cluster.wait_replaced(later.pod, later.uid)
