@@ -10,7 +10,7 @@
 
 struct caches {
 	struct peer peer;
-	const char *pod_items, *drain_items;
+	const char *pod_items, *drain_items, *template_items;
 	struct informers informers;
 	struct td_informer *templates;
 	struct td_context context;
@@ -33,6 +33,8 @@ static inline void caches_on_request(struct peer *peer, const struct peer_reques
 	}
 	if (strstr(request->uri, "/drainrequests?"))
 		items = caches->drain_items;
+	if (strstr(request->uri, "/sidecartemplates?"))
+		items = caches->template_items;
 	text = td_strdup(items ? items : "");
 	for (char *quote = text; (quote = strchr(quote, '\''));)
 		*quote = '"';

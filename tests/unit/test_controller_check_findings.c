@@ -11,11 +11,16 @@
 /* Without the old pod there is room for TiCDC's 1000m, but not for the sidecar's 10m. */
 #define EXCEEDED(requested) "exceeded quota: q, requested: cpu=" requested ", used: cpu=2, limited: cpu=2"
 #define TRIAL_MS 5000
+/* The API server names only this quota, which has room when the old pod is gone. */
+#define TOO_MANY_PODS "exceeded quota: count, requested: pods=1, used: pods=2, limited: pods=2"
+#define CPU_QUOTA "{'items': [{'metadata': {'name': 'q'}, 'status': {'hard': {'cpu': '2'}, 'used': {'cpu': '2'}}}]}"
+#define TEMPLATE "{'spec': {'sidecar': {'name': 'ticdc-drain', 'resources': {'requests': {'cpu': '10m'}}}}}"
 
 struct example {
 	const char *claim;
 	int64_t pods_listed_ms;
 	bool pod_is_gone, a_pod_terminates, is_left_out, control_is_admitted, control_ran_once;
+	bool has_quota_of_pods;
 	bool blames_sidecar;
 };
 
@@ -38,7 +43,7 @@ static void exceed_quota(struct check *check, const char *text)
 static bool blames_sidecar(const struct example *example)
 {
 	static struct td_prechecks prechecks;
-	json_t *pod = parse(POD);
+	json_t *pod = parse(POD), *quotas = parse(CPU_QUOTA), *template = parse(TEMPLATE);
 
 	prechecks = (struct td_prechecks){.template = {.mode = TD_ROLLOUT_ALL_PODS, .container = "ticdc"},
 					  .filter = {"app=ticdc", "ticdc"},
@@ -55,6 +60,12 @@ static bool blames_sidecar(const struct example *example)
 		prechecks.checks[TD_CHECK_CONTROL].answer.kept = pod;
 	else
 		exceed_quota(&prechecks.checks[TD_CHECK_CONTROL], EXCEEDED("1"));
+	if (example->has_quota_of_pods) {
+		exceed_quota(&prechecks.checks[TD_CHECK_ADMISSION], TOO_MANY_PODS);
+		prechecks.checks[TD_CHECK_QUOTAS].answer.kept = quotas;
+		prechecks.checks[TD_CHECK_TEMPLATE].answer.kept = template;
+		prechecks.control = TD_CONTROL_NONE;
+	}
 	answer(&prechecks, TD_CHECK_PODS, example->pods_listed_ms);
 	/* A refusal of the sidecar counts when a second trial confirms it. */
 	for (int64_t now_ms = TRIAL_MS; now_ms <= TRIAL_MS + 2000; now_ms += 2000) {
@@ -64,6 +75,8 @@ static bool blames_sidecar(const struct example *example)
 		td_checks_evaluate(&prechecks, now_ms);
 	}
 	json_decref(pod);
+	json_decref(quotas);
+	json_decref(template);
 	assert_int_equal(prechecks.conditions[TD_CONDITION_POD_ADMITTED].status,
 			 example->control_ran_once ? TD_STATUS_UNSET : TD_STATUS_FALSE);
 	return prechecks.conditions[TD_CONDITION_POD_ADMITTED].cause == TD_CAUSE_SIDECAR_REFUSED;
@@ -73,6 +86,8 @@ static void an_uncertain_prediction_never_turns_injection_off(void **state)
 {
 	static const struct example examples[] = {
 		{"a LIST after the trial shows the old pod", TRIAL_MS, .blames_sidecar = true},
+		{"a quota that the error does not name has no room", TRIAL_MS, .has_quota_of_pods = true,
+		 .blames_sidecar = true},
 		{"the old pod may have gone since the LIST", TRIAL_MS - 1, .blames_sidecar = false},
 		{"only a stale watch shows the old pod", TRIAL_MS, .pod_is_gone = true, .blames_sidecar = false},
 		{"a terminating pod is about to free its share", TRIAL_MS, .a_pod_terminates = true,

@@ -171,6 +171,16 @@ static void a_flapping_pod_counts_as_broken_until_it_stays_ready(void **state)
 	assert_string_equal(pod.stuck_reason, "");
 }
 
+/* New settings restart the controller, and may have fixed the cause. */
+static void a_new_controller_repeats_a_failed_drain_at_once(void **state)
+{
+	const struct td_drain_snapshot failed = {.phase = TD_DRAIN_FAILED, .uid = "own", .capture = "c"};
+	struct td_pod_history history = {0};
+
+	(void)state;
+	assert_true(is_retry_due(&history, failed, 1000));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -182,6 +192,7 @@ int main(void)
 		cmocka_unit_test(a_previews_warning_lasts_until_the_next_result),
 		cmocka_unit_test(a_pod_has_seven_minutes_to_become_ready),
 		cmocka_unit_test(a_flapping_pod_counts_as_broken_until_it_stays_ready),
+		cmocka_unit_test(a_new_controller_repeats_a_failed_drain_at_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

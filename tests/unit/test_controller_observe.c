@@ -83,12 +83,10 @@ static void a_pod_whose_drain_waits_for_ddls_does_not_hold_the_slot(void **state
 #define TEMPLATE(status) "{'metadata': {'generation': 2}, 'spec': {'podLabels': {'app': 'cdc'}}, 'status': {" status "}}"
 #define LABELS ", 'labels': {'app': 'cdc'}"
 
-/* Returns what a new controller sees of ticdc-0, before it has asked TiCDC, and after this action on that pod. */
-static struct td_pod_snapshot observe_after(enum td_action action, const char *template, const char *pods,
-					    const char *drains)
+/* Returns what a new controller sees in these caches, before it has asked TiCDC, and after this action on ticdc-0. */
+static struct td_snapshot observe_caches(enum td_action action, const char *template, struct caches caches)
 {
 	static const struct td_config config = {.pod_selector = (char *)"app=cdc", .ticdc_ca = (char *)""};
-	struct caches caches = {.pod_items = pods, .drain_items = drains};
 	struct td_queue queue = {.context = &caches.context};
 	const struct td_draining_watch watch = {0};
 	const struct td_changefeed_watch changefeed_watch = {0};
@@ -122,7 +120,13 @@ static struct td_pod_snapshot observe_after(enum td_action action, const char *t
 	}
 	KEEP_UNTIL_EXIT(observer);
 	caches_stop(&caches);
-	return observer.pods[0];
+	return observer.snapshot;
+}
+
+static struct td_pod_snapshot observe_after(enum td_action action, const char *template, const char *pods,
+					    const char *drains)
+{
+	return observe_caches(action, template, (struct caches){.pod_items = pods, .drain_items = drains}).pods[0];
 }
 
 static struct td_pod_snapshot observe(const char *template, const char *pods, const char *drains)
@@ -197,6 +201,54 @@ static void an_evicted_pod_needs_a_destination_while_its_report_is_open(void **s
 	assert_true(observe_after(TD_ACTION_EVICT, TEMPLATE(""), pod, report).needs_destination);
 }
 
+#define SPEC(more) "'spec': {'podLabels': {'app': 'cdc'}, " more "}"
+#define OWNED_BY(name) ", 'ownerReferences': [{'kind': 'StatefulSet', 'name': '" name "', 'controller': true}]"
+
+static void rollout_only_excludes_the_pods_of_other_owners(void **state)
+{
+	const char *template = "{" SPEC("'rolloutOnly': 'zone-a'") "}";
+
+	(void)state;
+	assert_false(observe(template, POD(LABELS OWNED_BY("zone-a")), "").excluded);
+	assert_true(observe(template, POD(LABELS OWNED_BY("zone-b")), "").excluded);
+}
+
+#define IN_MODE(mode) SPEC("'rollout': '" mode "'")
+#define ANOTHER(mode) "{'metadata': {'name': 'another', 'uid': 'a'}, " IN_MODE(mode) "}"
+
+static const char *conflicting_template(const char *other_template)
+{
+	const struct caches caches = {.pod_items = POD(LABELS), .template_items = other_template};
+
+	return observe_caches(TD_ACTION_NONE, "{" IN_MODE("AllPods") "}", caches).conflicting_template;
+}
+
+static void another_template_conflicts_while_it_injects_into_the_same_pods(void **state)
+{
+	(void)state;
+	assert_string_equal(conflicting_template(ANOTHER("AllPods")), "another");
+	assert_string_equal(conflicting_template(ANOTHER("Remove")), "");
+	assert_string_equal(conflicting_template(""), "");
+}
+
+#define MADE_BY_ANOTHER ", 'annotations': {'drain.ticdc.dev/made-with': 'another/t.i'}"
+#define WITH_SIDECAR "}, 'spec': {'containers': [{'name': 'ticdc'}, {'name': 'ticdc-drain'}]"
+
+static unsigned drift_in_a_removal(const char *other_template)
+{
+	const struct caches caches = {.pod_items = POD(LABELS MADE_BY_ANOTHER WITH_SIDECAR),
+				      .template_items = other_template};
+
+	return observe_caches(TD_ACTION_NONE, "{" IN_MODE("Remove") "}", caches).pods[0].drift;
+}
+
+static void a_removal_leaves_the_sidecars_of_a_release_that_still_exists(void **state)
+{
+	(void)state;
+	assert_int_equal(drift_in_a_removal(ANOTHER("NewPods")), TD_DRIFT_NONE);
+	assert_int_equal(drift_in_a_removal(""), TD_DRIFT_SPEC);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -208,6 +260,9 @@ int main(void)
 		cmocka_unit_test(in_the_new_architecture_only_a_sick_pod_with_the_guard_may_go_to_its_hook),
 		cmocka_unit_test(a_refused_classic_drain_is_no_standstill),
 		cmocka_unit_test(an_evicted_pod_needs_a_destination_while_its_report_is_open),
+		cmocka_unit_test(rollout_only_excludes_the_pods_of_other_owners),
+		cmocka_unit_test(another_template_conflicts_while_it_injects_into_the_same_pods),
+		cmocka_unit_test(a_removal_leaves_the_sidecars_of_a_release_that_still_exists),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

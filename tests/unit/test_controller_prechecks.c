@@ -1,4 +1,4 @@
-/* Which checks an idle controller sends before their time. */
+/* Which checks an idle controller sends before their time, and which of them it can do without. */
 #include "base_test.h"
 #include "controller_caches.h"
 #include "text_file.h"
@@ -85,10 +85,45 @@ static void a_refused_token_is_tried_again_when_it_has_been_renewed(void **state
 	assert_int_equal(unlink(path), 0);
 }
 
+/* True if the check has a result after the API server has denied its first request. */
+static bool is_answered_by_a_denial(enum td_check id)
+{
+	struct test test = {.caches.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}}"};
+	struct td_error denial;
+	struct check *check;
+
+	(void)td_error_set(&denial, TD_ERR_HTTP, "403 Forbidden: User \"u\" cannot list resource \"r\"");
+	denial.http_status = 403;
+	caches_start(&test.caches);
+	td_queue_init(&test.queue, &test.caches.context, reconcile, &test);
+	test.prechecks = td_prechecks_new(&test.queue, NULL, "");
+	test.prechecks->filter.selector = "app=ticdc";
+	check = &test.prechecks->checks[id];
+	check->api_server_works = true;
+	td_check_on_response(NULL, &denial, check);
+	KEEP_UNTIL_EXIT(test.prechecks);
+	KEEP_UNTIL_EXIT(test.queue);
+	caches_stop(&test.caches);
+	return check->result.kind == TD_RESULT_ANSWERED;
+}
+
+static void a_rollout_does_not_wait_for_an_optional_right(void **state)
+{
+	static const enum td_check optional[] = {TD_CHECK_STATEFULSETS, TD_CHECK_DEPLOYMENTS, TD_CHECK_GROUPS,
+						 TD_CHECK_CLUSTER,	TD_CHECK_SERVICE,     TD_CHECK_QUOTAS};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(optional) / sizeof(optional[0]); i++)
+		if (!is_answered_by_a_denial(optional[i]))
+			fail_msg("check %d waits for its right", optional[i]);
+	assert_false(is_answered_by_a_denial(TD_CHECK_PODS));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_refused_token_is_tried_again_when_it_has_been_renewed),
+		cmocka_unit_test(a_rollout_does_not_wait_for_an_optional_right),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

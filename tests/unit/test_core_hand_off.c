@@ -193,6 +193,25 @@ static void a_pause_proves_nothing_of_a_capture_that_has_or_had_work(void **stat
 	assert_int_equal(s.asked[TD_REQUEST_CHANGEFEEDS], 0);
 }
 
+/* Otherwise the report would say Undrained first, and Draining afterwards. */
+static void a_hand_off_is_not_over_before_the_hook_has_come(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_UNDRAINABLE);
+	s.goal.pod_terminating = true;
+	s.goal.since_ms = s.now_ms;
+	script_want(&s);
+	script_pass(&s, 5000);
+	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+	s.goal.hook_waits = true;
+	script_want(&s);
+	script_pass(&s, 1000);
+	assert_int_not_equal(s.asked[TD_REQUEST_MOVE], 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -207,6 +226,7 @@ int main(void)
 		cmocka_unit_test(a_list_that_cannot_be_read_is_no_pause),
 		cmocka_unit_test(a_running_coordinator_does_not_resign_for_the_check),
 		cmocka_unit_test(a_pause_proves_nothing_of_a_capture_that_has_or_had_work),
+		cmocka_unit_test(a_hand_off_is_not_over_before_the_hook_has_come),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -119,6 +119,25 @@ static void the_only_pod_gives_up_within_seconds(void **state)
 	script_until(&s, TD_STATE_NOWHERE_TO_GO, 5000);
 }
 
+/* The next list of the captures can be seconds away, and the report would name that pod until then. */
+static void a_pod_that_has_gone_no_longer_has_the_slot(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.others.has_terminating = s.others.has_marked = s.others.has_draining = true;
+	(void)strcpy(s.others.slot_pod, "ticdc-1");
+	s.left = 1;
+	s.goal.peers_terminating = 2;
+	script_delete(&s);
+	script_pass(&s, 5000);
+	assert_string_equal(s.core.peers.slot_pod, "ticdc-1");
+	s.goal.peers_terminating = 1;
+	script_want(&s);
+	assert_string_equal(s.core.peers.slot_pod, "");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -128,6 +147,7 @@ int main(void)
 		cmocka_unit_test(a_drain_that_has_not_begun_steps_back_and_a_begun_drain_goes_on),
 		cmocka_unit_test(a_pod_that_is_evicted_in_its_wait_gives_the_kept_pod_time_to_restart),
 		cmocka_unit_test(the_only_pod_gives_up_within_seconds),
+		cmocka_unit_test(a_pod_that_has_gone_no_longer_has_the_slot),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

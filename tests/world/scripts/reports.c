@@ -163,5 +163,14 @@ const struct life scripts_reports[] = {
 			      {INCIDENT_SCANS_THROTTLED, 0, AT(60), .span_ms = SECONDS(90)},
 			      {INCIDENT_METRICS_LOST, THE_NEXT_POD, AT(80), .span_ms = SECONDS(40)}},
 	},
+	{
+		.name = "a sidecar finishes its drain without help although the coordinator dies",
+		.shows = "report: Drained, by the pod's own sidecar",
+		.forbids = "takeover: a helper, from the pod's own sidecar",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 3,
+		.faults = {{FAULT_MOVES_STUCK, FOR(12), .delay_ms = SECONDS(39)}},
+		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(40)}, {INCIDENT_TICDC_KILLED, THE_COORDINATOR, AT(50)}},
+	},
 	{0},
 };

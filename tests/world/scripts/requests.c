@@ -259,5 +259,15 @@ const struct life scripts_requests[] = {
 		.incidents = {{INCIDENT_TICDC_HUNG, THE_COORDINATOR, AT(60), .span_ms = SECONDS(500)},
 			      {INCIDENT_ROLLING_RESTART, 0, AT(62)}},
 	},
+	{
+		.name = "a classic pod is drained beside a pod that a request keeps drained",
+		.shows = "report: Drained, by the pod's own sidecar",
+		.forbids = UNDRAINED_STOP,
+		.traits = {.arch = CLASSIC, .has_merged_sidecars = true},
+		.replicas = 3,
+		.stop_limit_s = 60,
+		.incidents = {{INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(40), .span_ms = SECONDS(200)},
+			      {INCIDENT_DELETION, THE_THIRD_POD, AT(70)}},
+	},
 	{0},
 };

@@ -231,5 +231,36 @@ const struct life scripts_rollouts[] = {
 		/* This delays the quiet minutes until the rarest checks are due, too. */
 		.faults = {{FAULT_TICDC_RESIGNS, FOR(1), .delay_ms = SECONDS(270)}},
 	},
+	{
+		.name = "a removal goes on after a restart of the API server",
+		.shows = "fault: the API server restarts",
+		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION}},
+		.replicas = 2,
+		.mode = MODE_REMOVE,
+		.faults = {{FAULT_API_RESTARTS, MOMENT_DRAIN_ASKED, FOR(6), AT_ONCE}},
+	},
+	{
+		.name = "a rollout begins when its quota is raised",
+		.shows = "judge: the rollout stalled",
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_QUOTA_CUT, FOR(100), .delay_ms = SETUP_MS}},
+	},
+	{
+		.name = "a rollout begins when its budget allows an eviction",
+		.shows = "judge: the rollout stalled",
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.faults = {{FAULT_BUDGET_BLOCKS, FOR(100), .delay_ms = SETUP_MS}},
+	},
+	{
+		.name = "NewPods gives outdated pods the new image, also across a restart of the controller",
+		.shows = "judge: a sidecar got a new image",
+		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION + 1}},
+		.replicas = 2,
+		.mode = MODE_NEW_PODS,
+		.forbids = "judge: an empty pod was evicted",
+		.faults = {{FAULT_CONTROLLER_DIES, FOR(1), .delay_ms = SECONDS(30)}},
+	},
 	{0},
 };

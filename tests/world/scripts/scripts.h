@@ -25,6 +25,7 @@ struct life {
 	enum mode mode;		      /* unless the sidecars are merged */
 	int64_t all_pods_ms;	      /* when the mode is switched to AllPods, or 0 */
 	int stall_limit_s;	      /* for any changefeed, or 0 */
+	int stop_limit_s;	      /* from the deletion of any TiCDC pod to its end, or 0 */
 	struct fault_plan faults[4];  /* ended by an empty plan */
 	struct incident incidents[7]; /* ended by INCIDENT_NONE */
 };
