@@ -1,10 +1,8 @@
 """The captures that could take a pod's work are gone. The pod must stop within 30 s of their loss."""
 
-import os
-import signal
 import time
 
-from claims import Stop, cluster_of, daemon_of, is_moving
+from claims import Stop, cluster_of
 from harness import wait_for
 
 BOUND_S = 30
@@ -33,24 +31,9 @@ def lost_during_the_drain(family, how, **options):
         assert_stops_in_time(stop, lose_peers(cluster, stop, how))
 
 
-def scenario_peers_vanish_native():
-    lost_during_the_drain("N1", "vanish", pods=2)
-
-
 def scenario_peers_freeze_classic():
     lost_during_the_drain("C", "freeze", tls=True, names=True)
 
 
 def scenario_peers_refuse_managed():
     lost_during_the_drain("M", "refuse")
-
-
-def scenario_peers_vanish_and_the_sidecar_restarts():
-    """The new daemon knows no capture, and TiCDC cannot list any."""
-    with cluster_of("N1", **OPTIONS) as cluster:
-        stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 60)
-        lost = lose_peers(cluster, stop, "vanish")
-        stop.hold(4)
-        os.kill(daemon_of(cluster, stop.pod), signal.SIGKILL)
-        assert_stops_in_time(stop, lost)

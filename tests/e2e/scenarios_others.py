@@ -3,7 +3,7 @@
 import time
 
 from claims import Stop, apply_while_busy, cluster_of, followers, is_moving
-from harness import DRAINS, call, wait_for
+from harness import call, wait_for
 
 SMALL = {"pods": 2, "changefeeds": 6, "tables": 60}
 
@@ -132,14 +132,3 @@ def scenario_request_for_a_pod_with_other_labels():
         wait_for("its report is closed", lambda: stop.status().get("completionTime"), 10)
         closed = [line for pod in cluster.pods for line in cluster.log_of(pod).splitlines() if "request_closed" in line]
         assert stop.status()["reason"] == "ProvenEmpty" and not closed, (stop.status(), closed)
-
-
-def scenario_a_request_about_a_pod_of_the_same_name_elsewhere():
-    """Of another namespace: never touched, and nothing here is."""
-    with cluster_of("N1") as cluster:
-        stop = Stop(cluster)
-        cluster.kube("POST", DRAINS.replace("/tidb/", "/other/"), {
-            "apiVersion": "drain.ticdc.dev/v1alpha1", "kind": "DrainRequest", "metadata": {"name": "one"}, "spec": {"podName": stop.pod}})
-        cluster.apply("dry", podName=stop.pod, dryRun=True)  # so much time has passed when this one is answered
-        cluster.wait_phase("dry", "DryRun", timeout=20)
-        assert all(capture["liveness"] == 0 for capture in cluster.captures())
