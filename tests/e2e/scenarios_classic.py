@@ -9,7 +9,7 @@ REPLICATING = ("dispatchers",)
 
 def classic_cluster(**options):
     """A drain outlasts another pod's head start. Some changefeeds need one batch more than the others."""
-    return cluster_of("C", changefeeds=6, tables=363, grace=150, sim_args=("--move-ms", "1500"), **options)
+    return cluster_of("C", changefeeds=6, tables=363, grace=600, sim_args=("--move-ms", "1500"), **options)
 
 
 def stop_empty(cluster, pods):
@@ -17,7 +17,7 @@ def stop_empty(cluster, pods):
     for stop in stops:
         stop.delete()
     for stop in stops:
-        stop.drained(100, REPLICATING)
+        stop.drained(kinds=REPLICATING)
 
 
 def drain_by_request(cluster, name, pod):

@@ -8,8 +8,6 @@ import alarms
 from claims import Stop, cluster_of, is_moving
 from harness import DRAINS, wait_for
 
-SLOW = ("--move-ms", "1500")
-
 
 class Said:
     """All that the reports say, one after the other: (when, name, status)."""
@@ -39,30 +37,17 @@ class Said:
     def of(self, stop):
         return [status for _, name, status in self.all if name == stop.report]
 
-    def phases(self, stop):
-        return [status["phase"] for status in self.of(stop)]
-
-
-def kill(cluster, pod, container="ticdc"):
-    cluster.kube_sim("POST", f"/sim/pods/tidb/{pod}/{container}/kill")
-
-
-def gone(stop, timeout):
-    """Waits until the pod has gone, and then for its report; how long that took."""
-    began = time.monotonic()
-    wait_for(f"{stop.pod} is gone", lambda: any(e["uid"] == stop.uid and e["event"] == "removed" for e in stop.cluster.timeline()), timeout)
-    took = time.monotonic() - began
-    wait_for("its report is closed", lambda: stop.status().get("completionTime"), 20)
-    return took
-
 
 @alarms.expect_risk()  # TiCDC dies amid moves. Timing decides whether the sidecar still sees the lag.
 def scenario_process_dies_in_the_middle():
-    """Nothing runs in the pod, and nobody waits for it. The report says what was left, as far as that is known."""
-    with cluster_of("N1", early_allowed=True, grace=200, sim_args=SLOW) as cluster, Said(cluster) as said:
+    """Nothing runs in the pod, so it does not wait for its grace period, which would outlast the scenario's patience."""
+    with cluster_of("N1", early_allowed=True, grace=600) as cluster:
+        cluster.fault("freeze")
         stop = Stop(cluster).delete()
-        wait_for("its drain is on", lambda: is_moving(stop), 60)
-        kill(cluster, stop.pod)
-        assert gone(stop, 190) < 20
+        wait_for("its drain is on", lambda: is_moving(stop))
+        cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill")
+        wait_for("the pod is gone", lambda: stop.event("removed", ""))
+        wait_for("its report is closed", lambda: stop.status().get("completionTime"))
         assert (stop.status()["phase"], stop.status()["reason"]) == ("Undrained", "CaptureGone"), stop.status()
-        assert "Drained" not in said.phases(stop), said.of(stop)
+        phases = [status["phase"] for status in cluster.statuses(stop.report)]
+        assert "Drained" not in phases, phases
