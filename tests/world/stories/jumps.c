@@ -129,6 +129,7 @@ static void spare_jump_of_stopping_pod(void)
 	fail_metrics();
 	stop_pod(0);
 	expect_stop_without_pause(REPORTED_JUMP);
+	wait_for_warning("PauseSkipped", "has jumped past a table in some pod (as a report says");
 	restore_metrics();
 }
 

@@ -10,7 +10,6 @@
 #define ADVANCES "the replay has begun, and its checkpoint advances"
 #define UNPROVEN "may NOT have started"
 #define REPLAYED "was already replayed"
-#define TSO_TEXT_MAX 96
 
 /* The TSO of the story's replay, and the checkpoint before it. */
 static uint64_t from_tso, reached_tso;

@@ -22,6 +22,7 @@
 #define STORY_MS SECONDS(150)
 #define TAKEN_OVER "no longer ends by itself"
 #define LONG_MS SECONDS(300)
+#define TSO_TEXT_MAX 96
 
 /* Most stories are about "stock", which is SICK_FEED. */
 struct story {
@@ -42,6 +43,7 @@ void wait_for_span(int64_t span_ms);
 void wait_until(bool (*has_happened)(void), const char *what);
 void wait_for_output(const struct command *command, const char *text);
 void wait_for_exit(const struct command *command);
+void wait_for_warning(const char *reason, const char *says); /* an Event about any object */
 
 struct pod *pod_of(int ordinal); /* the newest pod with this ordinal */
 /* Starts a command in the pod of this ordinal. */

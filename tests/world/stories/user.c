@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #define POLL_MS 250
 #define OLDER_REPORT "older-0-report"
@@ -33,6 +34,29 @@ void wait_for_exit(const struct command *command)
 {
 	for (int64_t end_ms = sim_now_ms() + PATIENCE_MS; !command->process.is_dead; wait_for_span(POLL_MS))
 		expect(sim_now_ms() < end_ms, "the command ends");
+}
+
+static bool has_warning(const char *reason, const char *says)
+{
+	const json_t *event;
+
+	for (size_t i = 0; (event = api_at("events", i)); i++) {
+		bool is_warning = is_equal(text_at(event, "type"), "Warning");
+
+		if (is_warning && is_equal(text_at(event, "reason"), reason) && strstr(text_at(event, "message"), says))
+			return true;
+	}
+	return false;
+}
+
+void wait_for_warning(const char *reason, const char *says)
+{
+	for (int64_t end_ms = sim_now_ms() + PATIENCE_MS; !has_warning(reason, says); wait_for_span(POLL_MS)) {
+		if (sim_now_ms() < end_ms)
+			continue;
+		sim_abort("story: no Warning %s has said \"%s\"", reason, says);
+		sim_exit();
+	}
 }
 
 /* ---- commands ---- */
