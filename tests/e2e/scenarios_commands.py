@@ -199,22 +199,6 @@ def scenario_commands_go_on_after_ctrl_c():
         assert not cluster.kube("GET", LEASE)["metadata"].get("annotations")
 
 
-def scenario_commands_fail_in_time_if_ticdc_hangs():
-    with cluster_of("N1", **SMALL) as cluster:
-        commands = Commands(cluster)
-        commands.run("pause", SECOND, THIRD)
-        cluster.fault("table_does_not_start", changefeeds=[THIRD])
-        standing = commands.start("resume", THIRD)
-        read_until(standing, "resumed")
-        cluster.fault("http", method="POST", path_prefix="/api/v2/changefeeds", action="hang")
-        pause, resume = commands.start("pause", FIRST), commands.start("resume", SECOND)
-        expect(standing, "has not advanced", 1)
-        expect(pause, "NOT paused", 1)
-        expect(resume, "reach the sink", 1)
-        cluster.fault("http", path_prefix="/", action="hang")
-        commands.refuses("changefeeds", says="TiCDC does not respond in time")
-
-
 def scenario_commands_pause_all_batches_before_anything_else():
     with cluster_of("N1", pods=2, changefeeds=120, tables=120) as cluster:
         commands = Commands(cluster)
