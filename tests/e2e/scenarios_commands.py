@@ -12,10 +12,11 @@ import time
 from pathlib import Path
 
 from claims import cluster_of, daemon_of, followers
-from harness import NAMESPACE, wait_for
+from harness import NAMESPACE, PATIENCE_S, wait_for
 from scenarios_autopause import FIRST, LAG_MS, SECOND, SMALL, THIRD, accepted, let_lag, sink_unreachable
 
-LIMIT_S = 90
+# Each command ends within this time. A judge of simulate-commands checks that.
+COMMAND_S = 75
 MINUTE_TSO = 60000 << 18
 LEASE = f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases/ticdc-drain-ticdc"
 
@@ -48,7 +49,7 @@ class Commands:
 
 def expect(process, says="", status=0, answer=""):
     try:
-        output, _ = process.communicate(answer, LIMIT_S)
+        output, _ = process.communicate(answer, PATIENCE_S + COMMAND_S)
     finally:
         process.kill()
     assert process.returncode == status and says in output, (process.args, process.returncode, output)
@@ -191,9 +192,14 @@ def scenario_commands_go_on_after_ctrl_c():
         read_until(repeated, "waiting for an earlier command")
         assert requests(cluster) == ["pause"], requests(cluster)
 
-        backdate_notes(cluster, 150000)
-        interrupted.terminate()
-        expect(interrupted, status=-signal.SIGTERM)
+        # The first command would restore its note, and the second reads that note as soon as it has the lock.
+        repeated.send_signal(signal.SIGSTOP)
+        try:
+            interrupted.terminate()
+            expect(interrupted, status=-signal.SIGTERM)
+            backdate_notes(cluster, 150000)
+        finally:
+            repeated.send_signal(signal.SIGCONT)
         expect(repeated, "its checkpoint advances")
         assert requests(cluster) == ["pause", "resume", "pause", "resume"], requests(cluster)
         assert not cluster.kube("GET", LEASE)["metadata"].get("annotations")
