@@ -17,6 +17,7 @@
 
 static struct tries {
 	int64_t first_ms;	/* when a sidecar first sent a table of the capture ahead, or 0 */
+	int64_t requested_ms;	/* since when a request has been open without a break, until the pod's deletion, or 0 */
 	int64_t sick_ms[FEEDS]; /* when the changefeed last lagged, or had a jump */
 } tries[CAPTURES_MAX];
 
@@ -27,8 +28,31 @@ void followers_note_move(const struct pod *pod)
 	sim_count(MOVE_BEFORE_MAINTAINER);
 }
 
+static bool has_open_request(const struct pod *pod)
+{
+	const struct record *record;
+
+	for (int i = 0; (record = record_at(i)); i++) {
+		if (record->subject != pod || record->is_report || is_closed(record->object))
+			continue;
+		if (!json_is_true(node_at(record->object, "spec.dryRun")))
+			return true;
+	}
+	return false;
+}
+
+static void observe_request(const struct pod *pod, struct tries *own)
+{
+	if (!has_open_request(pod))
+		own->requested_ms = 0;
+	else if (!own->requested_ms)
+		own->requested_ms = sim_now_ms();
+}
+
 void followers_observe(const struct pod *pod)
 {
+	if (capture_runs(pod->capture) && !pod_is_terminating(pod))
+		observe_request(pod, &tries[pod->capture]);
 	for (int feed = 0; feed < FEEDS && capture_runs(pod->capture); feed++) {
 		/* A reported jump counts until a read of all captures shows that it has ended. */
 		bool may_have_jump = has_jumped(feed) || (changefeeds[feed].has_had_jump && has_unreadable_capture());
@@ -93,9 +117,19 @@ void judge_drain_beside_followers(const struct pod *caller, const struct pod *po
 	}
 }
 
+/* True if the terminating pod's tables have had their 10 s. The time of a request that the deletion has found open counts. */
+static bool have_tables_had_time(const struct pod *pod)
+{
+	int64_t requested_ms = tries[pod->capture].requested_ms;
+
+	if (!is_recent(pod->deleted_ms, TRY_MS))
+		return true;
+	return pod_is_terminating(pod) && requested_ms && !is_recent(requested_ms, TRY_MS - SLOW_TICK_MS);
+}
+
 bool may_stop_for_new_tables(const struct pod *pod)
 {
-	if (world.ticdc.arch != NATIVE || is_draining(pod) || is_recent(pod->deleted_ms, TRY_MS))
+	if (world.ticdc.arch != NATIVE || is_draining(pod) || !have_tables_had_time(pod))
 		return false;
 	return is_creating_tables(pod, TRY_MS + READ_MS);
 }

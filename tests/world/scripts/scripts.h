@@ -47,5 +47,6 @@ extern const struct life scripts_requests[];
 extern const struct life scripts_settings[];
 extern const struct life scripts_holds[];
 extern const struct life scripts_new_tables[];
+extern const struct life scripts_overlaps[];
 
 #endif

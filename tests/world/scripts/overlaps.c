@@ -1,0 +1,16 @@
+/* Scripts in which an event falls into the middle of a wait, or between a read and its consequence. */
+#include "scripts.h"
+
+const struct life scripts_overlaps[] = {
+	{
+		.name = "a request's time counts when its pod is deleted beside new tables",
+		.shows = "gate: opened because tables are being created",
+		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_NEW_TABLES, 0, AT(55), .span_ms = SECONDS(100)},
+			      {INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(60), .span_ms = SECONDS(100)},
+			      {INCIDENT_BACKLOG, THE_NEXT_POD, AT(62), .span_ms = SECONDS(25)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(110)}},
+	},
+	{0},
+};
