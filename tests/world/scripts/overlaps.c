@@ -12,5 +12,14 @@ const struct life scripts_overlaps[] = {
 			      {INCIDENT_BACKLOG, THE_NEXT_POD, AT(62), .span_ms = SECONDS(25)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(110)}},
 	},
+	{
+		.name = "a life ends amid a dry run that the controller repeats",
+		.shows = "request: a dry run was under way at the end",
+		.traits = {.arch = CLASSIC, .has_stuck_changefeed = true},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		/* The dry runs take 10 s of each 40. The election only sets the life's length. */
+		.incidents = {{INCIDENT_NEW_COORDINATOR, THE_NEXT_POD, AT(72)}},
+	},
 	{0},
 };
