@@ -11,6 +11,8 @@
 
 #define NOTICE_MS SECONDS(3)  /* a pod that waits lists the captures every 2 s */
 #define DDL_GAP_MS SECONDS(4) /* a drain awaits a gap of 2 s, between two reads of the metrics */
+/* Beside moves that are unfinished, even our own, an older read than this excuses no move that gets stuck. */
+#define FRESH_READ_MS SECOND
 
 /* The order in which pods stop. Within a rank, the earlier deadline goes first. */
 enum rank { RANK_DRAINING, RANK_SICK, RANK_TERMINATING, RANK_STAYING };
@@ -126,11 +128,30 @@ static bool has_open_moves(const struct pod *pod, int64_t begun_before_ms)
 	return false;
 }
 
+static bool maintains_older_stuck_move(const struct pod *pod, int64_t begun_before_ms)
+{
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const struct piece *maintainer = piece_of(feed, 0);
+
+		if (maintainer->at != pod->capture)
+			continue;
+		for (const struct piece *table = maintainer + 1; table <= maintainer + TABLES; table++)
+			if (table->sent_ms < begun_before_ms && ticdc_is_move_stuck(&world.ticdc, table))
+				return true;
+	}
+	return false;
+}
+
 static void judge_guard(const struct pod *caller, const struct pod *pod, int64_t read_ms)
 {
+	int64_t fresh_read_ms = later(read_ms, sim_now_ms() - FRESH_READ_MS);
+	bool has_seen_moves = has_unfinished_moves(pod, read_ms);
+
 	if (!can_read(caller, pod))
 		return;
-	if (has_unfinished_moves(pod, read_ms) && maintains_stuck_move(pod))
+	if (has_seen_moves && maintains_stuck_move(pod) && !maintains_older_stuck_move(pod, fresh_read_ms))
+		sim_count("rows: a drain began just after a move that is stuck");
+	if (has_seen_moves && maintains_older_stuck_move(pod, fresh_read_ms))
 		sim_fail("%s begins to empty %s, whose maintainer has a stuck move", caller->name, pod->name);
 	else if (has_open_moves(pod, read_ms))
 		sim_object("%s begins to empty %s, whose maintainer has unfinished moves", caller->name, pod->name);
