@@ -2,9 +2,10 @@
  *
  *  - Such a restart comes soon, whatever its request and a budget say. A terminating pod without a destination waits for it (gate.c).
  *  - In no other case does the controller delete a pod, and never before a budget has refused its eviction.
- *  - A terminating pod with a stuck maintainer is let go.
+ *  - A terminating pod with a stuck maintainer is let go, once the other changefeeds have caught up or are paused.
  *  - No maintainer stays unplaced for 90 s beside a draining capture. A new coordinator places none until the drain
  *    is repeated. */
+#include "pauses.h"
 #include "rollout.h"
 
 #define STUCK_MS SECONDS(10)	  /* a maintainer has been stuck for so long before its pod may stop with work */
@@ -20,6 +21,8 @@ static struct need {
 	int64_t refused_ms, allowed_ms, awaited_ms;
 	/* The last time at which the pod's sidecar could not see a stuck maintainer. */
 	int64_t unseen_ms;
+	/* The last time at which the pod had to wait for a changefeed whose maintainer is not stuck. */
+	int64_t pausing_ms;
 	struct span unmet;
 } needs[PODS_MAX];
 
@@ -127,6 +130,20 @@ static bool must_restart(const struct pod *pod)
 	return is_ours_to_restart(pod) && is_drained(pod) && has_other_pod(pod, is_stranded) && !may_lose_sidecar();
 }
 
+/* True if a stop now could lose the rows of another changefeed, which outweighs the cure. A changefeed whose maintainer
+ * is stuck cannot catch up, so it excuses no wait. */
+static bool may_wait_for_other_changefeed(const struct pod *pod)
+{
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const struct feed *model = &world.ticdc.feeds[feed];
+		bool is_stuck = model->is_closing && model->is_stuck;
+
+		if (!is_stuck && may_wait_for_pause_of(pod, feed))
+			return true;
+	}
+	return false;
+}
+
 static void judge_terminating_pod(const struct pod *pod)
 {
 	struct need *need = need_of(pod);
@@ -135,7 +152,12 @@ static void judge_terminating_pod(const struct pod *pod)
 	if (!has_stuck_maintainer(pod) || !is_in_hook || !has_watched(pod, 0) ||
 	    is_recent(truth_of(pod)->headless_ms, SECOND))
 		need->unseen_ms = sim_now_ms();
-	if (!is_recent(need->unseen_ms, LET_GO_MS))
+	note_if(is_in_hook && may_wait_for_other_changefeed(pod), &need->pausing_ms);
+	if (is_recent(need->unseen_ms, LET_GO_MS))
+		return;
+	if (is_recent(need->pausing_ms, READ_MS))
+		sim_count("gate: a pod with a stuck maintainer waited for another changefeed");
+	else
 		sim_object("%s is still held, although a maintainer is stuck in it", pod->name);
 }
 

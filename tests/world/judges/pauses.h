@@ -45,6 +45,7 @@ bool has_open_pause(int feed);
 
 /* True if the terminating pod may still wait for a sink, or for a pause. */
 bool may_wait_for_pauses(const struct pod *pod);
+bool may_wait_for_pause_of(const struct pod *pod, int feed); /* the same for one changefeed */
 
 void judge_changefeed_request(const struct daemon *caller);
 void judge_pause_sent(const struct daemon *caller, int feed);

@@ -31,6 +31,15 @@ const struct life scripts_overlaps[] = {
 			      {INCIDENT_MOVE_CALLS, THE_THIRD_POD, .at_ms = 62900}},
 	},
 	{
+		.name = "a pod with a stuck maintainer first pauses what a hung sink keeps behind",
+		.shows = "gate: a pod with a stuck maintainer waited for another changefeed",
+		.traits = {.has_one_downstream = true, .has_merged_sidecars = true, .ddls = 1, .stuck_maintainers = 1},
+		.replicas = 3,
+		.incidents = {{INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(60), .span_ms = SECONDS(100)},
+			      {INCIDENT_SINK_HUNG, THE_THIRD_POD, AT(65), .span_ms = SECONDS(60)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(66)}},
+	},
+	{
 		.name = "a life ends amid a dry run that the controller repeats",
 		.shows = "request: a dry run was under way at the end",
 		.traits = {.arch = CLASSIC, .has_stuck_changefeed = true},
