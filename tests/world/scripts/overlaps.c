@@ -40,6 +40,15 @@ const struct life scripts_overlaps[] = {
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(66)}},
 	},
 	{
+		.name = "a drain that was long withheld, and then stands still, has a second Warning",
+		.shows = "stall: a standstill showed its way out",
+		.traits = {.has_merged_sidecars = true, ALL_SPLIT},
+		.replicas = 3,
+		.incidents = {{INCIDENT_QUICK_DDLS, 0, AT(55), .span_ms = SECONDS(85)},
+			      {INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
+			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(139), .span_ms = SECONDS(200)}},
+	},
+	{
 		.name = "a life ends amid a dry run that the controller repeats",
 		.shows = "request: a dry run was under way at the end",
 		.traits = {.arch = CLASSIC, .has_stuck_changefeed = true},
