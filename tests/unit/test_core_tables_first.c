@@ -155,6 +155,29 @@ static void a_request_waits_beside_new_tables_and_then_moves_the_tables(void **s
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
 }
 
+static void a_sink_that_begins_to_hang_during_that_wait_keeps_its_tables(void **state)
+{
+	struct script s;
+	unsigned passes;
+
+	(void)state;
+	begin(&s, 5);
+	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	s.goal.requested = true;
+	s.goal.since_ms = s.now_ms;
+	script_want(&s);
+	script_pass(&s, 11000);
+	passes = s.asked[TD_REQUEST_MOVE];
+	set_subject(&s.health, TD_RULE_NEW_TABLES, "");
+	set_subject(&s.health, TD_RULE_OWN_STILL, ORDERS);
+	script_pass(&s, 30000);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], passes);
+	set_subject(&s.health, TD_RULE_OWN_STILL, "");
+	script_pass(&s, 7000);
+	assert_true(s.asked[TD_REQUEST_MOVE] > passes);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+}
+
 static void a_long_ddl_does_not_use_up_the_time_for_the_moves(void **state)
 {
 	struct script s;
@@ -221,6 +244,7 @@ int main(void)
 		cmocka_unit_test(the_moves_leave_the_drain_half_of_its_time),
 		cmocka_unit_test(a_pod_stops_beside_new_tables_only_when_no_move_is_unfinished),
 		cmocka_unit_test(a_request_waits_beside_new_tables_and_then_moves_the_tables),
+		cmocka_unit_test(a_sink_that_begins_to_hang_during_that_wait_keeps_its_tables),
 		cmocka_unit_test(a_long_ddl_does_not_use_up_the_time_for_the_moves),
 		cmocka_unit_test(a_queued_drain_sends_the_tables_that_have_come_since),
 		cmocka_unit_test(an_unsafe_version_gets_no_drain_request_while_its_family_is_unknown),

@@ -1,0 +1,157 @@
+/* When the sidecar of a new pod asks for its share of the tables, and at which pace. */
+#include "moves_cluster.h"
+
+#include "base/date.h"
+#include "moves/rebalance.h"
+
+/* Of a changefeed with four tables on each of the three other captures. */
+#define SHARE 3
+/* A rebalance has ended after this time. */
+#define WHOLE_MS 35000
+
+/* Stores the report of the local pod's predecessor, whose drain has just ended. */
+static struct ticdc *start_after_drain(void)
+{
+	struct ticdc *ticdc = ticdc_start(NULL, NULL);
+	char ended[TD_TIME_TEXT_MAX], report[256];
+
+	td_time_format(ticdc->began_wall_ms, ended);
+	(void)snprintf(report, sizeof(report),
+		       "{'metadata':{'name':'report','uid':'report'},'spec':{'podName':'ticdc-0','podUID':'old'},"
+		       "'status':{'phase':'Drained','completionTime':'%s'}}",
+		       ended);
+	cluster_put(&ticdc->cluster, ticdc->cluster.drains, report);
+	return ticdc;
+}
+
+static void rebalance_for(struct ticdc *ticdc, int64_t span_ms)
+{
+	struct td_rebalance *rebalance;
+
+	ticdc_run(ticdc, STEP_MS);
+	rebalance = td_rebalance_start(&ticdc->cluster.context, "capture-0");
+	KEEP_UNTIL_EXIT(rebalance);
+	ticdc_run(ticdc, span_ms);
+}
+
+static void stop(struct ticdc *ticdc)
+{
+	ticdc_run(ticdc, WHOLE_MS);
+	ticdc_stop(ticdc);
+}
+
+/* A maintainer may return at any moment, and the tables that are still missing would follow it. */
+static void each_changefeed_gets_its_share_at_once_and_no_more(void **state)
+{
+	struct ticdc *ticdc = start_after_drain();
+
+	(void)state;
+	for (int i = 0; i < FEEDS_MAX; i++)
+		(void)ticdc_add_feed(ticdc, 0, 40);
+	rebalance_for(ticdc, 1000);
+	for (int i = 0; i < FEEDS_MAX; i++)
+		assert_int_equal(count_tables(&ticdc->feeds[i], LOCAL), 30);
+	ticdc_run(ticdc, WHOLE_MS);
+	assert_int_equal(ticdc->accepted_moves[LOCAL], FEEDS_MAX * 30);
+	stop(ticdc);
+}
+
+static void a_changefeed_that_hangs_or_lags_is_spared(void **state)
+{
+	struct ticdc *ticdc = start_after_drain();
+	struct feed *hung = ticdc_add_feed(ticdc, 0, 4);
+	struct feed *lagging = ticdc_add_feed(ticdc, 0, 4);
+	const struct feed *healthy = ticdc_add_feed(ticdc, 0, 4);
+
+	(void)state;
+	hung->hangs = true;
+	lagging->lag_ms = 20000;
+	rebalance_for(ticdc, WHOLE_MS);
+	assert_int_equal(hung->requests, 0);
+	assert_int_equal(lagging->requests, 0);
+	assert_int_equal(healthy->requests, SHARE);
+	stop(ticdc);
+}
+
+static void ten_tables_move_every_five_seconds_if_waves_are_off(void **state)
+{
+	struct ticdc *ticdc = start_after_drain();
+	const struct feed *feed = ticdc_add_feed(ticdc, 0, 40);
+
+	(void)state;
+	ticdc->cluster.config.all_at_once = TD_CHOICE_FALSE;
+	rebalance_for(ticdc, 5000);
+	assert_int_equal(feed->requests, 10);
+	ticdc_run(ticdc, 5000);
+	assert_int_equal(feed->requests, 20);
+	stop(ticdc);
+}
+
+/* A quarter of the second pod's 133 connections pays for three lists and their nine moves. */
+static void with_tls_the_moves_stay_within_their_connections(void **state)
+{
+	struct ticdc *ticdc = start_after_drain();
+
+	(void)state;
+	ticdc->cluster.config.ticdc_ca = (char *)"ca.crt"; /* the client exists already, and goes on without TLS */
+	for (int i = 0; i < FEEDS_MAX; i++)
+		(void)ticdc_add_feed(ticdc, 0, 4);
+	rebalance_for(ticdc, WHOLE_MS);
+	assert_int_equal(ticdc->listings, 3);
+	assert_int_equal(ticdc->accepted_moves[LOCAL], 3 * SHARE);
+	stop(ticdc);
+}
+
+static void nothing_moves_beside_another_drain_or_in_a_version_whose_moves_can_race(void **state)
+{
+	static const struct {
+		const char *version;
+		const char *request_phase; /* of a DrainRequest for ticdc-2, or NULL */
+		enum td_liveness liveness; /* of that pod's capture */
+		int requests;
+	} cases[] = {
+		{"v8.5.8", NULL, TD_ALIVE, SHARE},
+		{"v26.9.0", NULL, TD_ALIVE, SHARE},
+		{"v8.5.7", NULL, TD_ALIVE, 0},
+		{"v8.5.8", "Drained", TD_STOPPING, 0},
+		{"v8.5.8", NULL, TD_STOPPING, 0},
+		/* TiCDC shows nothing of that drain yet, which could begin at any moment. */
+		{"v8.5.8", "Pending", TD_ALIVE, 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct ticdc *ticdc = start_after_drain();
+		const struct feed *feed = ticdc_add_feed(ticdc, 0, 4);
+		char request[256];
+
+		/* The setting that accepts the race in a drain does not do so here. */
+		ticdc->cluster.config.all_at_once = TD_CHOICE_TRUE;
+		ticdc->version = cases[i].version;
+		ticdc->liveness[2] = cases[i].liveness;
+		if (cases[i].request_phase) {
+			(void)snprintf(
+				request, sizeof(request),
+				"{'metadata':{'name':'r','uid':'r'},'spec':{'podName':'ticdc-2'},'status':{'phase':'%s'}}",
+				cases[i].request_phase);
+			cluster_put(&ticdc->cluster, ticdc->cluster.drains, request);
+		}
+		rebalance_for(ticdc, WHOLE_MS);
+		if (feed->requests != cases[i].requests)
+			fail_msg("case %zu: %d requests", i, feed->requests);
+		stop(ticdc);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_changefeed_gets_its_share_at_once_and_no_more),
+		cmocka_unit_test(a_changefeed_that_hangs_or_lags_is_spared),
+		cmocka_unit_test(ten_tables_move_every_five_seconds_if_waves_are_off),
+		cmocka_unit_test(with_tls_the_moves_stay_within_their_connections),
+		cmocka_unit_test(nothing_moves_beside_another_drain_or_in_a_version_whose_moves_can_race),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,203 @@
+/* Waves and batches in whole drains, from the settings to the requests that TiCDC gets. The changefeeds of the world's
+ * scripts are too small for them. */
+#include "moves_cluster.h"
+
+#include "drain/target.h"
+#include "moves/wave_plan.h"
+
+#define GRACE_MS 600000
+
+static struct {
+	struct ticdc *ticdc;
+	struct td_target *target;
+	struct td_termination termination;
+} test;
+
+static void reconcile(void *userdata)
+{
+	(void)userdata;
+	td_target_reconcile(test.target, &test.termination, test.termination.is_terminating);
+	td_target_sync_status(test.target, TD_IN_PROGRESS);
+}
+
+static struct ticdc *start(enum td_choice all_at_once)
+{
+	test.ticdc = ticdc_start(reconcile, NULL);
+	test.ticdc->cluster.config.all_at_once = all_at_once;
+	test.termination = (struct td_termination){0};
+	test.target = td_target_new(&test.ticdc->cluster.context, NULL, reconcile, NULL);
+	return test.ticdc;
+}
+
+/* Deletes the local pod, and runs until TiCDC has begun its drain. */
+static void begin_drain(void)
+{
+	int64_t now_ms;
+
+	ticdc_run(test.ticdc, STEP_MS);
+	now_ms = ticdc_now_ms(test.ticdc);
+	test.termination = (struct td_termination){
+		.is_terminating = true, .since_ms = now_ms, .deadline_ms = now_ms + GRACE_MS, .until_ms = now_ms + GRACE_MS};
+	ticdc_delete_pod(test.ticdc, "ticdc-0");
+	while (test.ticdc->liveness[LOCAL] == TD_ALIVE) {
+		assert_true(ticdc_now_ms(test.ticdc) < now_ms + 5000);
+		ticdc_run(test.ticdc, STEP_MS);
+	}
+}
+
+static const char *report_field(const char *path)
+{
+	return cluster_field(&test.ticdc->cluster, "ticdc-0-u-0", path);
+}
+
+static void run_until_report_says(const char *message, int64_t limit_ms)
+{
+	for (int64_t ran_ms = 0; strcmp(report_field("status.message"), message) != 0; ran_ms += STEP_MS) {
+		if (ran_ms >= limit_ms)
+			fail_msg("the report says: %s", report_field("status.message"));
+		ticdc_run(test.ticdc, STEP_MS);
+	}
+}
+
+/* A drain that has given up would also stop its requests, so no test may end that way. */
+static void stop(void)
+{
+	assert_string_not_equal(report_field("status.phase"), "Undrained");
+	td_target_free(test.target);
+	ticdc_stop(test.ticdc);
+}
+
+/* A maintainer that has closed for its own move still lists its tables. */
+static void a_wave_outlasts_refusals_and_repeats_only_ten_requests_a_second(void **state)
+{
+	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
+	struct feed *feed = ticdc_add_feed(ticdc, 100, 0);
+
+	(void)state;
+	ticdc->scan_ms = 3000;
+	feed->refuses_moves = true;
+	begin_drain();
+	ticdc_run(ticdc, 6000);
+	assert_in_range(feed->requests, 10, 70);
+	feed->refuses_moves = false;
+	ticdc_run(ticdc, 2000);
+	assert_int_equal(count_unfinished(ticdc, feed), 100);
+	stop();
+}
+
+static void a_wave_avoids_a_pod_that_is_deleted_later(void **state)
+{
+	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
+	struct feed *feed = ticdc_add_feed(ticdc, 60, 60);
+
+	(void)state;
+	feed->refuses_moves = true;
+	begin_drain();
+	ticdc_run(ticdc, 2500);
+	assert_true(feed->requests > 0);
+	ticdc_delete_pod(ticdc, "ticdc-2");
+	feed->refuses_moves = false;
+	ticdc_run(ticdc, 3000);
+	assert_int_equal(count_tables(feed, LOCAL), 0);
+	assert_int_equal(ticdc->accepted_moves[2], 0);
+	stop();
+}
+
+static void a_wave_requests_each_table_once_although_none_leaves(void **state)
+{
+	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
+	struct feed *feed = ticdc_add_feed(ticdc, 60, 0);
+
+	(void)state;
+	feed->is_frozen = true;
+	begin_drain();
+	ticdc_run(ticdc, 20000);
+	assert_true(ticdc->listings > 3);
+	assert_int_equal(feed->requests, 60);
+	stop();
+}
+
+static void a_wave_leaves_split_tables_to_ticdc(void **state)
+{
+	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
+	struct feed *feed = ticdc_add_feed(ticdc, 20, 0);
+
+	(void)state;
+	for (int id = 0; id < 15; id++)
+		feed->tables[id].is_split = true;
+	begin_drain();
+	ticdc_run(ticdc, 5000);
+	assert_int_equal(feed->requests, 5);
+	stop();
+}
+
+static void waves_keep_their_limit_and_go_on_as_their_moves_end(void **state)
+{
+	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
+	const struct feed *first = ticdc_add_feed(ticdc, TD_WAVE_MOVES_MAX + 50, 0);
+	const struct feed *second = ticdc_add_feed(ticdc, TD_WAVE_MOVES_MAX + 50, 0);
+
+	(void)state;
+	ticdc->scan_ms = 4000;
+	begin_drain();
+	ticdc_run(ticdc, 20000);
+	assert_int_equal(ticdc->most_unfinished, TD_WAVE_MOVES_MAX);
+	assert_int_equal(count_tables(first, LOCAL), 0);
+	assert_int_equal(count_tables(second, LOCAL), 0);
+	stop();
+}
+
+static void an_empty_pod_reports_the_unfinished_moves_of_its_wave_until_they_end(void **state)
+{
+	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
+
+	(void)state;
+	(void)ticdc_add_feed(ticdc, 30, 0);
+	ticdc->scan_ms = 25000;
+	begin_drain();
+	run_until_report_says("ticdc-0 is empty: 30 tables were moved to other captures. But TiCDC still counts 30 as "
+			      "unfinished, so moved tables may not run yet. Check the changefeeds' lag",
+			      20000);
+	run_until_report_says("ticdc-0 is empty: 30 tables were moved to other captures", 15000);
+	stop();
+}
+
+/* Returns how long 300 tables take to leave a pod whose deadline is not at risk. */
+static int64_t measure_drain_ms(bool is_quick)
+{
+	struct ticdc *ticdc = start(TD_CHOICE_UNSET);
+	const struct feed *feed = ticdc_add_feed(ticdc, 300, 0);
+	int64_t took_ms = 0;
+
+	ticdc->cluster.config.quick_drain = is_quick;
+	ticdc->scan_ms = 1600;
+	ticdc->moves_tables_in_drain = true;
+	begin_drain();
+	for (; count_tables(feed, LOCAL) && took_ms < GRACE_MS; took_ms += STEP_MS)
+		ticdc_run(ticdc, STEP_MS);
+	ticdc_run(ticdc, 2 * WAIT_STEP_MS); /* the last requests get their responses */
+	assert_int_equal(feed->requests > 0, is_quick);
+	stop();
+	return took_ms;
+}
+
+static void a_quick_drain_is_faster_than_ticdc(void **state)
+{
+	(void)state;
+	assert_in_range(measure_drain_ms(true), 1, measure_drain_ms(false) * 8 / 10);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_wave_outlasts_refusals_and_repeats_only_ten_requests_a_second),
+		cmocka_unit_test(a_wave_avoids_a_pod_that_is_deleted_later),
+		cmocka_unit_test(a_wave_requests_each_table_once_although_none_leaves),
+		cmocka_unit_test(a_wave_leaves_split_tables_to_ticdc),
+		cmocka_unit_test(waves_keep_their_limit_and_go_on_as_their_moves_end),
+		cmocka_unit_test(an_empty_pod_reports_the_unfinished_moves_of_its_wave_until_they_end),
+		cmocka_unit_test(a_quick_drain_is_faster_than_ticdc),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
