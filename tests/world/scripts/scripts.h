@@ -28,6 +28,9 @@ struct life {
 	int stop_limit_s;	      /* from the deletion of any TiCDC pod to its end, or 0 */
 	struct fault_plan faults[4];  /* ended by an empty plan */
 	struct incident incidents[7]; /* ended by INCIDENT_NONE */
+	/* Runs at check_ms, for an expectation that only this script has, or is NULL. It may count `shows`. */
+	td_timer_fn check;
+	int64_t check_ms;
 };
 
 /* Each table ends with an empty row. A new table also needs a line in `topics` of mixes/named.c. */
@@ -48,5 +51,6 @@ extern const struct life scripts_settings[];
 extern const struct life scripts_holds[];
 extern const struct life scripts_new_tables[];
 extern const struct life scripts_overlaps[];
+extern const struct life scripts_single_moves[];
 
 #endif
