@@ -2,6 +2,14 @@
  * lose rows. */
 #include "scripts.h"
 
+/* Together these make a drain that has begun, and whose moves cannot end. A drain takes a few seconds to begin, and its moves
+ * take less. So TiCDC holds them back until the pod's sink has hung. */
+#define UNFINISHED_DRAIN_TRAITS                                                                                             \
+	.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true, .has_no_slow_joins = true, ALL_SPLIT
+#define HELD_MOVES {FAULT_MOVES_STUCK, FOR(12), .delay_ms = SECONDS(59)}
+#define FIRST_DELETION {INCIDENT_DELETION, THE_NEXT_POD, AT(60)}
+#define HANG_IN_DRAIN {INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(70), .span_ms = SECONDS(300)}
+
 const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a sick pod with stuck moves stops undrained",
@@ -148,20 +156,33 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a coordinator that is short of time does not resign beside an unfinished drain",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_pause_off = true, .grace_s = 80, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {UNFINISHED_DRAIN_TRAITS, .grace_s = 80},
 		.replicas = 3,
-		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
-			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, .at_ms = 61500, .span_ms = SECONDS(300)},
-			      {INCIDENT_DELETION, THE_COORDINATOR, AT(66)}},
+		.faults = {HELD_MOVES},
+		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_COORDINATOR, AT(72)}},
 	},
 	{
+		/* The first pod's drain is withheld, too. So only the guard holds the second back, and not TiCDC's slot. */
 		.name = "a second pod that is short of time begins no drain beside stuck moves",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_pause_off = true, .grace_s = 80, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {.has_pause_off = true,
+			   .grace_s = 80,
+			   .has_one_downstream = true,
+			   .has_merged_sidecars = true,
+			   .has_no_slow_joins = true},
 		.replicas = 3,
-		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
-			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, .at_ms = 61500, .span_ms = SECONDS(300)},
+		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
+			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(61)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(62)},
 			      {INCIDENT_DELETION, THE_THIRD_POD, AT(66)}},
+	},
+	{
+		.name = "a pod that is short of time waits behind an unfinished drain",
+		.shows = "rows: a pod with a stuck move waited behind another pod",
+		.traits = {UNFINISHED_DRAIN_TRAITS, .grace_s = 80},
+		.replicas = 3,
+		.faults = {HELD_MOVES},
+		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_THIRD_POD, AT(72)}},
 	},
 	{
 		.name = "a helper begins no drain beside stuck moves",
@@ -186,12 +207,13 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a restarted daemon still outlasts the sick pod",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {UNFINISHED_DRAIN_TRAITS},
 		.replicas = 3,
-		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
-			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, .at_ms = 61500, .span_ms = SECONDS(300)},
-			      {INCIDENT_DELETION, THE_THIRD_POD, AT(70)},
-			      {INCIDENT_DAEMON_KILLED, THE_THIRD_POD, AT(115)}},
+		.faults = {HELD_MOVES},
+		.incidents = {FIRST_DELETION,
+			      HANG_IN_DRAIN,
+			      {INCIDENT_DELETION, THE_THIRD_POD, AT(78)},
+			      {INCIDENT_DAEMON_KILLED, THE_THIRD_POD, AT(123)}},
 	},
 	{
 		.name = "no hand-off begins beside a hung sink",
