@@ -12,6 +12,7 @@
 struct cluster {
 	struct peer peer;
 	bool prunes_counts; /* as a CRD that was not upgraded prunes a new field */
+	bool prunes_lagging;
 	struct td_config config;
 	struct td_context context;
 	struct informers informers;
@@ -114,6 +115,8 @@ static inline int cluster_write(struct cluster *cluster, const char *method, jso
 		return 409;
 	cluster_note_patch(cluster, body);
 	cluster_merge(object, body);
+	if (cluster->prunes_lagging)
+		(void)json_object_del(json_object_get(object, "status"), "laggingChangefeeds");
 	if (cluster->prunes_counts) {
 		(void)json_object_del(json_object_get(object, "status"), "changefeedsLeft");
 		(void)json_object_del(json_object_get(object, "status"), "tablesLeft");

@@ -119,6 +119,11 @@ static void a_stuck_maintainer_is_named(void **state)
 	assert_event(test, TD_ACTION_DELETE_POD, "BudgetBypassed", "changefeed default/orders is stuck");
 }
 
+static void an_empty_pod_that_bypasses_a_budget_gives_its_cause(void **state)
+{
+	assert_event(*state, TD_ACTION_DELETE_POD, "BudgetBypassed", "a terminating pod needs its restart");
+}
+
 static void a_hung_resignation_is_named(void **state)
 {
 	struct test *test = *state;
@@ -203,6 +208,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_ordinary_eviction_has_its_grace_period_and_no_event),
 		TEST(a_stuck_maintainer_is_named),
+		TEST(an_empty_pod_that_bypasses_a_budget_gives_its_cause),
 		TEST(a_hung_resignation_is_named),
 		TEST(a_hung_resignation_keeps_its_grace_period_beside_a_terminating_pod),
 		TEST(a_pod_that_holds_another_keeps_its_grace_period),

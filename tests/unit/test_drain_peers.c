@@ -216,6 +216,27 @@ static void only_a_draining_or_terminating_pod_has_precedence(void **state)
 	}
 }
 
+static void another_pods_drain_dates_from_its_deletion(void **state)
+{
+	const struct td_probed_capture draining = {.capture = {.id = "peer", .address = "127.0.1.1:8300"},
+						   .reachability = TD_PROBED_ALIVE,
+						   .status.liveness = TD_DRAINING};
+	struct td_node node;
+	struct td_nodes nodes = {.at = &node};
+	char requested[TD_TIME_TEXT_MAX];
+	struct cluster cluster;
+	struct td_peers peers;
+
+	(void)state;
+	cluster_start(&cluster, POD_AT(1, STOPS_AT("10:10")), "", on_changed, NULL);
+	(void)cluster_run(&cluster, 100);
+	assert_true(td_peers_summarize(&cluster.context, "local", &draining, 1, &(struct td_error){0}, TD_POD_CACHE_CURRENT,
+				       &nodes, &peers));
+	td_time_format(peers.drain_wall_ms, requested);
+	assert_string_equal(requested, "2026-01-01T10:00:00Z");
+	cluster_stop(&cluster);
+}
+
 #define UNDRAINED(reason) "'phase':'Undrained','reason':'" reason "','completionTime':'2026-01-01T10:01:00Z'"
 
 /* One list has shown the capture "peer" with this liveness. The next list has this capture at its address. */
@@ -287,6 +308,7 @@ int main(void)
 		cmocka_unit_test(terminating_pods_come_before_requests_and_names_break_ties),
 		cmocka_unit_test(a_successor_is_new_stays_and_has_neither_joined_nor_crashed),
 		cmocka_unit_test(only_a_draining_or_terminating_pod_has_precedence),
+		cmocka_unit_test(another_pods_drain_dates_from_its_deletion),
 		cmocka_unit_test(a_drain_is_broken_if_its_capture_is_down_or_no_longer_listed),
 		cmocka_unit_test(the_end_of_a_drain_stays_known_after_its_pod_has_gone),
 	};

@@ -106,6 +106,28 @@ static void lag_that_was_not_watched_before_the_drain_is_no_block(void **state)
 	assert_int_equal(blocked_ms_of_unwatched(61000), 90000);
 }
 
+static void a_checkpoint_that_stopped_before_the_drain_is_old_and_may_show_a_ddl(void **state)
+{
+	static const char *const names[] = {"orders"};
+	struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = names,
+				       .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
+				       .ddl_changefeeds = names};
+	const struct td_changefeed orders = {.name = "orders", .checkpoint_wall_ms = DRAIN_MS - 15000};
+	struct td_checkpoints checkpoints = {0};
+	struct td_remaining_work remaining = {0};
+
+	(void)state;
+	for (int64_t at_ms = DRAIN_MS; at_ms <= DRAIN_MS + 20000; at_ms += 5000)
+		td_checkpoints_add_list(&checkpoints, &orders, 1, at_ms, at_ms);
+	assess(&remaining, load, &checkpoints);
+	assert_true(remaining.has_old_checkpoint);
+	assert_int_equal(remaining.in_ddl.count, 0);
+	load.ddl_count = 1;
+	assess(&remaining, load, &checkpoints);
+	assert_string_equal(remaining.in_ddl.text, "orders");
+	td_checkpoints_done(&checkpoints);
+}
+
 static void all_work_is_stalled_only_if_each_part_is_known_to_be(void **state)
 {
 	enum { STALLED, ADVANCES, UNLISTED, UNNAMED_TABLE, UNNAMED_MAINTAINER, CASES };
@@ -233,6 +255,7 @@ int main(void)
 		cmocka_unit_test(the_core_counts_from_when_work_last_left),
 		cmocka_unit_test(only_a_changefeed_that_stopped_before_the_drain_blocks_it),
 		cmocka_unit_test(lag_that_was_not_watched_before_the_drain_is_no_block),
+		cmocka_unit_test(a_checkpoint_that_stopped_before_the_drain_is_old_and_may_show_a_ddl),
 		cmocka_unit_test(all_work_is_stalled_only_if_each_part_is_known_to_be),
 		cmocka_unit_test(a_drain_begins_with_its_first_request),
 		cmocka_unit_test(paused_and_failed_work_counts_as_stalled_but_not_after_a_single_empty_list),

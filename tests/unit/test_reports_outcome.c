@@ -267,6 +267,21 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 }
 
+static void a_ddl_that_holds_a_drain_is_named_after_20_s(void **state)
+{
+	struct test test;
+
+	(void)state;
+	start(&test, TD_STATE_MOVING);
+	stand_still(&test, 20000);
+	test.input.remaining.still = (struct td_name_list){.count = 1, .text = "b"};
+	assert_ends_with(&test, "40 tables)");
+	test.input.remaining.in_ddl = test.input.remaining.still;
+	assert_ends_with(&test,
+			 "It is executing a DDL of b, which a restart interrupts. If you cannot wait, let the pod stop "
+			 "undrained: kubectl delete pod ticdc-1 --grace-period=5. " TD_SLOW_EXIT_ADVICE);
+}
+
 static void more_time_is_advised_only_if_it_could_have_helped(void **state)
 {
 	struct test test;
@@ -516,6 +531,7 @@ int main(void)
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
 		cmocka_unit_test(the_advice_names_the_limit_that_ended_the_drain),
 		cmocka_unit_test(a_standstill_is_reported_after_a_minute),
+		cmocka_unit_test(a_ddl_that_holds_a_drain_is_named_after_20_s),
 		cmocka_unit_test(more_time_is_advised_only_if_it_could_have_helped),
 		cmocka_unit_test(a_blocking_pod_is_to_be_deleted_only_if_that_stops_no_work),
 		cmocka_unit_test(a_lost_node_is_named_with_the_taint),

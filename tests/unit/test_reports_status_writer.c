@@ -398,6 +398,27 @@ static void a_new_writer_keeps_the_older_checkpoints_of_its_predecessor(void **s
 	stop(&test);
 }
 
+static void checkpoints_that_the_crd_prunes_are_not_written_again_and_stay_at_risk(void **state)
+{
+	struct td_lagging_list lagging = {0};
+	struct test test;
+
+	(void)state;
+	start(&test, "", NULL);
+	test.cluster.prunes_lagging = true;
+	td_lagging_list_add(&lagging, "default/orders", 10, true);
+	test.summary = (struct td_drain_status){.phase = TD_PHASE_DRAINED, .reason = "R", .message = "done"};
+	test.update = (struct td_status_update){.status = &test.summary, .lagging = &lagging, .finality = TD_FINAL};
+	reconcile(&test);
+	td_status_writer_keep_risks(test.writer, &lagging);
+	assert_int_equal(requests_in(&test, 5000), 3); /* the report, its status, and its mark */
+	reconcile(&test);
+	assert_int_equal(requests_in(&test, 5000), 0);
+	assert_int_equal(td_status_writer_risks(test.writer)->count, 1);
+	td_lagging_list_done(&lagging);
+	stop(&test);
+}
+
 static void checkpoints_that_come_after_the_final_status_are_written_at_once(void **state)
 {
 	struct td_lagging_list lagging = {0};
@@ -492,6 +513,7 @@ int main(void)
 		cmocka_unit_test(a_stall_is_written_under_the_same_message),
 		cmocka_unit_test(a_report_names_the_pod_that_must_stop_first_until_its_drain_ends),
 		cmocka_unit_test(a_new_writer_keeps_the_older_checkpoints_of_its_predecessor),
+		cmocka_unit_test(checkpoints_that_the_crd_prunes_are_not_written_again_and_stay_at_risk),
 		cmocka_unit_test(checkpoints_that_come_after_the_final_status_are_written_at_once),
 		cmocka_unit_test(a_new_writer_keeps_the_risks_of_its_predecessor),
 		cmocka_unit_test(a_writer_can_change_its_verdict_until_the_pod_may_stop),

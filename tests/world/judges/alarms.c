@@ -12,6 +12,8 @@ void judge_alarms(const char *plural, const json_t *object)
 	const json_t *lagging = node_at(object, "status.laggingChangefeeds");
 	bool is_warning = is_equal(plural, "events") && is_equal(text_at(object, "type"), "Warning");
 
+	if (is_warning && is_equal(reason, "RowsAtRisk"))
+		sim_count("alarm: a Warning said that rows are at risk");
 	if (!expected)
 		return;
 	if (is_warning && !strstr(expected, reason))

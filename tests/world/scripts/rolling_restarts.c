@@ -53,5 +53,18 @@ const struct life scripts_rolling_restarts[] = {
 		.incidents = {{INCIDENT_DELETION, THE_THIRD_POD, AT(60)},
 			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(70), .span_ms = SECONDS(300)}},
 	},
+	{
+		/* Each moved table holds its checkpoint back for long enough to look hung. */
+		.name = "two pods that stop together beside slow scans raise no alarm",
+		.shows = "report: it had the checkpoint of a lagging changefeed",
+		.forbids = UNDRAINED_STOP,
+		.traits = {.scan_ms = SECONDS(30),
+			   .has_pause_off = true,
+			   .has_merged_sidecars = true,
+			   .has_no_slow_joins = true,
+			   .expected_warnings = "NotReady"},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(200)}, {INCIDENT_DELETION, THE_THIRD_POD, AT(200)}},
+	},
 	{0},
 };

@@ -134,5 +134,24 @@ const struct life scripts_sick_pods[] = {
 		.incidents = {{INCIDENT_DELETION, THE_THIRD_POD, AT(60)},
 			      {INCIDENT_SIDECAR_HUNG, THE_THIRD_POD, AT(70), .span_ms = SECONDS(90)}},
 	},
+	{
+		.name = "a sick pod that stops undrained warns of its rows",
+		.shows = "alarm: a Warning said that rows are at risk",
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true, .has_no_slow_joins = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(30), .span_ms = SECONDS(200)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(150)}},
+	},
+	{
+		/* The sidecar dies after its first verdict, and then the hang ends. So only the report knows of it. */
+		.name = "a helper warns of the rows that a dead sidecar has marked",
+		.shows = "alarm: a Warning said that rows are at risk",
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true, .has_no_slow_joins = true},
+		.replicas = 3,
+		.faults = {{FAULT_MOVES_STUCK, FOR(20), .delay_ms = SECONDS(149)}},
+		.incidents = {{INCIDENT_SINK_HUNG, THE_THIRD_POD, AT(30), .span_ms = SECONDS(136)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(150)},
+			      {INCIDENT_CRASH_LOOP, THE_NEXT_POD, AT(165), .span_ms = SECONDS(100)}},
+	},
 	{0},
 };

@@ -182,7 +182,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a maintainer behind a blocked control queue does not hold the pod",
 		.shows = "gate: opened because only stalled work was left",
-		.traits = {.has_pause_off = true, .has_merged_sidecars = true, ALL_SPLIT},
+		.traits = {.has_pause_off = true, .has_merged_sidecars = true, .has_no_slow_joins = true, ALL_SPLIT},
 		.replicas = 2,
 		.incidents = {{INCIDENT_QUEUE_BLOCKED, THE_QUEUED_MAINTAINER, AT(30), .span_ms = SECONDS(200)},
 			      {INCIDENT_DELETION, THE_QUEUED_MAINTAINER, AT(32)}},
@@ -244,6 +244,15 @@ const struct life scripts_stalls[] = {
 		.all_pods_ms = SECONDS(100),
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(30), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(105)}},
+	},
+	{
+		.name = "a classic rollout is stalled until a blocked sink recovers",
+		.shows = "judge: the rollout stalled",
+		.traits = {.arch = CLASSIC, .has_no_slow_joins = true},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.all_pods_ms = SECONDS(100),
+		.incidents = {{INCIDENT_SINK_BLOCKED, 0, AT(30), .span_ms = SECONDS(160)}},
 	},
 	{0},
 };
