@@ -52,9 +52,8 @@ KNOBS = {  # name: its arguments. `capture` is the process that answers, unless 
     "tikv_lags": {"changefeeds", "ms"},
     "puller_hangs": {"changefeeds", "tables", "ago_ms"},
     "resolved_ts_sticks": {"changefeeds", "unix_ms"},  # see log_coordinator.py
-    "connection_hangs": {"changefeeds", "ago_ms", "rate"},  # this and the next three: see stalls.py
+    "connection_hangs": {"changefeeds", "ago_ms", "rate"},  # this and the next two: see stalls.py
     "close_hangs": set(),
-    "queue_blocks": {"changefeeds"},
     "exits_late": {"ms"},
     "slow_pause": {"changefeeds", "ms"},  # this and the next seven: see pauses.py
     "pause_meets_resignation": {"changefeeds"},

@@ -44,8 +44,6 @@ def bootstrap_maintainers(cluster, now):
         return
     for changefeed in cluster.changefeeds.values():
         node = cluster.registered(changefeed.maintainer)
-        if stalls.cannot_start(cluster, changefeed):
-            continue
         if node and not changefeed.bootstrapped and changefeed.id in node.maintainers and now >= changefeed.bootstrap_ms:
             changefeed.adopt_truth(members)
             balancers.note_start(changefeed, now)

@@ -4,8 +4,6 @@
   tables of them. Those cannot leave, because a table closes only after its rows are flushed. With `ago_ms`, the
   hang began that much earlier, which spares a test the wait. With `rate`, the process only works off a backlog:
   the checkpoints advance at that share of the clock's speed, and its tables cannot leave either.
-- queue_blocks: the process waits for a sink to open, which blocks a control queue that these changefeeds share
-  (dispatcher_orchestrator.go). A new maintainer of theirs cannot start. Their rows flow, but no table moves.
 - close_hangs: the process cannot close any sink. So a changefeed that is paused or has failed keeps its tables there,
   and its maintainer wherever that is. This was only read (stopWritePath in dispatcher_manager.go).
 - exits_late: after SIGTERM the process stops its tables and gives up its office, but stays registered for `ms`.
@@ -26,12 +24,6 @@ def keeps_table(cluster, operator):
     return operator.changefeed.id in _named(cluster, "connection_hangs", origin)
 
 
-def cannot_start(cluster, changefeed):
-    """True if the changefeed's new maintainer waits for a blocked queue."""
-    return not changefeed.bootstrapped and any(changefeed.id in _named(cluster, "queue_blocks", capture)
-                                               for capture in cluster.captures)
-
-
 def hung_in(cluster, capture):
     """Returns the changefeeds that have a table in this process whose rows it cannot flush."""
     return {name for name in _named(cluster, "connection_hangs", capture)
@@ -40,8 +32,7 @@ def hung_in(cluster, capture):
 
 def stalled(cluster):
     """Returns the changefeeds whose checkpoints stand still for these faults."""
-    hung = {name for capture in cluster.captures for name in hung_in(cluster, capture)}
-    return hung | {changefeed.id for changefeed in cluster.changefeeds.values() if cannot_start(cluster, changefeed)}
+    return {name for capture in cluster.captures for name in hung_in(cluster, capture)}
 
 
 def unable_to_close(cluster):
