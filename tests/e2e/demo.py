@@ -18,7 +18,7 @@ import time
 
 import alarms
 from claims import Stop, assert_no_false_alarm, cluster_of, followers, holds
-from harness import FINAL, LONG_GRACE_S, PODS, ROOT, wait_for
+from harness import FINAL, PODS, ROOT, wait_for
 from scenarios_autopause import FIRST, LAG_MS, LIMIT_S, accepted, assert_are_resumed, let_lag
 
 COLUMN = re.compile(r"- {name: (\w+), type: (\w+), jsonPath: ([^,}]+)(.*)}")
@@ -246,7 +246,7 @@ DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drai
 def play(family, scenes):
     print(f"\n#### {TITLES[family]}: 3 pods, {CHANGEFEEDS} changefeeds, {TABLES} tables")
     new_cluster = cluster_of(family, early_allowed=family == UNDRAINABLE, changefeeds=CHANGEFEEDS, tables=TABLES,
-                             grace=LONG_GRACE_S, sim_args=("--move-ms", "250"))
+                             sim_args=("--move-ms", "250"))
     # A scene's Warnings stay in the cluster, so they are expected until its end.
     with contextlib.ExitStack() as expectations, new_cluster as cluster:
         for scene in scenes:

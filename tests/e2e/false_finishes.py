@@ -22,7 +22,7 @@ The sidecar prevents each kind of false finish in this way:
 from dataclasses import dataclass
 
 from claims import ALL, PAUSE_OFF, WORK, Stop, cluster_of, holds, is_moving
-from harness import LONG_GRACE_S, UNTIL_ENDED_MS, wait_for
+from harness import UNTIL_ENDED_MS, wait_for
 
 SLOW = ("--move-ms", "200")
 SHARED = (*SLOW, "--data-sharing")
@@ -136,7 +136,7 @@ def assert_waits_for_broker(cluster, stop):
 
 
 def play(row):
-    with cluster_of(row.family, early_allowed=bool(row.ending), grace=LONG_GRACE_S,
+    with cluster_of(row.family, early_allowed=bool(row.ending),
                     sim_args=row.sim or SLOW, sidecar_args=row.sidecar) as cluster:
         stop = Stop(cluster)
         if any("ms" in arguments for _, arguments in row.faults):

@@ -9,7 +9,7 @@ REPLICATING = ("dispatchers",)
 
 def classic_cluster(**options):
     """A drain outlasts another pod's head start. Some changefeeds need one batch more than the others."""
-    return cluster_of("C", changefeeds=6, tables=363, grace=600, sim_args=("--move-ms", "1500"), **options)
+    return cluster_of("C", changefeeds=6, tables=363, sim_args=("--move-ms", "1500"), **options)
 
 
 def stop_empty(cluster, pods):
@@ -18,11 +18,6 @@ def stop_empty(cluster, pods):
         stop.delete()
     for stop in stops:
         stop.drained(kinds=REPLICATING)
-
-
-def drain_by_request(cluster, name, pod):
-    cluster.apply(name, podName=pod)
-    return cluster.wait_phase(name, "Drained")
 
 
 def scenario_two_classic_pods_at_once_and_one_has_the_last_release():

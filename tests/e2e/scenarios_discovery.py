@@ -6,7 +6,7 @@ import socket
 import alarms
 from certificates import make_authority, sign
 from claims import Stop, cluster_of
-from harness import LONG_GRACE_S, NAMESPACE, PEERS, PODS, UNTIL_ENDED_MS, Cluster, wait_for
+from harness import NAMESPACE, PEERS, PODS, UNTIL_ENDED_MS, Cluster, wait_for
 from rollout import STATEFULSETS, Rollout, condition
 from scenarios_rollout import untouched
 
@@ -54,7 +54,7 @@ def declaring(**options):
     with socket.socket() as default_port:
         default_port.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         default_port.bind(("127.0.0.1", 8300))
-        with cluster_of("N1", kind=Declaring, grace=LONG_GRACE_S, **options) as cluster:
+        with cluster_of("N1", kind=Declaring, **options) as cluster:
             yield cluster
 
 

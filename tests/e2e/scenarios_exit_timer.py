@@ -5,7 +5,7 @@ kube-sim keeps the timer in the script's place. tests/cluster runs the real scri
 
 import alarms
 from claims import Stop, cluster_of
-from harness import LONG_GRACE_S, PATIENCE_S, PODS, Cluster, wait_for
+from harness import PATIENCE_S, PODS, Cluster, wait_for
 from scenarios_autopause import gauge
 from scenarios_drain_limit import set_for_all
 from scenarios_outages import SMALL, lag_seconds, warning_about
@@ -69,7 +69,7 @@ def scenario_exit_timer_is_named_in_the_report():
 
 def scenario_exit_timers_curl_outlives_the_kubelet():
     """The drain ends while the kubelet is away, and releases that curl. The next kubelet's hook needs the gate."""
-    with cluster_of("N1", kind=LateTimed, pods=2, changefeeds=2, tables=4, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", kind=LateTimed, pods=2, changefeeds=2, tables=4) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
         wait_for("TiCDC's hook waits", lambda: gauge(cluster, stop.pod, "hook_waiting") == 1)

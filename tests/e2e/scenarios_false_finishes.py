@@ -4,7 +4,7 @@ import functools
 
 from claims import Stop, cluster_of, holds, is_moving
 from false_finishes import DRAIN, ROWS, SLOW, play
-from harness import LONG_GRACE_S, PATIENCE_S, UNTIL_ENDED_MS, call, wait_for
+from harness import PATIENCE_S, UNTIL_ENDED_MS, call, wait_for
 
 globals().update({f"scenario_false_finish_{name}": functools.partial(play, row) for name, row in ROWS.items()})
 
@@ -18,7 +18,7 @@ def new_capture(stop):
 
 def scenario_false_finish_zero_for_the_process_before():
     """TiCDC goes on saying 0 for a capture that it has drained. The process has restarted since, and works."""
-    with cluster_of("N1", grace=LONG_GRACE_S, sim_args=(*SLOW, "--ttl-ms", "2000")) as cluster:
+    with cluster_of("N1", sim_args=(*SLOW, "--ttl-ms", "2000")) as cluster:
         first = Stop(cluster)
         cluster.apply("one", podName=first.pod)
         cluster.wait_phase("one", "Drained")
@@ -37,7 +37,7 @@ def scenario_false_finish_zero_for_the_process_before():
 
 def scenario_false_finish_new_id_in_the_same_process():
     """A classic capture that has lost its session comes back as another one, in the same process: that one is drained, too."""
-    with cluster_of("C", grace=LONG_GRACE_S, sim_args=SLOW) as cluster:
+    with cluster_of("C", sim_args=SLOW) as cluster:
         stop = Stop(cluster)
         cluster.fault("freeze")
         stop.delete()
@@ -50,7 +50,7 @@ def scenario_false_finish_new_id_in_the_same_process():
 
 def scenario_false_finish_nobody_reads_through_the_broker():
     """As by default: what it still has is of no use to anybody, and is not waited for. test_core_proof.c has the duration."""
-    with cluster_of("N1", grace=LONG_GRACE_S, sim_args=SLOW) as cluster:
+    with cluster_of("N1", sim_args=SLOW) as cluster:
         stop = Stop(cluster)
         cluster.fault("broker_linger", capture=stop.address, ms=UNTIL_ENDED_MS)
         stop.delete().drained()
@@ -58,7 +58,7 @@ def scenario_false_finish_nobody_reads_through_the_broker():
 
 
 def work_comes_back_after_a_failover(stale_owner=False):
-    with cluster_of("N1", grace=LONG_GRACE_S, sim_args=(*SLOW, "--data-sharing")) as cluster:
+    with cluster_of("N1", sim_args=(*SLOW, "--data-sharing")) as cluster:
         stop = Stop(cluster)
         cluster.fault("broker_linger", capture=stop.address, ms=UNTIL_ENDED_MS)  # or it would be gone before
         owner = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
@@ -97,7 +97,7 @@ def scenario_false_finish_dispatchers_that_nobody_knows_of():
 
 def scenario_false_finish_an_owner_that_does_not_run_its_changefeeds():
     """A newly elected one that refuses a mix of versions has an empty list, and counts 0 for everybody."""
-    with cluster_of("C", grace=LONG_GRACE_S, sim_args=SLOW) as cluster:
+    with cluster_of("C", sim_args=SLOW) as cluster:
         before = cluster.ticdc_owner_pod()
         cluster.fault("owner_does_not_tick")
         cluster.fault("coordinator_failover")
@@ -111,7 +111,7 @@ def scenario_false_finish_an_owner_that_does_not_run_its_changefeeds():
 
 def scenario_false_finish_work_comes_after_the_first_zero():
     """A classic capture that held nothing is not marked, so it may get tables until it stops."""
-    with cluster_of("C", grace=LONG_GRACE_S, sim_args=SLOW) as cluster:
+    with cluster_of("C", sim_args=SLOW) as cluster:
         stop = Stop(cluster)
         cluster.fault("flow_back", capture=stop.address, ms=1)
         stop.delete().drained()
@@ -125,7 +125,7 @@ def scenario_false_finish_stale_owner():
 def scenario_false_finish_refused_is_not_drained():
     """Its process ends in the middle, by itself: the port is closed at once, its key goes last. Nothing is left to wait for, and nobody
     calls that drained."""
-    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S, sim_args=(*SLOW, "--stop-ms", "20000")) as cluster:
+    with cluster_of("N1", early_allowed=True, sim_args=(*SLOW, "--stop-ms", "20000")) as cluster:
         stop = Stop(cluster)
         cluster.fault("freeze")
         cluster.apply("one", podName=stop.pod)
@@ -141,7 +141,7 @@ def scenario_false_finish_refused_is_not_drained():
 
 def scenario_false_finish_slot_of_a_drain_that_somebody_else_began():
     """No object tells of it. TiCDC says 1 for everybody else, for ever; the peers' own liveness tells who is in the way."""
-    with cluster_of("N1", grace=LONG_GRACE_S, sim_args=SLOW) as cluster:
+    with cluster_of("N1", sim_args=SLOW) as cluster:
         stop = Stop(cluster)
         other = next(pod for pod in cluster.pods if pod not in (stop.pod, cluster.ticdc_owner_pod()))
         call("http://" + stop.address, "PUT", "/api/v1/captures/drain", {"capture_id": cluster.capture_of(other)["id"]})

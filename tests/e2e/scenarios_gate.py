@@ -9,8 +9,9 @@ import tempfile
 
 import alarms
 from certificates import make_authority, sign
-from claims import Stop, cluster_of, daemon_of, drains_held, holds, is_moving
-from harness import LONG_GRACE_S, PATIENCE_S, call, wait_for
+from claims import Stop, cluster_of, daemon_of, holds, is_moving
+from harness import PATIENCE_S, call, wait_for
+from steps import frozen_moves
 
 SLOW_MOVE_S = 45
 
@@ -58,7 +59,7 @@ def without_account(cluster):
 @alarms.expect("NotReady")
 def scenario_metrics_port_is_taken_in_the_middle():
     """Metrics are missing, and the drain goes on. The hook is not disturbed when the port is free again."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop))
@@ -85,7 +86,7 @@ def scenario_certificate_comes_while_a_hook_waits():
     """The one of port 8320 is missing when the container starts. The pod is not Ready, and is drained all the same."""
     with tempfile.TemporaryDirectory() as folder:
         files = [os.path.join(folder, name) for name in ("server.crt", "server.key")]
-        with cluster_of("N1", grace=LONG_GRACE_S, odd=("--tls-cert", files[0], "--tls-key", files[1])) as cluster:
+        with cluster_of("N1", odd=("--tls-cert", files[0], "--tls-key", files[1])) as cluster:
             stop = Stop(cluster, cluster.pods[-1])
             ip = stop.address.split(":")[0]
             wait_for("an event tells it", lambda: any(event["reason"] == "NotReady" and files[0] in event["message"] for event in cluster.events()))
@@ -105,7 +106,7 @@ def scenario_certificate_comes_while_a_hook_waits():
 @alarms.expect("NotReady")
 def scenario_gate_port_is_taken_before_a_drain():
     """The same sidecar drains the pod, and the hook finds its gate when the port is free again."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         stop = Stop(cluster)
         port = next(int(word.split(":")[2].split("/")[0]) for container in cluster.pod(stop.pod)["spec"]["containers"]
                     for word in container["lifecycle"]["preStop"]["exec"]["command"] if word.startswith("http://"))
@@ -120,8 +121,8 @@ def scenario_gate_port_is_taken_before_a_drain():
 
 def scenario_account_is_gone_and_the_daemon_restarts():
     """A drain that has begun needs nothing of Kubernetes, also when its daemon is started again."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster, contextlib.ExitStack() as until_drained:
-        with drains_held(cluster):
+    with cluster_of("N1") as cluster, contextlib.ExitStack() as until_drained:
+        with frozen_moves(cluster):
             stop = Stop(cluster).delete()
             wait_for("its drain is on", lambda: is_moving(stop))
             until_drained.enter_context(without_account(cluster))
@@ -133,7 +134,7 @@ def scenario_account_is_gone_and_the_daemon_restarts():
 
 def scenario_account_is_gone_and_the_container_restarts():
     """All of it, so that it knows nothing. It is there for the hook, and is ready when the account comes back."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         stop, other = (Stop(cluster, pod) for pod in cluster.pods[:2])
         with without_account(cluster):
             for pod in (stop.pod, other.pod):
@@ -148,7 +149,7 @@ def scenario_account_is_gone_and_the_container_restarts():
 @alarms.expect("ChangefeedsPaused")  # These moves keep the checkpoints still for longer than the limit of the pause.
 def scenario_restored_into_another_namespace():
     """A backup tool makes the pods anew with all that they had: their hooks still name the old ones. It takes longer than curl would ask again."""
-    with cluster_of("N1", grace=LONG_GRACE_S, sim_args=("--move-ms", f"{SLOW_MOVE_S}000"), changefeeds=9, tables=30,
+    with cluster_of("N1", sim_args=("--move-ms", f"{SLOW_MOVE_S}000"), changefeeds=9, tables=30,
                     hook_args=("--header", "Pod: before/ticdc-9")) as cluster:
         cluster.configure("tables_unbalanced")  # each return of a table would cost two of these slow moves
         Stop(cluster).delete().drained(PATIENCE_S + 3 * SLOW_MOVE_S)

@@ -8,9 +8,10 @@ import signal
 import tempfile
 
 import alarms
-from claims import ALL_AT_ONCE, FEW_CHANGEFEEDS, Stop, cluster_of, daemon_of, drains_held, followers, holds, processes_of
-from harness import LONG_GRACE_S, PATIENCE_S, wait_for
+from claims import ALL_AT_ONCE, FEW_CHANGEFEEDS, Stop, cluster_of, daemon_of, followers, holds, processes_of
+from harness import PATIENCE_S, wait_for
 from ports import reserve_port
+from steps import frozen_moves
 
 SHORT_GRACE_S = 60  # for the drains that only their deadline ends
 
@@ -27,7 +28,7 @@ def cluster_with_a_wrong_port():
     """The last pod's sidecar looks for TiCDC at a port that refuses it."""
     with contextlib.ExitStack() as stack:
         odd = ("--ticdc-address", f"127.0.0.1:{reserve_port(stack)}")
-        yield stack.enter_context(cluster_of("N1", grace=LONG_GRACE_S, odd=odd))
+        yield stack.enter_context(cluster_of("N1", odd=odd))
 
 
 @alarms.expect("NotReady")
@@ -47,7 +48,7 @@ def scenario_helped_with_a_wrong_port():
 def scenario_helped_by_one_that_dies():
     """Half way. The one that is started in its place, or the next pod's, goes on."""
     with cluster_with_a_wrong_port() as cluster:
-        with drains_held(cluster):
+        with frozen_moves(cluster):
             stop = Stop(cluster, cluster.pods[-1]).delete()
             helper = wait_for("somebody helps", lambda: next(
                 (pod for pod in cluster.pods if '"event":"stands_in"' in cluster.log_of(pod)), None))
@@ -60,7 +61,7 @@ def scenario_helped_by_one_that_dies():
 @alarms.expect("NotReady")
 def scenario_helped_with_the_address_of_another_pod():
     """Which keeps its work: nothing was asked of it."""
-    with cluster_of("N1", grace=LONG_GRACE_S, odd=("--ticdc-address", "$(NET)2:8300")) as cluster:
+    with cluster_of("N1", odd=("--ticdc-address", "$(NET)2:8300")) as cluster:
         stop, other = Stop(cluster, cluster.pods[-1]), Stop(cluster, cluster.pods[1])
         wait_for("it is said", lambda: f"{other.address.split(':')[0]} is not an address of this pod" in cluster.log_of(stop.pod))
         stop.delete().end()
@@ -73,7 +74,7 @@ def helped_with_an_old_password(family):
     with tempfile.NamedTemporaryFile("w") as old:
         old.write("old")
         old.flush()
-        with cluster_of(family, grace=LONG_GRACE_S, password="new", odd=("--ticdc-password-file", old.name)) as cluster:
+        with cluster_of(family, password="new", odd=("--ticdc-password-file", old.name)) as cluster:
             stop = Stop(cluster, cluster.pods[-1])
             wait_for("it is ready", lambda: cluster.is_ready(stop.pod))
             cluster.fault("auth_401", user="drainer", password="new", locks_after=2)
@@ -96,7 +97,7 @@ def stop_all(cluster, pod):
 
 def scenario_helped_when_the_whole_sidecar_hangs():
     """Its hook waits to the end of the grace period, with nothing left to lose."""
-    with cluster_of("N1", grace=LONG_GRACE_S, kube_args=("--breaks-hooks-off",), **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1", kube_args=("--breaks-hooks-off",), **FEW_CHANGEFEEDS) as cluster:
         stop = Stop(cluster, cluster.pods[-1])
         stop_all(cluster, stop.pod)
         stop.delete()
@@ -121,7 +122,7 @@ def scenario_log_that_nobody_reads():
     os.write(writer, b"x" * 4096)
     path = f"/proc/{os.getpid()}/fd/{writer}"
     try:
-        with cluster_of("N1", grace=LONG_GRACE_S, wrapper=("sh", "-c", f'exec "$0" "$@" 2>{path}')) as cluster:
+        with cluster_of("N1", wrapper=("sh", "-c", f'exec "$0" "$@" 2>{path}')) as cluster:
             stop = Stop(cluster, followers(cluster)[0]).delete()
             emptied(stop)
             assert stop.event("prestop-end")["code"] == 0, stop.event("prestop-end")
@@ -142,7 +143,7 @@ def demand_a_user(cluster, password):
 
 def scenario_helped_by_the_only_one_with_a_password():
     """TiCDC begins to demand a user, and one sidecar has it."""
-    with tempfile.NamedTemporaryFile("w") as password, cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with tempfile.NamedTemporaryFile("w") as password, cluster_of("N1") as cluster:
         demand_a_user(cluster, password)
         stop = Stop(cluster).delete()
         assert stop.end()["phase"] == "Drained"
@@ -173,12 +174,12 @@ def scenario_refused_moves_managed():
 
 
 def scenario_refused_moves_undrainable():
-    refused_moves("N0", "Undrainable", grace=LONG_GRACE_S, sidecar_args=ALL_AT_ONCE)
+    refused_moves("N0", "Undrainable", sidecar_args=ALL_AT_ONCE)
 
 
 def scenario_refused_and_empty():
     """All passwords are wrong, and the pod holds nothing: its process shows that without one. No report says that work may have been left."""
-    with cluster_of("N1", grace=LONG_GRACE_S, password="old", changefeeds=0, tables=0) as cluster:
+    with cluster_of("N1", password="old", changefeeds=0, tables=0) as cluster:
         cluster.fault("auth_401", user="drainer", password="new")
         stop = Stop(cluster).delete()
         assert stop.end()["phase"] == "Drained"

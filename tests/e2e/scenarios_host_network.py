@@ -7,7 +7,7 @@ import contextlib
 
 import alarms
 from claims import Stop, cluster_of
-from harness import LONG_GRACE_S, NAMESPACE, PODS, UNTIL_ENDED_MS, Cluster, call, wait_for
+from harness import NAMESPACE, PODS, UNTIL_ENDED_MS, Cluster, call, wait_for
 from rollout import Rollout, condition
 from scenarios_commands import Commands
 from scenarios_discovery import without_option
@@ -71,7 +71,7 @@ class RolloutBesideNeighbours(BesideNeighbours, Rollout):
 
 @contextlib.contextmanager
 def on_host_network(ports, kind=BesideNeighbours, **options):
-    with cluster_of("N1", kind=kind, ports=ports, pods=2, grace=LONG_GRACE_S, **options) as cluster:
+    with cluster_of("N1", kind=kind, ports=ports, pods=2, **options) as cluster:
         yield cluster
         timeline = cluster.ask_neighbours("/sim/judge")["timeline"]
         assert not [event for event in timeline if event["event"] == "drain_answer"], timeline

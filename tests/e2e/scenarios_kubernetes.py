@@ -3,8 +3,9 @@
 import time
 
 import alarms
-from claims import FEW_CHANGEFEEDS, Stop, apply_while_busy, cluster_of, drains_held, followers, is_moving, suspended
-from harness import DRAINS, LONG_GRACE_S, PODS, UNTIL_ENDED_MS, ApiError, wait_for
+from claims import FEW_CHANGEFEEDS, Stop, apply_while_busy, cluster_of, followers, is_moving, suspended
+from harness import DRAINS, PODS, UNTIL_ENDED_MS, ApiError, wait_for
+from steps import frozen_moves
 
 REPORT = {"resource": "drainrequests"}
 FIRST_STATUS_S = 10  # a request for no pod is given up at this age
@@ -12,7 +13,7 @@ FIRST_STATUS_S = 10  # a request for no pod is given up at this age
 
 def drained_although(*steps):
     """Each step is a POST to kube-sim's control API, before the pod is deleted. Nor does it stay when it is drained."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         stop = Stop(cluster)
         for path, body in steps:
             cluster.kube_sim("POST", path, body)
@@ -38,7 +39,7 @@ def scenario_reports_hang():
 
 def scenario_api_server_is_gone():
     """As behind a mesh's proxy, which ends when the pod is deleted: the hooks alone say that it stops."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         stop = Stop(cluster)
         for resource in ("drainrequests", "pods"):
             cluster.kube_sim("POST", "/sim/fault", {"resource": resource, "userAgent": "ticdc-drain", "action": "drop"})
@@ -51,8 +52,8 @@ def scenario_api_server_is_gone():
 
 
 def scenario_api_server_is_gone_in_the_middle():
-    with cluster_of("N1", grace=LONG_GRACE_S, **FEW_CHANGEFEEDS) as cluster:
-        with drains_held(cluster):
+    with cluster_of("N1", **FEW_CHANGEFEEDS) as cluster:
+        with frozen_moves(cluster):
             stop = Stop(cluster).delete()
             wait_for("its report is there", lambda: stop.status().get("phase"))
             cluster.kube_sim("POST", "/sim/outage", {"ms": UNTIL_ENDED_MS, "how": "hang"})
@@ -87,7 +88,7 @@ def scenario_load_balancer_cuts_watches():
 
 def scenario_clock_of_the_node_is_ahead():
     """By an hour. Everything that has a date looks long past, and nothing ends early."""
-    with cluster_of("N1", grace=LONG_GRACE_S, kube_args=("--behind", "3600")) as cluster:
+    with cluster_of("N1", kube_args=("--behind", "3600")) as cluster:
         first, second = (Stop(cluster, pod) for pod in reversed(followers(cluster)))
         began = time.monotonic()
         cluster.apply("nobody", podName="ticdc-9")
@@ -107,7 +108,7 @@ def scenario_clock_of_the_node_is_ahead():
 @alarms.expect_risk()
 def scenario_namespace_is_deleted():
     """Nobody comes back, and nothing can be made there any more: the pods wait for no replacement."""
-    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", early_allowed=True) as cluster:
         cluster.kube_sim("POST", "/sim/fault", {"verb": "create", "userAgent": "ticdc-drain", "action": "status", "status": 403, "message":
                                                 "forbidden: unable to create new content in namespace tidb because it is being terminated"})
         for pod in cluster.pods:
@@ -122,10 +123,10 @@ def scenario_namespace_is_deleted():
 
 def forged(**status):
     """Somebody was faster in making the pod's own report, and writes into it while the pod is drained."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         stop = Stop(cluster)
         cluster.apply(stop.report, podName=stop.pod, podUID=stop.uid)
-        with drains_held(cluster):
+        with frozen_moves(cluster):
             stop.delete()
             wait_for("its drain is on", lambda: is_moving(stop))
             if status:
@@ -143,8 +144,8 @@ def scenario_report_is_forged():
 
 
 def scenario_report_is_deleted_in_the_middle():
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
-        with drains_held(cluster):
+    with cluster_of("N1") as cluster:
+        with frozen_moves(cluster):
             stop = Stop(cluster).delete()
             wait_for("its report is there", lambda: stop.status().get("phase"))
             cluster.kube("DELETE", f"{DRAINS}/{stop.report}")
@@ -166,7 +167,7 @@ def scenario_report_never_starts_a_drain():
 
 def scenario_many_requests():
     """Some of them huge: they are nobody's, and the pod drains all the same."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         for number in range(150):
             cluster.apply(f"r{number}", podName="nobody", reason="x" * (200000 if number % 10 == 0 else 10))
         stop = Stop(cluster)
@@ -178,7 +179,7 @@ def scenario_many_requests():
 
 def scenario_lease_is_forged():
     """By a holder that no pod is."""
-    with cluster_of("M", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("M") as cluster:
         try:
             cluster.kube("POST", "/apis/coordination.k8s.io/v1/namespaces/tidb/leases", {
                 "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "ticdc-drain-ticdc"},

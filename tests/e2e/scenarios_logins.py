@@ -5,14 +5,14 @@ import signal
 
 import alarms
 from claims import Stop, cluster_of, daemon_of, followers, is_moving
-from harness import LONG_GRACE_S, PATIENCE_S, wait_for
+from harness import PATIENCE_S, wait_for
 from rollout import condition
 from scenarios_dry_run import protected_cluster
 from scenarios_gate import starts
 from scenarios_rollout import is_complete
 from scenarios_settings import settings_ok
 
-SMALL = {"changefeeds": 4, "tables": 60, "grace": LONG_GRACE_S}
+SMALL = {"changefeeds": 4, "tables": 60}
 REFUSED_PAUSE_S = 60  # after a refused login; test_ticdc_login.c checks what ends the pause sooner
 
 
@@ -58,7 +58,7 @@ def scenario_login_is_not_needed_for_a_classic_drain():
 
 def scenario_login_fails_once_in_a_pass_of_classic_moves():
     """Beside a drained pod, the sidecar moves tables singly. TiDB's password has changed, and the Secret has not."""
-    with cluster_of("C", pods=3, changefeeds=3, tables=90, grace=LONG_GRACE_S, password="old") as cluster:
+    with cluster_of("C", pods=3, changefeeds=3, tables=90, password="old") as cluster:
         drained, deleted = followers(cluster)
         cluster.apply("maintenance", podName=drained)
         cluster.wait_phase("maintenance", "Drained")

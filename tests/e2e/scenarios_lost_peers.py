@@ -13,7 +13,7 @@ def lose_peers(cluster, stop, how):
 
 
 def lost_during_the_drain(family, how, **options):
-    with cluster_of(family, early_allowed=True, grace=600, changefeeds=6, tables=120, **options) as cluster:
+    with cluster_of(family, early_allowed=True, changefeeds=6, tables=120, **options) as cluster:
         cluster.fault("freeze", first=True)
         stop = Stop(cluster).delete()
         wait_for("work is moving", stop.moved)

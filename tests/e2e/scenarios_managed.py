@@ -4,7 +4,7 @@ import json
 
 from claims import Stop, cluster_of, followers
 from harness import DRAINS, PATIENCE_S, call, wait_for
-from steps import LONG_GRACE_S, frozen_moves
+from steps import frozen_moves
 
 LATE_METRIC = "ticdc_event_service_dispatcher_status_count"  # a TiCDC that has just begun lacks it until its first refresh
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/tidb/leases"
@@ -12,7 +12,7 @@ QUIET_S = 30  # the sidecars balance the load so long after the last stop
 
 
 def managed(**options):
-    return cluster_of("M", grace=LONG_GRACE_S, **options)
+    return cluster_of("M", **options)
 
 
 def settled(cluster):

@@ -1,11 +1,10 @@
 """A pod with many tables: the sidecar's own moves, and what they may cost TiCDC."""
 
 from claims import ALL_AT_ONCE, Stop, cluster_of
-from steps import LONG_GRACE_S
 
 
 def scenario_many_tables_with_tls_are_not_handed_off():
-    with cluster_of("N0", changefeeds=1, tables=1500, tls=True, early_allowed=True, grace=LONG_GRACE_S,
+    with cluster_of("N0", changefeeds=1, tables=1500, tls=True, early_allowed=True,
                     sidecar_args=ALL_AT_ONCE) as cluster:
         stop = Stop(cluster).delete()
         stop.undrained("Undrainable", "did not move the tables itself", "with TLS")
@@ -13,7 +12,7 @@ def scenario_many_tables_with_tls_are_not_handed_off():
 
 
 def scenario_few_tables_with_tls_are_handed_off():
-    with cluster_of("N0", changefeeds=2, tables=60, tls=True, early_allowed=True, grace=LONG_GRACE_S,
+    with cluster_of("N0", changefeeds=2, tables=60, tls=True, early_allowed=True,
                     sidecar_args=ALL_AT_ONCE) as cluster:
         stop = Stop(cluster).delete()
         opened = stop.undrained("Undrainable")

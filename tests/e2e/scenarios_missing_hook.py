@@ -9,7 +9,6 @@ from pathlib import Path
 from claims import Stop, is_moving
 from harness import PATIENCE_S, PODS, Cluster, wait_for
 from scenarios_reports import events_of
-from steps import LONG_GRACE_S
 
 INSTALL = Path(__file__).parents[2] / "docs" / "install.md"
 SLOW = ("--move-ms", "5000")
@@ -20,7 +19,7 @@ LATE = f'sleep {LATE_S}; exec "$@"'
 AWAITS_SCENARIO = 'until [ -e "$0.may-end" ]; do sleep 0.1; done'
 FAILS = f"{AWAITS_SCENARIO}; exit 127"
 GIVES_UP = f'"$@" & echo $! >"$0.pid"; {AWAITS_SCENARIO}; exit 124'
-SMALL = {"pods": 2, "changefeeds": 2, "tables": 4, "grace": LONG_GRACE_S}
+SMALL = {"pods": 2, "changefeeds": 2, "tables": 4}
 
 
 def with_script(script):

@@ -5,7 +5,6 @@ from harness import wait_for
 from rollout import condition
 from scenarios_rollout import is_complete, rollout_of
 from scenarios_single_moves import QUICK, first_move_requests, move_requests, native_cluster, plain_stop
-from steps import LONG_GRACE_S
 
 RACY = "v8.5.7"
 REDO = ("--redo", "1")
@@ -24,7 +23,7 @@ def drain_requests(cluster):
 
 def scenario_race_ends_with_the_upgrade_of_the_last_capture():
     """Each pod is upgraded in turn. The last of them is the only capture without the fix."""
-    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=3 * 30, grace=600, sim_args=REDO) as cluster:
+    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=3 * 30, sim_args=REDO) as cluster:
         set_version(cluster, RACY)
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
@@ -78,14 +77,14 @@ def scenario_race_is_named_by_the_controller_until_the_upgrade():
 
 
 def scenario_race_leaves_an_undrainable_pod_without_a_hand_off():
-    with cluster_of("N0", early_allowed=True, changefeeds=1, tables=60, grace=LONG_GRACE_S, sidecar_args=QUICK) as cluster:
+    with cluster_of("N0", early_allowed=True, changefeeds=1, tables=60, sidecar_args=QUICK) as cluster:
         Stop(cluster).delete().undrained("Undrainable", "20 tables were not moved", "v8.5.6", "allAtOnce=true")
         assert not move_requests(cluster)
 
 
 def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
     """TiCDC drains nothing while a capture lacks the drain protocol."""
-    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60) as cluster:
         stop, old = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.fault("legacy_peer", capture=old.address)
         set_version(cluster, "v8.5.6", [old.pod])

@@ -27,7 +27,7 @@ def followers_of(cluster, stop: Stop) -> list[str]:
 
 def scenario_tables_of_many_changefeeds_leave_before_their_maintainers():
     """The world in virtual time has only four changefeeds."""
-    with cluster_of("N1", changefeeds=150, tables=900, grace=600) as cluster:
+    with cluster_of("N1", changefeeds=150, tables=900) as cluster:
         # On a busy machine, so many balancers return tables faster than they leave, and the sidecar gives up.
         cluster.configure("tables_unbalanced")
         stop = Stop(cluster).delete()
@@ -37,7 +37,7 @@ def scenario_tables_of_many_changefeeds_leave_before_their_maintainers():
 
 def scenario_drain_ends_beside_balancers_that_each_have_their_own_timer():
     """Ten of them often return the tables that leave first. The sidecar repeats the moves, or drains without them."""
-    with cluster_of("N1", grace=600) as cluster:
+    with cluster_of("N1") as cluster:
         cluster.configure("balance_together", ms=5000)
         Stop(cluster).delete().drained()
 
@@ -52,7 +52,7 @@ def scenario_tables_leave_first_in_a_request_with_tls():
 
 def scenario_tables_leave_first_when_the_name_of_their_pod_is_gone():
     """A headless Service stops resolving the name of a terminating pod, which is the maintainers' address."""
-    with cluster_of("N1", changefeeds=6, tables=54, grace=600, tls=True, names=True) as cluster:
+    with cluster_of("N1", changefeeds=6, tables=54, tls=True, names=True) as cluster:
         stop = Stop(cluster).delete()
         stop.drained()
         assert not followers_of(cluster, stop)
@@ -62,7 +62,7 @@ def scenario_tables_leave_first_when_the_name_of_their_pod_is_gone():
 @alarms.expect_risk()
 def scenario_tables_that_must_follow_are_marked_only_beside_a_new_table():
     """Only the labels of the real metrics tell which changefeeds create tables. In virtual time, all of them do."""
-    with cluster_of("N1", changefeeds=6, tables=54, grace=600, sim_args=("--split", "6", "--parts", "2")) as cluster:
+    with cluster_of("N1", changefeeds=6, tables=54, sim_args=("--split", "6", "--parts", "2")) as cluster:
         stop = Stop(cluster)
         began_ms = time.time() * 1000
         with fault_once_draining(stop, "creates_tables", changefeeds=FIRST_THREE, every_ms=300):

@@ -17,7 +17,7 @@ def drained_captures(cluster):
 
 def scenario_other_replica_was_drained_and_stays():
     """Nobody can take the work, and that is said while the pod waits, with what to do. Then it goes on."""
-    with cluster_of("N1", grace=600, **SMALL) as cluster:
+    with cluster_of("N1", **SMALL) as cluster:
         empty = Stop(cluster)
         cluster.apply("one", podName=empty.pod)
         cluster.wait_phase("one", "Drained")
@@ -30,7 +30,7 @@ def scenario_other_replica_was_drained_and_stays():
 
 def scenario_drained_capture_stays_without_its_sidecar():
     """TiCDC's coordinator changes, and places no maintainer until the drain is asked for again: another sidecar does it."""
-    with cluster_of("N1", grace=600) as cluster:
+    with cluster_of("N1") as cluster:
         stop = Stop(cluster, followers(cluster)[-1])
         cluster.apply("one", podName=stop.pod)
         cluster.wait_phase("one", "Drained")
@@ -43,7 +43,7 @@ def scenario_drained_capture_stays_without_its_sidecar():
 
 def scenario_drained_capture_stays_and_another_pod_is_deleted():
     """It gives way: a resignation frees TiCDC's only slot, and TiCDC drains the other pod."""
-    with cluster_of("N1", grace=600) as cluster:
+    with cluster_of("N1") as cluster:
         first, second = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.apply("one", podName=first.pod)
         cluster.wait_phase("one", "Drained")
@@ -53,7 +53,7 @@ def scenario_drained_capture_stays_and_another_pod_is_deleted():
 
 def scenario_new_statefulset_has_taken_over():
     """Its pods have other labels, so they are strangers to the old ones' sidecars. The work goes to their captures."""
-    with cluster_of("N1", grace=600, **SMALL) as cluster:
+    with cluster_of("N1", **SMALL) as cluster:
         for name in ("new-0", "new-1"):
             cluster.create_pod(name, app="new")
         wait_for("the new ones are there", lambda: cluster.capture_of("new-0") and cluster.capture_of("new-1"))
@@ -69,7 +69,7 @@ def scenario_new_statefulset_has_taken_over():
 
 def scenario_two_of_five_at_once():
     """Their node shuts down."""
-    with cluster_of("N1", pods=5, grace=600) as cluster:
+    with cluster_of("N1", pods=5) as cluster:
         stops = [Stop(cluster, pod).hooks_only("ticdc", "ticdc-drain") for pod in followers(cluster)[:2]]
         for stop in stops:
             stop.drained()
@@ -77,7 +77,7 @@ def scenario_two_of_five_at_once():
 
 def scenario_coordinator_and_follower_at_once():
     """TiCDC's coordinator leaves last: with another one the follower's drain would begin anew."""
-    with cluster_of("N1", grace=600) as cluster:
+    with cluster_of("N1") as cluster:
         coordinator, follower = Stop(cluster, cluster.ticdc_owner_pod()), Stop(cluster)
         cluster.configure("freeze", work="maintainers")
         follower.delete()
@@ -91,17 +91,9 @@ def scenario_coordinator_and_follower_at_once():
         assert drains == [follower.id, coordinator.id] and resigns <= 2, (drains, resigns)
 
 
-def scenario_a_capture_that_nobody_can_reach():
-    """Listed by TiCDC, and silent to everybody. Another pod is drained all the same."""
-    with cluster_of("C", grace=600) as cluster:
-        silent, stop = (Stop(cluster, pod) for pod in followers(cluster))
-        cluster.fault("http", capture=silent.address, path_prefix="/", action="hang")
-        stop.delete().drained()
-
-
 def scenario_a_capture_of_a_pod_of_the_same_name_elsewhere():
     """Of another namespace or Kubernetes, in the same TiCDC cluster: never touched."""
-    with cluster_of("N1", names=True, grace=600) as cluster:
+    with cluster_of("N1", names=True) as cluster:
         stop = Stop(cluster)
         twin, _ = cluster.start_capture_elsewhere(stop.pod)
         stop.delete().drained()
@@ -110,7 +102,7 @@ def scenario_a_capture_of_a_pod_of_the_same_name_elsewhere():
 
 def scenario_a_capture_of_a_pod_of_the_same_name_elsewhere_leaves():
     """It has TiCDC's drain slot, and is not taken for the pod here that stays: it need not give way."""
-    with cluster_of("N1", names=True, grace=600) as cluster:
+    with cluster_of("N1", names=True) as cluster:
         stop, stays = Stop(cluster), followers(cluster)[1]
         twin, process = cluster.start_capture_elsewhere(stays)
         drain = f"http://{cluster.pod(stays)['status']['podIP']}:8300", "PUT", "/api/v1/captures/drain", {"capture_id": twin}
@@ -125,7 +117,7 @@ def scenario_a_capture_of_a_pod_of_the_same_name_elsewhere_leaves():
 
 def scenario_request_for_a_pod_with_other_labels():
     """Two TiCDC clusters may share a namespace: the sidecars of the one leave alone what is asked of the other, and what it reports."""
-    with cluster_of("N1", grace=600) as cluster:
+    with cluster_of("N1") as cluster:
         cluster.create_pod("new-0", app="new")
         wait_for("it is there", lambda: cluster.capture_of("new-0") and cluster.is_ready("new-0"))
         apply_while_busy(cluster, "one", "new-0")

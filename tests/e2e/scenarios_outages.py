@@ -39,19 +39,6 @@ def fault_once_draining(stop, name, **args):
     stop.cluster.fault("freeze", enabled=False)
 
 
-@contextlib.contextmanager
-def tables_following(stop, changefeed=""):
-    """Refuses the moves that precede the drain that the block asks for, so that the tables follow their maintainers.
-
-    The refusals end some time after the drain has begun. With `changefeed`, they spare all others.
-    """
-    prefix = f"/api/v2/changefeeds/{changefeed}"
-    stop.cluster.fault("http", method="POST", path_prefix=prefix, action="status", status=500)
-    yield
-    wait_for("its drain has begun", lambda: is_moving(stop))
-    stop.cluster.fault("http", enabled=False)
-
-
 def sim_events(cluster, name):
     return [event for event in cluster.judge()["timeline"] if event["event"] == name]
 

@@ -4,7 +4,6 @@ import alarms
 from claims import Stop, cluster_of, followers, holds
 from harness import wait_for
 from scenarios_rollout import is_complete, rollout_of
-from steps import LONG_GRACE_S
 
 SMALL = {"changefeeds": 3, "tables": 30}
 
@@ -22,7 +21,7 @@ def warnings_of(stop):
 
 
 def scenario_paused_undrainable_pods_stop_without_a_warning():
-    with cluster_of("N0", grace=LONG_GRACE_S, **SMALL) as cluster:
+    with cluster_of("N0", **SMALL) as cluster:
         pause_all(cluster)
         for stop in (Stop(cluster, followers(cluster)[0]), Stop(cluster, cluster.ticdc_owner_pod())):
             stop.delete().drained()
@@ -33,7 +32,7 @@ def scenario_paused_undrainable_pods_stop_without_a_warning():
 
 @alarms.expect("Undrained")
 def scenario_paused_but_the_list_cannot_be_read():
-    with cluster_of("N0", grace=LONG_GRACE_S, **SMALL) as cluster:
+    with cluster_of("N0", **SMALL) as cluster:
         pause_all(cluster)
         cluster.fault("http", method="GET", path_prefix="/api/v2/changefeeds", action="garbage")
         Stop(cluster).delete().undrained("Undrainable", "looked empty")
@@ -42,7 +41,7 @@ def scenario_paused_but_the_list_cannot_be_read():
 @alarms.expect("Undrained")
 def scenario_paused_is_not_concluded_from_an_empty_list():
     """The list is also empty if the changefeeds run in another namespace of TiCDC."""
-    with cluster_of("N0", grace=LONG_GRACE_S, changefeeds=0, tables=0) as cluster:
+    with cluster_of("N0", changefeeds=0, tables=0) as cluster:
         Stop(cluster).delete().undrained("Undrainable", "looked empty")
 
 

@@ -3,7 +3,6 @@
 import socket
 
 from claims import Stop, cluster_of
-from steps import LONG_GRACE_S
 
 
 def scenario_ticdc_listens_only_at_the_pods_address():
@@ -11,5 +10,5 @@ def scenario_ticdc_listens_only_at_the_pods_address():
     with socket.socket() as loopback:
         loopback.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         loopback.bind(("127.0.0.1", 8300))
-        with cluster_of("N1", names=True, loopback=True, grace=LONG_GRACE_S) as cluster:
+        with cluster_of("N1", names=True, loopback=True) as cluster:
             Stop(cluster).delete().drained()

@@ -11,7 +11,7 @@ import alarms
 from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, holds, is_moving
 from harness import PATIENCE_S, ROOT, call, wait_for
 from scenarios_single_moves import plain_stop
-from steps import LONG_GRACE_S, crash_daemon, frozen_moves
+from steps import crash_daemon, frozen_moves
 
 SLOW = ("--move-ms", "1500")
 NOT_SANITIZED = os.environ.get("MODE", "release").replace("asan", "release")
@@ -20,7 +20,7 @@ SILENT_AND_STUCK_S = 60  # the longest that the sidecar waits for a process that
 
 def bothered(family, fault, **arguments):
     """Something about the capture's own process does not work: its work is moved all the same."""
-    with cluster_of(family, grace=LONG_GRACE_S) as cluster:
+    with cluster_of(family) as cluster:
         stop = Stop(cluster)
         cluster.fault(fault, capture=stop.address, **arguments)
         stop.delete().drained()
@@ -32,7 +32,7 @@ def scenario_process_cannot_reach_the_coordinator():
 
 def scenario_process_cannot_reach_the_coordinator_managed():
     """Our own orders go another way, too."""
-    with cluster_of("M", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("M") as cluster:
         stop = Stop(cluster)
         for forwarded in "/api/v1/captures", "/api/v2/changefeeds":
             cluster.fault("http", capture=stop.address, path_prefix=forwarded, action="hang")
@@ -61,7 +61,7 @@ def assert_crowd_is_left_alone(cluster):
 
 def scenario_10000_changefeeds():
     """Run elsewhere: that takes neither requests nor memory here. (Sanitizers would need more.)"""
-    with cluster_of("N1", mode=NOT_SANITIZED, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", mode=NOT_SANITIZED) as cluster:
         cluster.configure("crowd", changefeeds=10000)
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)
@@ -73,7 +73,7 @@ def scenario_10000_changefeeds():
 def scenario_330000_tables():
     """Each changefeed has so many, and its lists name them all. Those that are here are found among them, and moved."""
     with cluster_of("N0", mode=NOT_SANITIZED, early_allowed=True, changefeeds=3, tables=60, sim_args=("--move-ms", "100"),
-                    grace=LONG_GRACE_S, sidecar_args=ALL_AT_ONCE) as cluster:
+                    sidecar_args=ALL_AT_ONCE) as cluster:
         cluster.configure("crowd", changefeeds=10000, tables=330000)
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)
@@ -85,7 +85,7 @@ def scenario_330000_tables():
 @alarms.expect("TiCDCStillRunning", "Undrained")
 def scenario_process_hangs():
     """Nobody can prove that it is empty, but TiCDC moves its work, and says so: it is let go, long before the end of its grace period."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         stop = Stop(cluster)
         cluster.fault("http", capture=stop.address, path_prefix="/", action="hang")
         stop.delete().undrained("NoAnswer")
@@ -97,7 +97,7 @@ def scenario_process_hangs():
 @alarms.expect("TiCDCStillRunning", "Undrained", *alarms.RISK)
 def scenario_process_hangs_and_the_sidecar_restarts():
     """What the sidecar knew of it is enough to go on, through another capture."""
-    with cluster_of("N1", changefeeds=1, tables=30, grace=LONG_GRACE_S, sim_args=("--move-ms", "20000")) as cluster:
+    with cluster_of("N1", changefeeds=1, tables=30, sim_args=("--move-ms", "20000")) as cluster:
         with frozen_moves(cluster):
             stop = plain_stop(cluster).delete()
             wait_for("its drain is on", lambda: is_moving(stop))
@@ -109,7 +109,7 @@ def scenario_process_hangs_and_the_sidecar_restarts():
 
 def scenario_sidecar_killed_at_any_moment():
     """Its first process starts it again, and it goes on: what it was at can be seen."""
-    with cluster_of("N1", sim_args=SLOW, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", sim_args=SLOW) as cluster:
         cluster.fault("freeze", work="dispatchers")  # so that the drain cannot end before the third crash
         stop = Stop(cluster).delete()
         moments = {"its drain is reported": stop.status,
@@ -128,7 +128,7 @@ def scenario_sidecar_killed_at_any_moment():
 
 def scenario_sidecar_is_out_of_memory():
     """It gets no more from one moment on, and ends; another one goes on."""
-    with cluster_of("N1", mode=NOT_SANITIZED, sim_args=SLOW, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", mode=NOT_SANITIZED, sim_args=SLOW) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop))
@@ -140,7 +140,7 @@ def scenario_sidecar_is_out_of_memory():
 
 
 def scenario_sidecar_hangs():
-    with cluster_of("N1", sim_args=SLOW, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", sim_args=SLOW) as cluster:
         with frozen_moves(cluster):
             stop = Stop(cluster).delete()
             wait_for("its drain is on", lambda: is_moving(stop))
@@ -169,7 +169,7 @@ def scenario_controller_without_the_name_of_its_template():
 
 def scenario_thousands_of_idle_connections():
     """At port 8320, which everybody in the cluster reaches: probes and the drain go on, and memory stays small."""
-    with cluster_of("N1", mode=NOT_SANITIZED, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", mode=NOT_SANITIZED) as cluster:
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)
         ip = stop.address.split(":")[0]

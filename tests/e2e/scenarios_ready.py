@@ -4,7 +4,6 @@ import time
 
 from claims import Stop, cluster_of, followers
 from harness import ApiError, call, wait_for
-from steps import LONG_GRACE_S
 
 LIMIT_S = 10
 
@@ -32,7 +31,7 @@ def events_of(cluster, uid, reason):
 
 def scenario_ready_when_changefeeds_have_caught_up():
     """Its predecessor was killed, so its tables stand still until TiCDC places them again."""
-    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", early_allowed=True) as cluster:
         first, second = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.fault("basic_placement", enabled=False)
         first.delete(grace=0)

@@ -15,7 +15,7 @@ def requests_towards(cluster, capture: str) -> Counter:
 
 def scenario_rebalance_with_tls_stays_within_its_connections():
     """A quarter of the second pod's 133 connections pays for three lists and their nine moves."""
-    with cluster_of("N1", changefeeds=6, tables=54, grace=600, tls=True) as cluster:
+    with cluster_of("N1", changefeeds=6, tables=54, tls=True) as cluster:
         # The coordinator's balancer has a free-running timer, and could otherwise come before the sidecar's first look.
         cluster.configure("maintainers_unbalanced")
         stop = Stop(cluster).delete()

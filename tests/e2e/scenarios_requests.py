@@ -4,7 +4,6 @@ import re
 
 from claims import Stop, cluster_of, followers, holds
 from harness import DRAINS, TOKEN, ApiError, call, wait_for
-from steps import LONG_GRACE_S
 
 
 def nothing_happened(cluster):
@@ -14,7 +13,7 @@ def nothing_happened(cluster):
 
 
 def drained(family, **spec):
-    with cluster_of(family, grace=LONG_GRACE_S) as cluster:
+    with cluster_of(family) as cluster:
         stop = Stop(cluster)
         cluster.apply("one", reason="test", **(spec or {"captureID": stop.id}))
         status = cluster.wait_phase("one", "Drained")
@@ -76,7 +75,7 @@ def scenario_request_that_has_ended_comes_back_from_a_backup():
 
 def scenario_request_deleted_in_the_middle():
     """What has begun stays true: TiCDC keeps the capture drained, and the next one is drained all the same."""
-    with cluster_of("N1", grace=LONG_GRACE_S, sim_args=("--move-ms", "1500")) as cluster:
+    with cluster_of("N1", sim_args=("--move-ms", "1500")) as cluster:
         first, second = (Stop(cluster, pod) for pod in followers(cluster))
         cluster.fault("freeze")
         cluster.apply("one", podName=first.pod)

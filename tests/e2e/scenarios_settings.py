@@ -12,7 +12,7 @@ import alarms
 from claims import Stop, cluster_of, daemon_of, is_moving
 from harness import wait_for
 from ports import reserve_port
-from steps import LONG_GRACE_S, crash_daemon, frozen_moves, wait_for_next_daemon
+from steps import crash_daemon, frozen_moves, wait_for_next_daemon
 
 
 def set_and_wait(cluster, pod, text):
@@ -30,7 +30,7 @@ def settings_ok(cluster, pod):
 
 def scenario_settings_change_in_the_middle_of_a_drain():
     """Each time another daemon goes on with it, and the hook asks again."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
         wait_for("its drain is on", lambda: is_moving(stop))
@@ -82,7 +82,7 @@ def scenario_unknown_key_in_the_settings_blocks_no_known_key():
 @alarms.expect("WrongSettings")
 def scenario_settings_that_lead_to_no_ticdc():
     """Nothing is wrong with their form. What has led to TiCDC still does, also for a daemon that starts again, and a drain goes on."""
-    with cluster_of("N1", grace=LONG_GRACE_S, tls=True, password="\ufeffright") as cluster:
+    with cluster_of("N1", tls=True, password="\ufeffright") as cluster:
         cluster.configure("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
         port = cluster.reserve_port()
@@ -134,7 +134,7 @@ def scenario_settings_that_lead_to_ticdc_later():
     """TiCDC answers there only when its drain is on already: then the sidecar goes over."""
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
         path, port = os.path.join(folder, "settings.yaml"), reserve_port(stack)
-        with cluster_of("N1", grace=LONG_GRACE_S, odd=("--settings", path)) as cluster:
+        with cluster_of("N1", odd=("--settings", path)) as cluster:
             stop = Stop(cluster, cluster.pods[-1])
             wait_for("it is ready", lambda: cluster.is_ready(stop.pod))
             cluster.configure("freeze")  # so the drain outlasts the next trial of the settings

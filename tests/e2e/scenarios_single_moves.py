@@ -27,7 +27,7 @@ def first_move_requests(cluster, count):
 
 def native_cluster(tables_in_pod, *sim_args, **options):
     """Three pods and one changefeed. No deadline is at risk."""
-    return cluster_of("N1", changefeeds=1, tables=3 * tables_in_pod, grace=600,
+    return cluster_of("N1", changefeeds=1, tables=3 * tables_in_pod,
                       sim_args=("--move-ms", str(MOVE_MS), *sim_args), **options)
 
 
@@ -49,7 +49,7 @@ def scenario_wave_with_tls_stays_within_the_budget():
 
     After one slow handshake, the sidecar has its requests forwarded, and each of them then leaves two connections.
     """
-    with cluster_of("N1", changefeeds=1, tables=3 * 450, grace=600, tls=True, sidecar_args=ALL_AT_ONCE) as cluster:
+    with cluster_of("N1", changefeeds=1, tables=3 * 450, tls=True, sidecar_args=ALL_AT_ONCE) as cluster:
         cluster.fault("freeze", work="dispatchers")  # on a busy machine, TiCDC's own drain would take the wave's tables
         peer = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
         # Each terminating pod reads the metrics of all captures once, to look for jumps.

@@ -4,8 +4,8 @@ import re
 import time
 
 from claims import ALL_AT_ONCE, FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, followers, is_moving
-from harness import wait_for
-from steps import LONG_GRACE_S, crash_daemon, frozen_moves
+from harness import LONG_GRACE_S, wait_for
+from steps import crash_daemon, frozen_moves
 
 # For the scenarios whose subject is the kubelet's deadline. It is the shortest grace period that has the sidecars' whole reserve.
 SHORT_GRACE_S = 20
@@ -13,7 +13,7 @@ SHORT_GRACE_S = 20
 
 def deleted(family, **options):
     """How soon an empty pod is let go is judged in virtual time, in tests/simulation/judge.c."""
-    with cluster_of(family, grace=LONG_GRACE_S, **options) as cluster:
+    with cluster_of(family, **options) as cluster:
         Stop(cluster).delete().drained()
 
 
@@ -36,7 +36,7 @@ def scenario_deleted_over_tls_when_its_name_is_gone():
 
 def scenario_deleted_undrainable():
     """Its tables leave right before it stops, its maintainers cannot: by policy, and said."""
-    with cluster_of("N0", early_allowed=True, grace=LONG_GRACE_S, sim_args=("--move-ms", "100"),
+    with cluster_of("N0", early_allowed=True, sim_args=("--move-ms", "100"),
                     sidecar_args=ALL_AT_ONCE) as cluster:
         stop = Stop(cluster).delete()
         stop.undrained("Undrainable", "10 changefeeds")
@@ -44,7 +44,7 @@ def scenario_deleted_undrainable():
 
 
 def every_pod(family):
-    with cluster_of(family, grace=LONG_GRACE_S, sim_args=QUICK_BALANCE) as cluster:
+    with cluster_of(family, sim_args=QUICK_BALANCE) as cluster:
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
             stop.drained()
@@ -62,13 +62,13 @@ def scenario_rollout_classic():
 
 def scenario_evicted_by_the_kubelet():
     """Or its node shuts down: the hooks of both containers run, and there is no deletionTimestamp."""
-    with cluster_of("N1", grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1") as cluster:
         Stop(cluster).hooks_only("ticdc", "ticdc-drain").drained()
 
 
 def restarts(container):
     """A liveness probe or a new image ends one container: it is let go, and nothing is moved."""
-    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", early_allowed=True) as cluster:
         stop = Stop(cluster).hooks_only(container)
         wait_for("the container may end", lambda: stop.event("sigterm", container))
         hook = stop.event("prestop-end", container)
@@ -100,7 +100,7 @@ def scenario_grace_period_is_too_short():
 
 def scenario_grace_period_is_shortened_and_the_hook_broken_off():
     """Kubernetes 1.38: the hook's curl dies, and another one asks. Somebody is in such a hurry then that the last word is all that is left."""
-    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S, kube_args=("--breaks-hooks-off",)) as cluster:
+    with cluster_of("N1", early_allowed=True, kube_args=("--breaks-hooks-off",)) as cluster:
         cluster.configure("maintainers_unbalanced")  # a maintainer that is closing at the stop would be marked
         drained, hurried = (Stop(cluster, pod) for pod in followers(cluster))
         with frozen_moves(cluster):
@@ -132,7 +132,7 @@ def scenario_hold_keeps_the_gate_shut():
 def scenario_killed_in_the_middle():
     """Without a grace period, as by kubectl delete --force. The next pod of that name takes work, and the old report is closed,
     which nobody can do before that pod is there."""
-    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", early_allowed=True) as cluster:
         with frozen_moves(cluster):
             stop = Stop(cluster).delete()
             wait_for("its drain is on, and reported", lambda: is_moving(stop) and stop.status().get("phase"))
@@ -157,7 +157,7 @@ def scenario_rollout_managed():
 
 
 def scenario_three_of_five_at_once_managed():
-    with cluster_of("M", pods=5, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("M", pods=5) as cluster:
         for stop in [Stop(cluster, pod).delete() for pod in followers(cluster)[:3]]:
             stop.drained()
         assert not cluster.judge()["lost"] and not cluster.judge()["doubled"]
@@ -165,7 +165,7 @@ def scenario_three_of_five_at_once_managed():
 
 def scenario_deleted_where_no_ticdc_runs():
     """There is nothing to drain: it stops long before its deadline, and nobody is woken."""
-    with cluster_of("N1", early_allowed=True, grace=LONG_GRACE_S) as cluster:
+    with cluster_of("N1", early_allowed=True) as cluster:
         stop = Stop(cluster)
         crash_until_backoff(cluster, stop.pod)
         ended = int(time.time())  # the API's times are whole seconds: an exit in the second of the deletion may have come after it
@@ -177,7 +177,7 @@ def scenario_deleted_where_no_ticdc_runs():
 
 def scenario_sidecar_restarts_after_the_last_word():
     """TiCDC takes its time to end, and does not answer any more: the report stays what it was."""
-    with cluster_of("N1", grace=LONG_GRACE_S, native=True, sim_args=("--stop-ms", str(LONG_GRACE_S * 1000))) as cluster:
+    with cluster_of("N1", native=True, sim_args=("--stop-ms", str(LONG_GRACE_S * 1000))) as cluster:
         stop = Stop(cluster).delete()
         stop.drained()
         said = wait_for("its report is closed", lambda: stop.status().get("completionTime") and stop.status())

@@ -4,7 +4,7 @@ import alarms
 from claims import FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, followers, holds
 from harness import DRAINS, PATIENCE_S, wait_for
 from rollout import condition
-from steps import LONG_GRACE_S, frozen_moves
+from steps import frozen_moves
 
 HOOK_ASKS_S = 60
 
@@ -103,7 +103,7 @@ def scenario_sidecar_comes_back():
 
 def scenario_sidecar_is_dead():
     """The hook finds nobody, and asks for a minute. Meanwhile the work leaves, with a report as ever."""
-    with cluster_of("N1", grace=LONG_GRACE_S, **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1", **FEW_CHANGEFEEDS) as cluster:
         stop = Stop(cluster, followers(cluster)[-1])
         cluster.break_sidecar(stop.pod)
         stop.delete()

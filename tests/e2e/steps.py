@@ -5,16 +5,12 @@ import os
 import signal
 
 from claims import daemon_of
-from harness import PATIENCE_S, wait_for
-
-# A grace period that outlasts a scenario's waits. No drain runs out of time, and a pod that is held until its deadline
-# fails the wait for its end.
-LONG_GRACE_S = 5 * PATIENCE_S
+from harness import wait_for
 
 
 @contextlib.contextmanager
 def frozen_moves(cluster, **which):
-    """No drain can end inside this block. The cluster counts as healthy, because a short freeze justifies no alarm."""
+    """No drain can end in this block. The cluster counts as healthy, so the block must not wait for long timers."""
     cluster.configure("freeze", **which)
     yield
     cluster.configure("freeze", enabled=False)
