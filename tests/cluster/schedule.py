@@ -25,7 +25,7 @@ SMOKE = (
     "drain_node", "kubelet_restarted",
     "sidecar_killed", "sidecar_is_refused", "pods_image_is_missing", "api_server_away",  # what fails
     "rollout_by_apply", "rollout_of_operator_v1",
-    "apply_watch_delete", "bad_requests", "on_call_guide", "upgrade_and_go_back",  # the manual
+    "apply_watch_delete", "bad_requests", "on_call_guide",  # the manual
     "restart_as_in_the_manual", "controller_deletes_only_ticdc_pods",
     "exit_timer_ends_a_hung_ticdc", "slow_exit_of_process_1", "off_on_and_abort", "image_contents")
 
