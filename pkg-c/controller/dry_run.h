@@ -31,10 +31,10 @@ const struct td_pod_snapshot *td_dry_run_choose_pod(const struct td_snapshot *sn
 void td_dry_run_start_or_wake(struct td_dry_run *run, const struct td_dry_run_scope *scope,
 			      struct td_clock *clock);
 
-/* Lets the condition say what follows from a version with the race between moves, unless
- * racy_version is NULL. A dry run sees only one pod, so that version comes from the survey of all
+/* Lets the condition say what follows from a version in which no drain is safe, unless
+ * unsafe_version is NULL. A dry run sees only one pod, so that version comes from the survey of all
  * pods. */
-void td_dry_run_advise_upgrade(struct td_dry_run *run, const char *racy_version);
+void td_dry_run_note_version(struct td_dry_run *run, const char *unsafe_version);
 
 /* Returns the condition Drainable from the last dry runs, or NULL if none has ended. */
 const struct td_condition *td_dry_run_condition(const struct td_dry_run *run);

@@ -58,9 +58,9 @@ struct td_probe_scope {
 	const struct td_pod_snapshot *kept;
 };
 
-/* Returns a version from the last survey that may lack the fix for the race between moves, or NULL.
- * A version in which no drain is safe comes first. The text may be unreadable as a version. */
-const char *td_ticdc_probe_racy_version(const struct td_ticdc_probe *probe);
+/* Returns a version from the last survey in which no drain is safe, or NULL. The text may be
+ * unreadable as a version. */
+const char *td_ticdc_probe_unsafe_version(const struct td_ticdc_probe *probe);
 
 /* Returns is_leaderless of struct td_ticdc_snapshot. */
 bool td_ticdc_probe_is_leaderless(const struct td_ticdc_probe *probe);

@@ -3,8 +3,8 @@
  * only save time. So they need the fix in every capture, or a user who has asked for them.
  *
  * No drain is safe in those versions either. A safe drain needs the sidecar's moves, and a closing
- * maintainer of v8.5.7 skips CREATE TABLEs. So they count as undrainable, unless the user has asked
- * for any of those moves. */
+ * maintainer of v8.5.7 skips CREATE TABLEs, as does that of each version after v8.5.8. So all of
+ * them count as undrainable, unless the user has asked for any of those moves. */
 #ifndef TD_CORE_MOVE_RACE_H
 #define TD_CORE_MOVE_RACE_H
 

@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 
-/* The cure for a TiCDC that cannot be drained. */
-#define TD_UPGRADE_TICDC "Upgrade TiCDC to a version that can be drained, such as v8.5.8"
+/* The advice for a TiCDC that cannot be drained. An upgrade cures only the older of those. */
+#define TD_SEE_VERSIONS "See docs/evaluate.md#versions"
 /* Follows "cannot be drained" if that version of TiCDC has a drain (core/move_race.h). */
 #define TD_UNSAFE_DRAIN " without a risk to the rows of new tables"
 

@@ -122,7 +122,7 @@ void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 	if (!td_work_counts_nonzero(&drain.counts))
 		describe_needless_drain(core, pod, ret);
 	else if (drain.family == TD_FAMILY_UNDRAINABLE)
-		set_message(ret, "%s: %s would be left in %s. " TD_UPGRADE_TICDC,
+		set_message(ret, "%s: %s would be left in %s. " TD_SEE_VERSIONS,
 			    td_drain_undrainable_cause(core), work, pod);
 	else if (!drain.peers->available)
 		describe_dry_run_without_destination(core, pod, work, ret);

@@ -1,4 +1,5 @@
-"""Before v8.5.8, a move by the sidecar can race with TiCDC's own. So by default, such a TiCDC is not drained at all."""
+"""Before v8.5.8, a move by the sidecar can race with TiCDC's own. After v8.5.8, a drain can skip a CREATE TABLE.
+So by default, those versions are not drained at all."""
 
 from claims import ALL_AT_ONCE, Stop, cluster_of, followers
 from harness import wait_for
@@ -27,7 +28,7 @@ def scenario_race_ends_with_the_upgrade_of_the_last_capture():
         set_version(cluster, RACY)
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
-            stop.undrained("Undrainable", "without a risk to the rows of new tables", "Upgrade TiCDC")
+            stop.undrained("Undrainable", "without a risk to the rows of new tables", "docs/evaluate.md#versions")
             assert not move_requests(cluster) and not drain_requests(cluster), f"{pod} has moved work"
             cluster.wait_replaced(pod, stop.uid)
             # As in a rolling update. A stop amid the lag that the last undrained stop has left may be marked.
@@ -37,8 +38,8 @@ def scenario_race_ends_with_the_upgrade_of_the_last_capture():
         assert move_requests(cluster) and "wrong rows" not in stop.end()["message"], stop.end()
 
 
-def scenario_race_forbids_the_drain_only_in_versions_that_may_have_it():
-    for version, phase in (("None", "Undrained"), ("v26.3.4", "Undrained"), ("v26.9.0", "Drained")):
+def scenario_version_of_a_peer_decides_whether_a_pod_is_drained():
+    for version, phase in (("None", "Undrained"), ("v8.5.9", "Undrained"), ("v8.5.8-fips", "Drained")):
         with cluster_of("N1", pods=2, changefeeds=1, tables=2 * 30) as cluster:
             pod = Stop(cluster).pod
             set_version(cluster, version, [cluster.ticdc_owner_pod()])
@@ -68,12 +69,12 @@ def scenario_race_is_named_by_the_controller_until_the_upgrade():
         cluster.release(rollout="Look")
         cluster.wait_reason("Looking")
         wait_for("the condition is false", lambda: drainable()[0] == "False")
-        assert RACY in drainable()[1] and "Upgrade TiCDC" in drainable()[1], drainable()
+        assert RACY in drainable()[1] and "#versions" in drainable()[1], drainable()
         set_version(cluster, "v8.5.8")
         cluster.release(rollout="AllPods")
         is_complete(cluster)
         wait_for("the condition is true", lambda: drainable()[0] == "True")
-        assert "Upgrade" not in drainable()[1], drainable()
+        assert "#versions" not in drainable()[1], drainable()
 
 
 def scenario_race_leaves_an_undrainable_pod_without_a_hand_off():
@@ -92,16 +93,15 @@ def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
         assert not move_requests(cluster)
 
 
-def scenario_race_keeps_batches_off_until_their_size_is_set():
-    """At TiCDC's pace, the pod needs 160 s. This version can be drained, but is not known to have the fix."""
-    with native_cluster(1000) as cluster:
-        set_version(cluster, "v9.0.0")
-        stop = plain_stop(cluster).delete(120)
-        wait_for("the report names the value", lambda: stop.said("v9.0.0", "maxBatchSize=100"), interval=0.5)
-        assert not move_requests(cluster)
-        cluster.set_settings("max-batch-size: 100\n")
-        assert first_move_requests(cluster, 1)[0]["waits"]
-        stop.drained()
+def scenario_later_version_hands_its_tables_off_without_a_drain():
+    """A maintainer that moves can skip a CREATE TABLE there, but the moves of tables are safe."""
+    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60) as cluster:
+        set_version(cluster, "v8.5.9")
+        cluster.configure("tables_unbalanced")  # the balancer could return a table just before the stop
+        stop = plain_stop(cluster).delete()
+        stop.undrained("Undrainable", "docs/evaluate.md#versions")
+        assert wait_for("the judge has its stop", stop.stop)["truth"]["dispatchers"] == 0, stop.stop()
+        assert not drain_requests(cluster)
 
 
 def scenario_race_is_accepted_by_each_value_only_for_its_own_moves():

@@ -50,7 +50,7 @@ PLUMBING = (
     "guard_holds_a_request_until_the_changefeed_is_paused", "rows_at_risk_beside_a_drained_pod",
     "tables_that_must_follow_are_marked_only_beside_a_new_table", "repair_outlasts_a_second_replay",
     "false_finish_zero_at_once", "false_finish_garbage", "false_finish_nobody_says_who_reads",
-    "race_forbids_the_drain_only_in_versions_that_may_have_it",
+    "version_of_a_peer_decides_whether_a_pod_is_drained", "later_version_hands_its_tables_off_without_a_drain",
     # Files, signals and processes.
     "drain_limit_ends_a_hold", "off_switch_lets_a_pod_stop_at_once", "commands_go_on_after_ctrl_c",
     "account_is_gone_and_the_daemon_restarts", "sidecar_is_out_of_memory", "log_that_nobody_reads",

@@ -349,28 +349,26 @@ static void a_ticdc_that_becomes_undrainable_is_found_when_the_pods_change(void 
 	test.scope.key++;
 	assert_true(td_dry_run_is_pending(test.run, &test.scope));
 	assert_true(play(undrainable));
-	assert_result(TD_STATUS_FALSE, "Undrainable", "Upgrade TiCDC");
+	assert_result(TD_STATUS_FALSE, "Undrainable", "See docs/evaluate.md#versions");
 }
 
-static void the_note_on_the_race_fits_the_version_and_the_values(void **state)
+static void the_note_on_an_unsafe_version_fits_the_values(void **state)
 {
 	(void)state;
 	(void)play(healthy);
-	td_dry_run_advise_upgrade(test.run, "v8.5.7");
+	td_dry_run_note_version(test.run, "v8.5.7");
 	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC v8.5.7 cannot be drained without a risk");
-	td_dry_run_advise_upgrade(test.run, "None\n");
+	td_dry_run_note_version(test.run, "None\n");
 	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC of an unreadable version cannot be drained");
-	td_dry_run_advise_upgrade(test.run, "v9.0.0");
-	assert_result(TD_STATUS_TRUE, "RiskyVersion", "They are off, so large drains take longer");
+	td_dry_run_note_version(test.run, "v8.5.9");
+	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC v8.5.9 cannot be drained without a risk");
+	assert_null(strstr(td_dry_run_condition(test.run)->message, "v8.5.8"));
 	test.config.quick_drain = true;
-	td_dry_run_advise_upgrade(test.run, "v8.5.7");
-	assert_result(TD_STATUS_TRUE, "RiskyVersion", "Your values accept that risk. Upgrade TiCDC");
-	td_dry_run_advise_upgrade(test.run, "v9.0.0");
-	assert_result(TD_STATUS_TRUE, "RiskyVersion", "not known to be in TiCDC v9.0.0. Your values accept that risk");
-	assert_null(strstr(td_dry_run_condition(test.run)->message, "Upgrade"));
+	td_dry_run_note_version(test.run, "v8.5.7");
+	assert_result(TD_STATUS_TRUE, "RiskyVersion", "Your values accept that risk. See docs/evaluate.md#versions");
 	test.config.max_batch_size = (struct td_limit){.is_set = true, .value = 0};
-	td_dry_run_advise_upgrade(test.run, "v8.5.7");
-	assert_result(TD_STATUS_FALSE, "Undrainable", "Upgrade TiCDC");
+	td_dry_run_note_version(test.run, "v8.5.7");
+	assert_result(TD_STATUS_FALSE, "Undrainable", "See docs/evaluate.md#versions");
 }
 
 static void a_healthy_pod_with_a_sidecar_is_tested(void **state)
@@ -410,7 +408,7 @@ int main(void)
 		TEST(silence_is_no_evidence),
 		TEST(a_result_outlasts_one_miss_but_not_two),
 		TEST(a_ticdc_that_becomes_undrainable_is_found_when_the_pods_change),
-		TEST(the_note_on_the_race_fits_the_version_and_the_values),
+		TEST(the_note_on_an_unsafe_version_fits_the_values),
 		cmocka_unit_test(a_healthy_pod_with_a_sidecar_is_tested),
 	};
 

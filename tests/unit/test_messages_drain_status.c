@@ -232,7 +232,7 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 			   "moved. Check that all TiCDC pods run a version that can be drained");
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 tables "
-			   "were not moved. Upgrade TiCDC to a version that can be drained, such as v8.5.8");
+			   "were not moved. See docs/evaluate.md#versions");
 	core.desired.pod_terminating = false;
 	end_for(&core, TD_ENDING_DEADLINE);
 	assert_says(&core,
@@ -262,7 +262,7 @@ static void what_looked_empty_is_never_counted_as_left_behind(void **state)
 		 "that. " TD_UNDRAINED_EFFECT},
 		{TD_STATE_UNDRAINABLE, TD_FAMILY_UNDRAINABLE,
 		 "ticdc-1 stops, possibly undrained: it looked empty, but this version of TiCDC cannot confirm that. "
-		 "Upgrade TiCDC to a version that can be drained, such as v8.5.8"},
+		 "See docs/evaluate.md#versions"},
 		{TD_STATE_DIED, TD_FAMILY_NATIVE,
 		 "ticdc-1 stops UNDRAINED: its TiCDC has ended in the middle of the drain. All its work seemed to have "
 		 "moved, but that was not confirmed. See TiCDC's log for the cause"},
@@ -478,7 +478,7 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 	core.counts.dispatchers = 3;
 	core.family = TD_FAMILY_UNDRAINABLE;
 	assert_says(&core, "this version of TiCDC cannot be drained: 3 tables would be left in ticdc-1. "
-			   "Upgrade TiCDC to a version that can be drained, such as v8.5.8");
+			   "See docs/evaluate.md#versions");
 }
 
 /* Nobody has asked for a drain, so it is neither done nor left undone. */

@@ -102,7 +102,7 @@ static void with_tls_the_moves_stay_within_their_connections(void **state)
 	stop(ticdc);
 }
 
-static void nothing_moves_beside_another_drain_or_in_a_version_whose_moves_can_race(void **state)
+static void nothing_moves_beside_another_drain_or_in_a_version_that_is_not_drained(void **state)
 {
 	static const struct {
 		const char *version;
@@ -111,7 +111,7 @@ static void nothing_moves_beside_another_drain_or_in_a_version_whose_moves_can_r
 		int requests;
 	} cases[] = {
 		{"v8.5.8", NULL, TD_ALIVE, SHARE},
-		{"v26.9.0", NULL, TD_ALIVE, SHARE},
+		{"v26.9.0", NULL, TD_ALIVE, 0},
 		{"v8.5.7", NULL, TD_ALIVE, 0},
 		{"v8.5.8", "Drained", TD_STOPPING, 0},
 		{"v8.5.8", NULL, TD_STOPPING, 0},
@@ -150,7 +150,7 @@ int main(void)
 		cmocka_unit_test(a_changefeed_that_hangs_or_lags_is_spared),
 		cmocka_unit_test(ten_tables_move_every_five_seconds_if_waves_are_off),
 		cmocka_unit_test(with_tls_the_moves_stay_within_their_connections),
-		cmocka_unit_test(nothing_moves_beside_another_drain_or_in_a_version_whose_moves_can_race),
+		cmocka_unit_test(nothing_moves_beside_another_drain_or_in_a_version_that_is_not_drained),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -76,11 +76,20 @@ static void only_known_versions_have_the_fix_for_moves(void **state)
 		assert_false(td_version_has_move_fix(others[i]));
 }
 
-static void only_versions_that_may_have_the_race_are_not_drained(void **state)
+static void only_the_release_whose_drain_is_safe_is_drained(void **state)
 {
-	static const char *const unsafe[] = {"v8.5.7", "v8.5.7-12-g3f1c2ab", "v8.5.8-release.1", "v26.3.1", "v26.3.7",
+	static const char *const unsafe[] = {"v8.5.7",
+					     "v8.5.7-12-g3f1c2ab",
+					     "v8.5.8-release.1",
+					     "v8.5.8-12-g3f1c2ab",
+					     "v8.5.9",
+					     "v8.5.9-20261218-5fc0af8",
+					     "v8.5.10",
+					     "v9.0.0",
+					     "v26.3.1",
+					     "v26.9.0",
 					     "None"};
-	static const char *const others[] = {"v8.5.8", "v8.5.9-20261218-5fc0af8", "v9.0.0", "v26.9.0", ""};
+	static const char *const others[] = {"v8.5.8", "8.5.8", "v8.5.8-fips", "v8.5.8+vendor.1", ""};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(unsafe); i++)
@@ -119,7 +128,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_rule_is_that_of_the_owners_version),
 		cmocka_unit_test(only_known_versions_have_the_fix_for_moves),
-		cmocka_unit_test(only_versions_that_may_have_the_race_are_not_drained),
+		cmocka_unit_test(only_the_release_whose_drain_is_safe_is_drained),
 		cmocka_unit_test(every_capture_needs_the_fix_for_moves),
 		cmocka_unit_test(a_capture_that_is_down_needs_no_fix),
 	};
