@@ -39,7 +39,7 @@ def scenario_race_ends_with_the_upgrade_of_the_last_capture():
 
 
 def scenario_version_of_a_peer_decides_whether_a_pod_is_drained():
-    for version, phase in (("None", "Undrained"), ("v8.5.9", "Undrained"), ("v8.5.8-fips", "Drained")):
+    for version, phase in (("None", "Undrained"), ("v8.5.9", "Undrained"), ("v8.5.8-20261117-05b904f", "Drained")):
         with cluster_of("N1", pods=2, changefeeds=1, tables=2 * 30) as cluster:
             pod = Stop(cluster).pod
             set_version(cluster, version, [cluster.ticdc_owner_pod()])

@@ -52,6 +52,7 @@ static void only_known_versions_have_the_fix_for_moves(void **state)
 					    "8.5.8",
 					    "v8.5.8-fips",
 					    "v8.5.8-12-g3f1c2ab",
+					    "v8.5.8-20261117-05b904f",
 					    "v8.5.10",
 					    "v8.5.9-release.1",
 					    "v8.5.9-20260728-c8d4d68"};
@@ -79,6 +80,12 @@ static void only_known_versions_have_the_fix_for_moves(void **state)
 static void only_the_release_whose_drain_is_safe_is_drained(void **state)
 {
 	static const char *const unsafe[] = {"v8.5.7",
+					     "v8.5.7-20261117-05b904f",
+					     "v8.5.8-20260728-c8d4d68",
+					     "v8.5.8-20261117",
+					     "v8.5.8-20261117-",
+					     "v8.5.8-202611170-05b904f",
+					     "v8.5.8-20261117-05b904f-3-g3f1c2ab",
 					     "v8.5.7-12-g3f1c2ab",
 					     "v8.5.8-release.1",
 					     "v8.5.8-12-g3f1c2ab",
@@ -89,7 +96,14 @@ static void only_the_release_whose_drain_is_safe_is_drained(void **state)
 					     "v26.3.1",
 					     "v26.9.0",
 					     "None"};
-	static const char *const others[] = {"v8.5.8", "8.5.8", "v8.5.8-fips", "v8.5.8+vendor.1", ""};
+	static const char *const others[] = {"v8.5.8",
+					     "8.5.8",
+					     "v8.5.8-fips",
+					     "v8.5.8+vendor.1",
+					     "v8.5.8-20260914-9ade75d",
+					     "v8.5.8-20261117-05b904f",
+					     "v8.5.8-20261117-05b904f-fips",
+					     ""};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(unsafe); i++)
