@@ -99,6 +99,17 @@ class CheckLogs(unittest.TestCase):
             (folder / f"pod {number}/0.log").write_bytes(log if isinstance(log, bytes) else log.encode())
         return self.run_plugin(folder, *([f"--since={since}"] if since else []), code=code)
 
+    def test_the_logs_of_both_generations_in_an_upgrade(self):
+        def started_later(table, tso):
+            return line("new dispatcher created", f"[changefeedID=default/orders] [dispatcherID=1] [tableID={table}] "
+                        f"[startTs={tso}] [skipDMLAsStartTs=false]")
+
+        created = "".join(job(table) + added(table) for table in (7, 8, 9))
+        later = created + started_later(7, TSO + 1) + started_later(8, TSO)
+        self.assertEqual(self.check(later, created + started(9)),
+                         f"default/orders: table 7 (shop.t7) was created at {TSO}, but replicated from {TSO + 1}\n"
+                         "1 of 3 new tables began late.\n")
+
     def test_a_table_that_began_one_tick_late_in_each_format(self):
         """On v8.5.7, a skipped CREATE TABLE leaves only the line of its job."""
         log = job(7, sql="x" * 40000) + started(7, TSO + 1) + started(7, TSO, "users")

@@ -147,13 +147,20 @@ function without_keyspace(changefeed) {
   return substr(changefeed, index(changefeed, "/") + 1)
 }
 
-# The starts wait in a file, because most are of old tables, of which there can be millions.
-function read_start(record,    span, table, tso, changefeed) {
+# Up to v8.5.8, a start names its table in a span. Later versions have a field for the table.
+function started_table(record,    span) {
   span = field(record, "tableSpan")
-  table = substr(span, 1, index(span, ",") - 1)
+  if (!sub(/^tableID: /, "", span))
+    return field(record, "tableID")
+  return substr(span, 1, index(span, ",") - 1)
+}
+
+# The starts wait in a file, because most are of old tables, of which there can be millions.
+function read_start(record,    table, tso, changefeed) {
+  table = started_table(record)
   tso = field(record, "startTs")
   changefeed = field(record, "changefeedID")
-  if (!sub(/^tableID: /, "", table) || !are_numbers(table, tso) || changefeed !~ /^[^ ]+$/)
+  if (!are_numbers(table, tso) || changefeed !~ /^[^ ]+$/)
     return 0
   print changefeed, table, tso >SPOOL
   return 1
