@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Mutations: the product is broken on purpose, one way at a time, and some test must notice.
 
-usage: mutate.py LIST[,LIST] [NAME ...]      (from the top of the tree, with everything built: make mutate and make mutate-rows do both)
+usage: mutate.py LIST[,LIST] [NAME ...]      (from the top of the tree)
        mutate.py --check LIST[,LIST]         whether all that they break is still there
        mutate.py --unbroken LIST[,LIST]      whether their tests pass without a mutation, in the build that MODE names
 
@@ -11,6 +11,7 @@ LIST says what is broken and how; the head of tests/mutate/mutations explains th
 that is built in it. The tests of the core or the controller are linked and run there one by one, until one fails: that one has caught it.
 Where a mutation names its scenario, its script, its story or its simulation, that one alone is run; with "judges: world", the simulated world alone. Fails when one is missed, and when the list is not true any more."""
 import concurrent.futures
+import contextlib
 import glob
 import os
 import re
@@ -183,14 +184,19 @@ def link_or_copy(source, destination):
         os.link(source, destination)
 
 
-def judge(mutation):
-    # Without the files of dependencies, make starts much sooner. Only a broken header needs them.
-    unneeded = ["__pycache__"] if mutation.file.endswith(".h") else ["__pycache__", "*.d"]
+@contextlib.contextmanager
+def linked_tree(with_dependencies):
+    """Without the files of dependencies, make starts much sooner. Only a broken header needs them."""
+    unneeded = ["__pycache__"] if with_dependencies else ["__pycache__", "*.d"]
     with tempfile.TemporaryDirectory(prefix="mutant-", dir="build") as tree:
-        tree = os.path.abspath(tree)
         shutil.copy2("Makefile", tree)
         for folder in ("charts", "cmd", "pkg-c", "tests", BUILD):
             shutil.copytree(folder, os.path.join(tree, folder), ignore=shutil.ignore_patterns(*unneeded), copy_function=link_or_copy)
+        yield os.path.abspath(tree)
+
+
+def judge(mutation):
+    with linked_tree(with_dependencies=mutation.file.endswith(".h")) as tree:
         path = os.path.join(tree, mutation.file)
         os.unlink(path)
         with open(path, "w", encoding="utf-8") as file:
@@ -208,8 +214,9 @@ def check_unbroken(mutations):
     status, output = run([*MAKE, "-j%d" % os.cpu_count(), *{binary for binary, _ in tests}], ".")
     if status:
         sys.exit("mutate: the tests do not build:\n" + output)
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(lambda test: run(test[1], "."), tests))
+    # A test that needs a file outside the mutations' trees must fail here, too.
+    with linked_tree(with_dependencies=False) as tree, concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        results = list(pool.map(lambda test: run(test[1], tree), tests))
     failures = ["---- %s\n%s" % (shlex.join(command), output) for (_, command), (status, output) in zip(tests, results) if status]
     if failures:
         sys.exit("mutate: these tests fail before any mutation:\n" + "\n".join(failures))
