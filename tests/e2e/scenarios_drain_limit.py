@@ -3,11 +3,12 @@
 from claims import Stop, cluster_of, daemon_of, holds
 from harness import wait_for
 
-SMALL = {"changefeeds": 3, "tables": 18, "grace": 600}
+SMALL = {"changefeeds": 3, "tables": 18}
 
 
 def set_for_all(cluster, text):
     """Waits until each sidecar runs with these settings."""
+    wait_for("the sidecars are ready", lambda: all(map(cluster.is_ready, cluster.pods)))
     before = {pod: daemon_of(cluster, pod) for pod in cluster.pods}
     cluster.set_settings(text)
     wait_for("all sidecars have the settings", lambda: all(

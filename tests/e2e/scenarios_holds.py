@@ -8,10 +8,9 @@ from harness import wait_for
 from scenarios_autopause import accepted
 from scenarios_drain_limit import final_report
 
-RESOLVED = "ticdc_owner_resolved_ts"
 # A report has these words only if that metric shows the hold.
 SEEN_HOLD = ("waits for TiKV", "A large transaction")
-THREE_PODS = {"pods": 3, "changefeeds": 3, "tables": 18, "grace": 600}
+THREE_PODS = {"pods": 3, "changefeeds": 3, "tables": 18}
 # This age of a hold is above the limit of the pause.
 LAGGING_MS = 35000
 

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from claims import Stop, is_moving
 from harness import PATIENCE_S, PODS, Cluster, wait_for
+from scenarios_drain_limit import final_report
 from scenarios_reports import events_of
 
 INSTALL = Path(__file__).parents[2] / "docs" / "install.md"
@@ -55,11 +56,6 @@ def warnings_of(cluster):
     return [event["reason"] for event in cluster.events() if event["type"] == "Warning" and event["reason"] != "NotReady"]
 
 
-def closed_report(stop):
-    wait_for("the report is closed", lambda: stop.status().get("completionTime"))
-    return stop.status()
-
-
 def hook_missing(report):
     return next((condition for condition in report["conditions"] if condition["type"] == "HookMissing"), None)
 
@@ -73,7 +69,7 @@ def hook_is_named(stop, phase, fact="never reached.*curl"):
     checksum = subprocess.run(["cksum"], input=text, capture_output=True, text=True, check=True).stdout.split()[0]
 
     yield stop.delete()
-    report = closed_report(stop)
+    report = final_report(stop)
     assert report["phase"] == phase, report
     for message in report["message"], hook_missing(report)["message"]:
         assert re.search(f"preStop hook {fact}.*ticdc.hook", message), report
@@ -96,7 +92,7 @@ def scenario_hook_that_fails_at_once_is_reported():
     with with_script("exit 127")("N1", **SMALL) as cluster:
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
-        assert closed_report(stop)["phase"] == "Undrained", stop.status()
+        assert final_report(stop)["phase"] == "Undrained", stop.status()
         events = wait_for("its last event", lambda: events_of(stop, "Undrained"))
         assert [event["type"] for event in events] == ["Warning"], events
 
@@ -120,7 +116,7 @@ def check_late_hook_is_served(family, reason):
     with with_script(LATE)(family, **SMALL) as cluster:
         stop = Stop(cluster, cluster.pods[-1]).delete()
         assert stop.end()["reason"] == reason
-        report = closed_report(stop)
+        report = final_report(stop)
         assert report["reason"] == reason and not hook_missing(report), report
         # The sidecar sends the Event beside the report, so the Event can arrive later.
         wait_for("the Event", lambda: any(event["reason"] == report["phase"] for event in cluster.events()))
@@ -142,7 +138,7 @@ def scenario_late_hook_of_a_pod_that_runs_out_of_time():
         cluster.fault("freeze")
         stop = Stop(cluster).delete()
         stop.undrained("TimedOut")
-        report = closed_report(stop)
+        report = final_report(stop)
         assert report["reason"] == "TimedOut" and not hook_missing(report), report
 
 
@@ -154,7 +150,7 @@ def scenario_hook_is_not_awaited_while_the_sidecar_restarts():
         cluster.kube("PATCH", f"{PODS}/{stop.pod}", {"spec": spec})
         wait_for("the restart begins", lambda: stop.event("prestop-begin", "ticdc-drain"))
         stop.delete().drained()
-        report = closed_report(stop)
+        report = final_report(stop)
         assert report["phase"] == "Drained" and not hook_missing(report), report
         assert not warnings_of(cluster), cluster.events()
 
@@ -176,7 +172,7 @@ def scenario_leaving_hook_that_asks_again_is_no_fault():
     with with_script(script)("N1", sim_args=SLOW, **SMALL) as cluster:
         stop = Stop(cluster).delete()
         stop.drained()
-        assert not hook_missing(closed_report(stop))
+        assert not hook_missing(final_report(stop))
 
 
 def scenario_leaving_hook_is_not_blamed_for_a_crash():
@@ -186,7 +182,7 @@ def scenario_leaving_hook_is_not_blamed_for_a_crash():
         wait_for("its drain is on", lambda: is_moving(stop))
         wait_for_hook(stop, waits=True)
         cluster.kube_sim("POST", f"/sim/pods/tidb/{stop.pod}/ticdc/kill")
-        report = closed_report(stop)
+        report = final_report(stop)
         assert report["reason"] == "CaptureGone" and not hook_missing(report), report
 
 
@@ -205,4 +201,4 @@ def scenario_missing_hook_is_cured_by_the_value_in_the_manual():
     with Wget("N1", sim_args=("--move-ms", "2000"), **SMALL) as cluster:
         stop = Stop(cluster).delete()
         stop.drained()
-        assert not hook_missing(closed_report(stop))
+        assert not hook_missing(final_report(stop))

@@ -7,7 +7,7 @@ from rollout import OPTIONAL, RELEASE, RIGHTS, condition
 from scenarios_rollout import is_complete, rollout_of, untouched
 
 CONFIGMAPS = f"/api/v1/namespaces/{NAMESPACE}/configmaps"
-SMALL = {"changefeeds": 3, "tables": 18, "grace": 600}
+SMALL = {"changefeeds": 3, "tables": 18}
 ALL_RIGHTS = {**RIGHTS, **OPTIONAL}
 OTHER_RIGHTS = {resource: verbs for resource, verbs in ALL_RIGHTS.items() if resource != "configmaps"}
 
@@ -51,6 +51,8 @@ def expect_immediate_stop(cluster, stop):
     cluster.wait_replaced(stop.pod, stop.uid)
     assert holds(stop.stop()["truth"]) and not stop.answers(), stop.stop()
     cluster.wait_for_ticdc()
+    # A stop amid the lag that this stop has left may be marked.
+    wait_for("all are ready", lambda: all(map(cluster.is_ready, cluster.pods)))
 
 
 def scenario_off_switch_lets_a_pod_stop_at_once():
@@ -71,7 +73,6 @@ def scenario_off_switch_lets_a_pod_stop_at_once():
         expect_immediate_stop(cluster, Stop(cluster, other))
         expect_immediate_stop(cluster, Stop(cluster, first.pod))
 
-        wait_for("all are ready", lambda: all(map(cluster.is_ready, cluster.pods)))
         switch(cluster, "on")
         busiest(cluster).delete().drained()
 

@@ -11,7 +11,7 @@ import signal
 from claims import Stop, cluster_of, is_moving
 from harness import NAMESPACE, wait_for
 
-SMALL = {"changefeeds": 6, "tables": 36, "grace": 600}
+SMALL = {"changefeeds": 6, "tables": 36}
 
 
 def changefeed_of(stop):

@@ -13,8 +13,8 @@ def requests_towards(cluster, capture: str) -> Counter:
                    if event["event"] == "move_request" and event["destination"] == capture)
 
 
-def scenario_rebalance_with_tls_stays_within_its_connections():
-    """A quarter of the second pod's 133 connections pays for three lists and their nine moves."""
+def scenario_rebalance_works_with_tls():
+    """The pod's share of TiCDC's connections pays for three lists and their nine moves."""
     with cluster_of("N1", changefeeds=6, tables=54, tls=True) as cluster:
         # The coordinator's balancer has a free-running timer, and could otherwise come before the sidecar's first look.
         cluster.configure("maintainers_unbalanced")

@@ -11,7 +11,7 @@ from harness import call, wait_for
 from scenarios_guard import hang
 from scenarios_outages import changefeed_of, warning_about
 
-SMALL = {"changefeeds": 3, "tables": 18, "grace": 600}
+SMALL = {"changefeeds": 3, "tables": 18}
 DRAINS_OFF = ("--max-drain-seconds", "0")
 SLOW_EVENT_MS = 1500
 RISK_SAMPLE = "\nticdc_drain_last_rows_at_risk_timestamp_seconds "

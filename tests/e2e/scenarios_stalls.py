@@ -21,7 +21,7 @@ def hang_kafka(stop):
 
 def scenario_stall_of_a_classic_owner_that_exits_late():
     """The balancer looks during the wait. The stalled tables must not use up the ten places of maxBatchSize=0."""
-    options = {"changefeeds": 2, "tables": 300, "grace": 600, "sidecar_args": ("--max-batch-size", "0")}
+    options = {"changefeeds": 2, "tables": 300, "sidecar_args": ("--max-batch-size", "0")}
     with cluster_of("C", early_allowed=True, sim_args=KAFKA, **options) as cluster:
         stop = Stop(cluster, cluster.ticdc_owner_pod())
         cluster.fault("exits_late", capture=stop.id, ms=10000)
