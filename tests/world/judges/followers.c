@@ -117,7 +117,8 @@ void judge_drain_beside_followers(const struct pod *caller, const struct pod *po
 	}
 }
 
-/* True if the terminating pod's tables have had their 10 s. The time of a request that the deletion has found open counts. */
+/* True if the terminating pod's tables have had their 10 s. The time of a request that the deletion has found open counts,
+ * even if a lag has kept its tables from leaving. */
 static bool have_tables_had_time(const struct pod *pod)
 {
 	int64_t requested_ms = tries[pod->capture].requested_ms;

@@ -286,10 +286,7 @@ static void judge_restart(int feed, int former_capture)
 
 bool maintains_stuck_move(const struct pod *pod)
 {
-	for (int feed = 0; feed < FEEDS; feed++)
-		if (piece_of(feed, 0)->at == pod->capture && has_stuck_move(feed))
-			return true;
-	return false;
+	return maintains_older_stuck_move(pod, NEVER);
 }
 
 static void observe(const struct pod *pod)
