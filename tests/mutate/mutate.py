@@ -40,8 +40,8 @@ SCENARIOS = 4  # at once: they mostly wait
 
 
 class Mutation:
-    def __init__(self, name):
-        self.name, self.breaks, self.file, self.scenario, self.old, self.new = name, "", "", "", [], []
+    def __init__(self, name, scenario=""):
+        self.name, self.breaks, self.file, self.scenario, self.old, self.new = name, "", "", scenario, [], []
         self.judges = ""
         self.units = ""
         self.script = ""
@@ -204,13 +204,14 @@ def judge(mutation):
         return first_failure(tree, tests_of(mutation))
 
 
+def without_scenarios(mutations):
+    """make e2e runs each scenario that a mutation names."""
+    return [mutation for mutation in mutations if not mutation.scenario]
+
+
 def check_unbroken(mutations):
-    """A test that fails anyway would catch each of its mutations. make e2e runs all scenarios that a mutation names."""
-    tests = sorted({(binary, tuple(command)) for mutation in mutations if not mutation.scenario for binary, command in tests_of(mutation)})
-    if any(mutation.scenario for mutation in mutations):
-        sample = Mutation("")
-        sample.scenario = "deleted_native"
-        tests.append(scenario_of(sample))
+    """A test that fails anyway would catch each of its mutations."""
+    tests = sorted({(binary, tuple(command)) for mutation in mutations for binary, command in tests_of(mutation)})
     status, output = run([*MAKE, "-j%d" % os.cpu_count(), *{binary for binary, _ in tests}], ".")
     if status:
         sys.exit("mutate: the tests do not build:\n" + output)
@@ -237,14 +238,17 @@ def main():
         read_lists(sys.argv[2])
         return
     if sys.argv[1] == "--unbroken":
-        check_unbroken(read_lists(sys.argv[2]).values())
+        check_unbroken(without_scenarios(read_lists(sys.argv[2]).values()))
         return
     mutations = read_lists(sys.argv[1])
     unknown = set(sys.argv[2:]) - set(mutations)
     if unknown:
         sys.exit("mutate: the list has no %s" % ", ".join(unknown))
     chosen = [mutations[name] for name in chosen_slice(sys.argv[2:] or mutations)]
-    check_unbroken(chosen)
+    samples = without_scenarios(chosen)
+    if len(samples) < len(chosen):
+        samples.append(Mutation("", scenario="deleted_native"))
+    check_unbroken(samples)
     mostly_wait = all(mutation.scenario for mutation in chosen)
     missed = 0
     with concurrent.futures.ThreadPoolExecutor(SCENARIOS if mostly_wait else os.cpu_count()) as pool:
