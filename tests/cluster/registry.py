@@ -37,7 +37,7 @@ def _start():
     with open(FOLDER / "logs" / "registry.log", "ab") as log:
         subprocess.Popen(["docker-registry", "serve", f"{FOLDER}/registry.json"], env=ENVIRONMENT,
                          stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-    node.wait_for("the registry listens", _listens, 30)
+    node.wait_for("the registry listens", _listens)
 
 
 def _listens():

@@ -28,7 +28,7 @@ def away(seconds, *programs):
     finally:
         for program in programs:
             node.start(program)
-            wait_for("the API server is ready", node.api_ready, 60)
+            wait_for("the API server is ready", node.api_ready)
 
 
 @runs(when=ALONE)
@@ -37,9 +37,9 @@ def scenario_api_server_away(name):
     with World(name, grace=120, **SLOW) as world:
         pod = world.pod("ticdc-1")
         began = delete(world, pod)
-        wait_for("the drain is on", lambda: is_draining(world, pod), 30)
+        wait_for("the drain is on", lambda: is_draining(world, pod))
         with away(5, *CONTROL_PLANE):
-            wait_for("it stops while the API server is away", lambda: world.stop_of(pod), 60)
+            wait_for("it stops while the API server is away", lambda: world.stop_of(pod))
         world.wait_stopped(pod)
         world.row("API server away in the middle", pod, began)
         world.wait_settled()
@@ -52,12 +52,12 @@ def scenario_kubelet_restarted(name):
     with World(name, grace=90, **SLOW) as world:
         pod = world.pod("ticdc-1")
         began = delete(world, pod)
-        wait_for("the drain is on", lambda: is_draining(world, pod), 30)
+        wait_for("the drain is on", lambda: is_draining(world, pod))
         with away(3, "kubelet"):
             pass
         expect_drained(world, "kubelet restarted during the hook", pod, began)
         assert world.stop_of(pod)["t"] / 1000 < began + world.grace / 2, "burnt its grace period"
-        wait_for("the node is ready", node.node_is_ready, 60)
+        wait_for("the node is ready", node.node_is_ready)
         world.wait_settled()
         return world.finish_healthy()
 

@@ -15,8 +15,8 @@ def assert_abort_refuses(world, pod, reason):
 
 
 def abort(world, pod):
-    wait_for("the report is final", lambda: "completionTime" in world.report(pod), 30)
-    wait_for("the hook has returned", lambda: not hook_runs(world, pod) or timer_runs(world, pod), 30)
+    wait_for("the report is final", lambda: "completionTime" in world.report(pod))
+    wait_for("the hook has returned", lambda: not hook_runs(world, pod) or timer_runs(world, pod))
     assert is_running(world, pod, SERVER)
     plugin(world, "abort", pod["metadata"]["name"])
     world.wait_stopped(pod, 15)
@@ -44,7 +44,7 @@ def scenario_off_on_and_abort(name):
 
         assert_abort_refuses(world, draining, "is not terminating")
         delete(world, draining)
-        wait_for("the hook waits", lambda: hook_runs(world, draining) and world.report(draining).get("phase"), 60)
+        wait_for("the hook waits", lambda: hook_runs(world, draining) and world.report(draining).get("phase"))
         assert_abort_refuses(world, draining, "no report shows")
 
         assert "ticdc-2: DrainRequest" in plugin(world, "off")

@@ -29,7 +29,7 @@ def wait_for_sigterm(world, pod):
     def is_pending():
         pending = int(re.search(r"ShdPnd:\s*(\w+)", status.read_text())[1], 16)
         return pending & 1 << (signal.SIGTERM - 1)
-    wait_for("TiCDC gets SIGTERM", is_pending, 60)
+    wait_for("TiCDC gets SIGTERM", is_pending)
     return time.monotonic()
 
 
@@ -37,7 +37,7 @@ def expect_abort(world):
     pod = world.pod("ticdc-1")
     began = delete(world, pod)
     signalled = wait_for_sigterm(world, pod)
-    wait_for("TiCDC has ended", lambda: not is_running(world, pod, SERVER), 60)
+    wait_for("TiCDC has ended", lambda: not is_running(world, pod, SERVER))
     seconds = time.monotonic() - signalled
     assert 27 < seconds < 35, seconds
     event, = world.items("events", fieldSelector="reason=TiCDCStillRunning")

@@ -47,10 +47,10 @@ def stop_and_restore_the_injection(world):
         return re.search("is Look.*To fix it: (.*)", said)
 
     guide.run(STOP_INJECTION, world.namespace)
-    wait_for("a new pod gets no sidecar", lambda: not injects(world), 60)
+    wait_for("a new pod gets no sidecar", lambda: not injects(world))
     guide.run(wait_for_value(cure, 60)[1], world.namespace)
     run(world, "tasks.md", "Change a value", 1)
-    wait_for("a new pod gets the sidecar again", lambda: injects(world), 60)
+    wait_for("a new pod gets the sidecar again", lambda: injects(world))
 
 
 def drain_by_hand(world):
@@ -76,7 +76,7 @@ def renew_the_token(world):
     former = world.get("secrets", "ticdc-drain-token")["metadata"]["uid"]
     run(world, "tasks.md", "Renew the sidecars' token")
     assert world.get("secrets", "ticdc-drain-token")["metadata"]["uid"] != former
-    wait_for("the Secret has a token", lambda: "token" in world.get("secrets", "ticdc-drain-token").get("data", {}), 60)
+    wait_for("the Secret has a token", lambda: "token" in world.get("secrets", "ticdc-drain-token").get("data", {}))
 
 
 def hook_runs(world, pod):

@@ -97,7 +97,7 @@ def lose_sidecar(world, name):
     world.kubectl("set", "image", f"pod/{name}", "ticdc-drain=registry.local/missing:1")
     daemon = pathlib.Path(f"/proc/{world.process(world.pod(name), SIDECAR)}/status").read_text(encoding="ascii")
     os.kill(int(re.search(r"PPid:\s*(\d+)", daemon)[1]), signal.SIGKILL)
-    wait_for(f"the sidecar of {name} is down", is_down, 60)
+    wait_for(f"the sidecar of {name} is down", is_down)
 
 
 @alarms.expect_risk()  # The pods stop amid moves that have held the checkpoints back.

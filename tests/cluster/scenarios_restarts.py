@@ -30,7 +30,7 @@ class Installed(Rollout):
         assert [name for name, uid in self.uids().items() if uid != before[name]] == [pod["metadata"]["name"]]
 
     def wait_pod_gone(self, request):
-        wait_for(f"{request} says that its pod is gone", lambda: status(self, request)["reason"] == "PodGone", 90)
+        wait_for(f"{request} says that its pod is gone", lambda: status(self, request)["reason"] == "PodGone")
         assert status(self, request)["phase"] == "Drained"
 
 

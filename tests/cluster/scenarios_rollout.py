@@ -68,7 +68,7 @@ class Rollout(World):
     def replaced(self, trigger, before, began):
         """Rows for the pods that are others now, each of which was empty when it stopped."""
         for pod in reversed(before):
-            stop = self.wait_stopped(pod, 10)
+            stop = self.wait_stopped(pod)
             self.rows.append({"trigger": trigger, "pod": pod["metadata"]["name"], "outcome": "early" if stop["early"] else "empty",
                               "drain_s": max(0.0, (stop["emptied_ms"] or stop["t"]) / 1000 - began), "release_s": (stop["t"] - (stop["emptied_ms"] or stop["t"])) / 1000})
             began = stop["t"] / 1000
@@ -91,7 +91,7 @@ def scenario_rollout_by_apply(name):
         seen, before = Readiness(world), world.pods()
         world.wait_reason("Looking", "AllPods")
         assert ticdc(world.pods()) == ticdc(before) and not world.sidecars()
-        wait_for("what a drain would move is said", lambda: [d.get("status", {}).get("phase") for d in world.drains()].count("DryRun") == world.count, 60)
+        wait_for("what a drain would move is said", lambda: [d.get("status", {}).get("phase") for d in world.drains()].count("DryRun") == world.count)
 
         began = time.time()
         world.set_values("AllPods")

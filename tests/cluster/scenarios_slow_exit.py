@@ -47,7 +47,7 @@ def is_running(world, pod, words):
 
 def assert_outlives_grace(world, pod, grace_s):
     delete(world, pod, args=[f"--grace-period={grace_s}"])
-    wait_for("the hook has returned", lambda: not hook_runs(world, pod), 30)
+    wait_for("the hook has returned", lambda: not hook_runs(world, pod))
     time.sleep(3 * SHORT_GRACE_S)  # the time is the subject: the shorter grace period passes
     assert is_running(world, pod, SERVER)
 
@@ -61,7 +61,7 @@ def scenario_slow_exit_of_process_1(name):
         deploy(world, "exec {}")
         pod = world.pod("ticdc-1")
         delete(world, pod)
-        wait_for("the hook waits", lambda: hook_runs(world, pod), 60)
+        wait_for("the hook waits", lambda: hook_runs(world, pod))
         assert_outlives_grace(world, pod, SHORT_GRACE_S)
         assert_outlives_grace(world, pod, 1)
         events = wait_for_value(lambda: world.items("events", fieldSelector="reason=TiCDCStillRunning"), 45)

@@ -36,7 +36,7 @@ def refuse_sidecars(world):
     binding = {"policyName": world.namespace, "validationActions": ["Deny"], "matchResources": {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": world.namespace}}}}
     for kind, spec in (("ValidatingAdmissionPolicy", policy), ("ValidatingAdmissionPolicyBinding", binding)):
         kubectl("apply", "-f", "-", stdin=json.dumps({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": world.namespace}, "spec": spec}))
-    wait_for("it is in force", lambda: not world.would_be(), 60)
+    wait_for("it is in force", lambda: not world.would_be())
 
 
 def expect_bare(world, name, why):
@@ -104,7 +104,7 @@ def lose_refused_sidecar(world):
     expect_bare(world, "ticdc-1", "its sidecar is refused")
     assert "drain.ticdc.dev/left-out" in world.pod("ticdc-1")["metadata"]["annotations"]
     kubectl("delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", world.namespace)
-    wait_for("a pod with a sidecar is taken", lambda: "ticdc-drain" in world.would_be(), 60)
+    wait_for("a pod with a sidecar is taken", lambda: "ticdc-drain" in world.would_be())
 
 
 def scenario_sidecar_is_refused(name):

@@ -45,7 +45,7 @@ class Worker:
         command = ["unshare", "--net", "--mount", "--pid", "--uts", "--fork", "--kill-child", "--mount-proc",
                    sys.executable, __file__, str(self.number)]
         children = pathlib.Path("/proc/{0}/task/{0}/children".format(self.spawn("init", command).pid))
-        node.wait_for(f"{self.name} has a first process", children.read_text, 10)
+        node.wait_for(f"{self.name} has a first process", children.read_text)
         pid = children.read_text().split()[0]
         (self.folder / "pid").write_text(pid)
         mac = f"02:00:00:00:00:{self.number:02x}"
