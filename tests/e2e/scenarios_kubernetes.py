@@ -175,6 +175,9 @@ def scenario_many_requests():
         cluster.wait_phase("dry", "DryRun")
         assert not [event for event in cluster.judge()["timeline"] if event["event"] == "drain_answer"], "a drain has begun"
         stop.delete().drained()
+        # A drain's first request to TiCDC can come later than the dry run's end, but not its first status.
+        reasons = {cluster.status(f"r{number}").get("reason") for number in range(150)}
+        assert reasons <= {None, "NotFound"}, reasons
 
 
 def scenario_lease_is_forged():
