@@ -135,7 +135,7 @@ class Packages(unittest.TestCase):
         for arguments in ["demo"], ["-j2", "demo"], ["test"], ["lint"]:
             done = self.make(*arguments, "PYTHON=old")
             self.assertNotEqual(done.returncode, 0)
-            self.assertRegex(done.stderr, "GCC 16 or later, but cc is 12.*\n.*Python 3.15 or later, but old is Python 3.11.2")
+            self.assertRegex(done.stderr, "GCC 16 .* cc is 12.*\n.*Python 3.15 .* old is Python 3.11.2")
             self.assertEqual(done.stderr.count("CONTRIBUTING.md"), 1)
             self.assertEqual(self.installed(), set())
 

@@ -53,7 +53,8 @@ def wait_for_response(stop):
 
 def warnings_of(cluster):
     """Leaves out NotReady, which any TiCDC causes that starts slowly."""
-    return [event["reason"] for event in cluster.events() if event["type"] == "Warning" and event["reason"] != "NotReady"]
+    return [event["reason"] for event in cluster.events()
+            if event["type"] == "Warning" and event["reason"] != "NotReady"]
 
 
 def hook_missing(report):

@@ -4,7 +4,7 @@ import functools
 
 import alarms
 from claims import Stop, cluster_of
-from harness import PATIENCE_S, wait_for
+from harness import UNTIL_ENDED_MS, wait_for
 from scenarios_autopause import FIRST, SMALL
 from scenarios_commands import Commands
 from scenarios_rollout import is_complete, rollout_of
@@ -52,7 +52,7 @@ def closing_changefeed_is_not_replayed(family, metrics):
         commands = Commands(cluster)
         checkpoint = commands.checkpoint(FIRST)
         cluster.fault("metrics_absent_series", names=metrics)
-        cluster.fault("rest", changefeed=FIRST, state="stopped", ms=10 * PATIENCE_S * 1000)  # it never closes in this scenario
+        cluster.fault("rest", changefeed=FIRST, state="stopped", ms=UNTIL_ENDED_MS)
         commands.refuses("replay", FIRST, "--from", checkpoint - 1, says="has not finished")
 
 
