@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "controller/plan/plan.h"
 #include "controller/plan/restart.h"
+#include "controller/plan/rules.h"
 #include "controller/plan/stops.h"
 
 #define HOLD_S 100
@@ -335,6 +336,20 @@ static void a_terminating_pod_ends_the_hold_only_if_it_needs_that(void **state)
 	assert_int_equal(decide_at(test, 1), NOT_DUE);
 }
 
+static void a_silent_pod_is_no_destination_unless_the_drained_pod_is_silent_too(void **state)
+{
+	struct test *test = *state;
+
+	test->pods[1].terminating = true;
+	test->pods[1].needs_destination = true;
+	test->pods[2].process = TD_PROCESS_UNREACHABLE;
+	test->pods[2].ready = true;
+	test->pods[0].process = TD_PROCESS_DRAINED;
+	assert_true(td_hinders_terminating_pod(&test->snapshot, &test->pods[0]));
+	test->pods[0].process = TD_PROCESS_UNREACHABLE;
+	assert_false(td_hinders_terminating_pod(&test->snapshot, &test->pods[0]));
+}
+
 /* After an election two drains can be in effect, and the drain with a request may wait for the other. */
 static void a_drain_without_a_request_gets_one_first(void **state)
 {
@@ -506,6 +521,7 @@ int main(void)
 		cmocka_unit_test_setup(a_restart_waits_for_a_new_pod_but_not_for_a_lost_pod, set_up),
 		cmocka_unit_test_setup(a_broken_successor_does_not_block_its_own_repair, set_up),
 		cmocka_unit_test_setup(a_terminating_pod_ends_the_hold_only_if_it_needs_that, set_up),
+		cmocka_unit_test_setup(a_silent_pod_is_no_destination_unless_the_drained_pod_is_silent_too, set_up),
 		cmocka_unit_test_setup(a_drain_without_a_request_gets_one_first, set_up),
 		cmocka_unit_test_setup(a_rollout_of_other_pods_ends_the_hold, set_up),
 		cmocka_unit_test(a_pod_without_a_sidecar_needs_the_slot_only_for_a_hook),
