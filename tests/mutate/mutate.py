@@ -166,7 +166,8 @@ def first_failure(tree, tests):
         if status and "static assertion failed" in output:
             return "a static assertion"
         if status:
-            sys.exit("mutate: %s does not build:\n%s" % (binary, output))
+            print("mutate: %s does not build, so its mutation counts as missed:\n%s" % (binary, output), flush=True)
+            return None
         status, output = run(command, tree)
         if status:
             begun = re.findall(r"^\[ RUN      \] (\w+)", output.partition("[  FAILED  ]")[0], re.M)
