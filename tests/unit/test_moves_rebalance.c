@@ -111,7 +111,7 @@ static void nothing_moves_beside_another_drain_or_in_a_version_that_is_not_drain
 		int requests;
 	} cases[] = {
 		{"v8.5.8", NULL, TD_ALIVE, SHARE},
-		{"v26.9.0", NULL, TD_ALIVE, 0},
+		{"v8.5.9", NULL, TD_ALIVE, 0},
 		{"v8.5.7", NULL, TD_ALIVE, 0},
 		{"v8.5.8", "Drained", TD_STOPPING, 0},
 		{"v8.5.8", NULL, TD_STOPPING, 0},
