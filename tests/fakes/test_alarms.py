@@ -80,7 +80,7 @@ class EndToEnd(unittest.TestCase):
             with cluster:
                 pass
         with (mock.patch.object(e2e_runner, "all_scenarios", lambda: {"new": decorate(scenario)}),
-              mock.patch.object(sys, "argv", ["run.py"]), contextlib.redirect_stdout(io.StringIO()) as output,
+              mock.patch.object(sys, "argv", ["run.py", "new"]), contextlib.redirect_stdout(io.StringIO()) as output,
               self.assertRaises(SystemExit)):
             e2e_runner.main()
         self.assertTrue(cluster.is_torn_down)
