@@ -40,6 +40,8 @@ enum td_phase {
 	TD_PHASE_PENDING,
 	TD_PHASE_DRAINING,
 	TD_PHASE_DRAINED,
+	/* The pod stops without a table, and its maintainers fail over. */
+	TD_PHASE_HANDED_OFF,
 	TD_PHASE_UNDRAINED,
 	TD_PHASE_DRY_RUN,
 	TD_PHASE_FAILED,
