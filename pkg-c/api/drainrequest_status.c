@@ -73,14 +73,16 @@ static json_t *helped_condition(const struct td_drainrequest_status_input *input
  * because every write replaces all of them: a new writer leaves no time that is not its own. */
 static json_t *seen_empty_condition(const struct td_drain_status *status)
 {
+	const char *message = status->phase == TD_PHASE_HANDED_OFF
+				      ? "the pod had no table at this time"
+				      : "the pod had no work at this time";
 	char time[TD_TIME_TEXT_MAX];
 
 	if (!status->seen_empty_wall_ms)
 		return NULL;
 	td_time_format(status->seen_empty_wall_ms, time);
 	return json_pack("{s:s, s:s, s:s, s:s, s:s}", "type", "SeenEmpty", "status", "True",
-			 "reason", status->reason, "message", "the pod had no work at this time",
-			 "lastTransitionTime", time);
+			 "reason", status->reason, "message", message, "lastTransitionTime", time);
 }
 
 /* Builds the status condition HookMissing, or returns NULL if it does not apply. The plugin

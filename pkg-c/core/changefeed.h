@@ -116,6 +116,8 @@ struct td_changefeed_history {
 	 * come late enough to rule this out. */
 	bool has_new_table;
 	bool has_no_new_table;
+	/* When TiCDC last accepted the move of one of its tables in a hand-off, or 0. */
+	int64_t handed_off_wall_ms;
 };
 
 struct td_known_changefeed {

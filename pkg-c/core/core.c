@@ -8,6 +8,7 @@
 #include "core/hand_off.h"
 #include "core/observations.h"
 #include "core/polling.h"
+#include "core/proof.h"
 #include "core/resignation.h"
 #include "core/states.h"
 #include "core/timing.h"
@@ -65,6 +66,7 @@ static void forget_drain(struct td_core *core)
 	core->last.responded_ms = old.last.responded_ms;
 	core->last.refused_ms = old.last.refused_ms;
 	core->proof.proven_ms = old.proof.proven_ms;
+	core->proof.is_of_tables = old.proof.is_of_tables;
 	/* TiCDC's drain goes on, so its progress is still reported against the same total. */
 	core->initial = old.initial;
 	core->initial_known = old.initial_known && td_core_is_marked(&old);
@@ -351,7 +353,7 @@ bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms)
 	if (td_guard_keeps_pod(core))
 		return false;
 	/* A read that was in flight during the proof can still show work. */
-	if (td_work_counts_nonzero(&core->counts))
+	if (td_proof_is_refuted(core))
 		return false;
 	return core->state == TD_STATE_EMPTY && core->desired.hook_waits &&
 	       now_ms - core->proof.proven_ms < TD_PROOF_VALID_MS;

@@ -25,7 +25,8 @@ enum td_core_state {
 	TD_STATE_MOVING,
 	/* The capture's metrics show no work, and the sidecar is verifying that it is empty. */
 	TD_STATE_PROVING,
-	/* The capture was verified to be empty (see proof.h) less than TD_PROOF_VALID_MS ago. */
+	/* The capture was verified to be empty (see proof.h) less than TD_PROOF_VALID_MS ago. After
+	 * a hand-off, it may keep its maintainers in this state and the next. */
 	TD_STATE_EMPTY,
 	/* The capture is drained and its process still runs. The sidecar repeats the drain request,
 	 * so that TiCDC does not give the capture new work. */
@@ -164,6 +165,8 @@ struct td_proof {
 	int64_t first_zero_ms;
 	/* When the capture was last verified to be empty. */
 	int64_t proven_ms;
+	/* True if that proof covers only the tables, as at the end of a hand-off. */
+	bool is_of_tables;
 };
 
 /* What is known about the metrics of the local process, as sets of enum td_metric.
@@ -268,8 +271,9 @@ struct td_hand_off {
 	uint32_t returned;
 	/* When the local capture's table count last rose, because TiCDC moved a table back. */
 	int64_t returned_ms;
-	/* True if no table is moved, because the hand-off would leave too many connections. */
-	bool is_skipped;
+	/* When the hand-off last waited for the sinks, for TiKV or for a pause. */
+	int64_t waited_ms;
+	enum td_hand_off_obstacle obstacle;
 };
 
 /* An attempt to send tables away before their maintainers. tables_first.c updates it. */

@@ -399,7 +399,7 @@ static bool is_handed_off_alone(const struct td_core *core)
 
 static bool is_handed_off(const struct td_core *core)
 {
-	return td_hand_off_is_over(core) && !td_proof_by_pause_is_possible(core);
+	return td_hand_off_is_over(core) && !td_proof_may_follow_hand_off(core);
 }
 
 /* ---- the table ---- */

@@ -78,4 +78,7 @@ bool td_core_can_lose_rows(const struct td_core *core);
 /* True if TiCDC drains the capture, or the sidecar has begun to move its work. */
 bool td_core_has_begun_drain(const struct td_core *core);
 
+/* True if that is TiCDC's own drain. A hand-off moves no maintainer. */
+bool td_core_may_move_maintainers(const struct td_core *core);
+
 #endif

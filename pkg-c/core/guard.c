@@ -332,19 +332,43 @@ static void watch_holds(struct td_core *core)
 	}
 }
 
-/* ---- rule 6: tables leave before their maintainers ---- */
+/* ---- rules 6 and 7: tables leave first, and the versions allow the drain ---- */
+
+/* True if a capture of another version may have joined unseen. While work moves, the list of the
+ * captures has a timer of its own, and the polls must not wait for it. */
+static bool may_miss_version(const struct td_core *core)
+{
+	int64_t valid_ms = td_core_has_begun_drain(core) ? REMIND_MS / 2 : RETRY_MS;
+	bool is_polling = core->state == TD_STATE_MOVING || core->state == TD_STATE_PROVING;
+
+	if (core->family != TD_FAMILY_NATIVE || is_polling)
+		return false;
+	return td_elapsed(core, core->polls[TD_REQUEST_CAPTURES].received_ms, valid_ms);
+}
+
+static void guard_versions(struct td_core *core)
+{
+	struct td_poll *poll = &core->polls[TD_REQUEST_DRAIN];
+
+	if (!poll->wanted || !may_miss_version(core))
+		return;
+	td_poll_every(core, TD_REQUEST_CAPTURES, POLL_MEDIUM_MS);
+	poll->wanted = is_unreadable(core, TD_REQUEST_CAPTURES);
+}
 
 static void guard_drain(struct td_core *core)
 {
 	struct td_poll *poll = &core->polls[TD_REQUEST_DRAIN];
 	bool is_due;
 
-	/* A TiCDC whose family is still unknown may have a drain that must not begin. */
-	if (core->family == TD_FAMILY_UNKNOWN && td_move_race_forbids_drain(core))
+	if (td_move_race_forbids_drain(core)) {
 		poll->wanted = false;
+		poll->failing_ms = 0;
+	}
 	is_due = poll->wanted && !waits_for_changefeeds(core);
 	guard_request(core, TD_REQUEST_DRAIN);
 	td_tables_first_run(core, is_due);
+	guard_versions(core);
 }
 
 /* Looks for the new tables that followers may meet. A pod that stops undrained gets no last look.

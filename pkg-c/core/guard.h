@@ -12,7 +12,9 @@
  *     desired.pause_wait says.
  *  5. A terminating pod begins no drain, causes no election and does not stop while a changefeed
  *     needs a wait for TiKV.
- *  6. The tables of the capture's maintainers leave before the drain begins (tables_first.h). */
+ *  6. The tables of the capture's maintainers leave before the drain begins (tables_first.h).
+ *  7. No drain is requested beside a version that forbids it (move_race.h). A drain can wait for
+ *     long, so its request needs a recent list of the captures. */
 #ifndef TD_CORE_GUARD_H
 #define TD_CORE_GUARD_H
 

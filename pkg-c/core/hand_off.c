@@ -6,8 +6,12 @@
 #include "core/hand_off.h"
 
 #include "core/facts.h"
+#include "core/guard.h"
 #include "core/move_race.h"
+#include "core/needs.h"
 #include "core/polling.h"
+#include "core/resignation.h"
+#include "core/stalls.h"
 #include "core/timing.h"
 
 /* These times apply in the state HandingOff. */
@@ -43,8 +47,8 @@ void td_hand_off_observe_pass(struct td_core *core, const struct td_response *re
 	struct td_hand_off *hand_off = &core->hand_off;
 	bool ends_round = hand_off->begun > hand_off->rounds && response->covers_all;
 
-	if (response->lacks_connections)
-		hand_off->is_skipped = true;
+	if (response->obstacle != TD_HAND_OFF_UNHINDERED)
+		hand_off->obstacle = response->obstacle;
 	if (core->state != TD_STATE_HANDING_OFF || !ends_round)
 		return;
 	hand_off->rounds++;
@@ -117,14 +121,26 @@ static bool is_last_round(const struct td_core *core)
 	       (is_large(core) && core->hand_off.returned && has_few_tables(core));
 }
 
-void td_hand_off_move_tables(struct td_core *core)
+/* The hand-off's times begin when the waits that come before any move are over. */
+static bool has_had(const struct td_core *core, int64_t span_ms)
+{
+	return td_elapsed(core, td_max_ms(core->entered_ms, core->hand_off.waited_ms), span_ms);
+}
+
+/* True if the first round waits for a sink. Only with the pause off has the guard not done that. */
+static bool awaits_sinks(const struct td_core *core)
+{
+	return !core->hand_off.begun && core->health.has_unproven_tables;
+}
+
+static void move_tables(struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
 	int64_t quiet_ms = td_max_ms(core->last.progress_ms, hand_off->ended_ms);
 
 	if (core->desired.hook_waits && core->counts.dispatchers)
 		td_move_race_watch(core, TD_MOVES_HAND_OFF);
-	if (hand_off->is_skipped || !td_move_race_allows(core, TD_MOVES_HAND_OFF)) {
+	if (hand_off->obstacle || !td_move_race_allows(core, TD_MOVES_HAND_OFF)) {
 		/* An empty pod waits only for this read. */
 		td_poll_once_after(core, TD_REQUEST_COUNTS, core->entered_event);
 		return;
@@ -132,7 +148,9 @@ void td_hand_off_move_tables(struct td_core *core)
 	/* While tables leave, read the metrics often, so that the pod stops at the lowest point. */
 	if (hand_off->begun && !td_elapsed(core, quiet_ms, MOVE_EFFECT_MS))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
-	if (is_in_round(hand_off))
+	if (awaits_sinks(core) || core->health.has_only_unfit_tables)
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+	else if (is_in_round(hand_off))
 		td_poll_every(core, TD_REQUEST_MOVE, BURST_MS);
 	else if (is_last_round(core))
 		return;
@@ -147,23 +165,53 @@ bool td_hand_off_awaits_hook(const struct td_core *core)
 	       !td_elapsed(core, core->desired.since_ms, HOOK_WAIT_MS);
 }
 
-bool td_hand_off_resigns_first(const struct td_core *core)
+/* True if the local capture must resign as TiCDC's coordinator before its tables move. */
+static bool resigns_first(const struct td_core *core)
 {
 	return core->desired.hook_waits && td_core_is_coordinator(core) && core->peers.available;
 }
 
+void td_hand_off_run(struct td_core *core)
+{
+	if (td_guard_keeps_pod(core))
+		core->hand_off.waited_ms = core->clock.now_ms;
+	if (resigns_first(core))
+		td_resignation_request(core, RESIGN_MS);
+	/* The guard withholds only the first round, and a pause may also begin after it. */
+	if (td_guard_keeps_pod(core))
+		return;
+	if (!resigns_first(core) || has_had(core, HAND_OFF_RESIGN_MS))
+		move_tables(core);
+}
+
+bool td_hand_off_is_out_of_time(const struct td_core *core)
+{
+	return has_had(core, HAND_OFF_MS);
+}
+
+static bool is_left_out(const struct td_core *core)
+{
+	bool has_list = td_core_has_listed_changefeeds(core) &&
+			!td_core_is_failing(core, TD_REQUEST_CHECKPOINTS);
+
+	if (core->hand_off.obstacle || (core->withheld_moves.kinds & TD_MOVES_HAND_OFF))
+		return true;
+	return has_list && core->health.has_only_unfit_tables;
+}
+
 bool td_hand_off_is_over(const struct td_core *core)
 {
-	bool resigns_first = td_hand_off_resigns_first(core);
 	bool has_no_tables = td_core_is_fresh(core, TD_REQUEST_COUNTS) && !core->counts.dispatchers;
 	bool is_spent = is_last_round(core) && has_bottomed_out(core);
-	bool is_left_out =
-		core->hand_off.is_skipped || (core->withheld_moves.kinds & TD_MOVES_HAND_OFF);
+	int64_t progress_ms = td_max_ms(core->last.progress_ms, core->hand_off.waited_ms);
 
 	if (!core->desired.hook_waits)
 		return !td_hand_off_awaits_hook(core);
-	if (!resigns_first && (has_no_tables || is_spent || is_left_out))
+	if (td_hand_off_is_out_of_time(core))
 		return true;
-	return td_observed_for(core, TD_REQUEST_COUNTS, core->last.progress_ms, STUCK_MS) ||
-	       td_elapsed(core, core->entered_ms, HAND_OFF_MS);
+	if (td_core_needs(core, TD_NEEDS_TABLES_TO_CLOSE))
+		return false;
+	if (!resigns_first(core) && (has_no_tables || is_spent || is_left_out(core)))
+		return true;
+	return td_observed_for(core, TD_REQUEST_COUNTS, progress_ms, STUCK_MS);
 }

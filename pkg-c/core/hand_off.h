@@ -1,5 +1,9 @@
 /* Moves the tables off a capture one by one, just before its pod stops (a "hand-off"). This is the
- * fallback if TiCDC has no working drain API. */
+ * fallback if TiCDC has no drain that may be used. The maintainers stay, and fail over.
+ *
+ * A maintainer's restart loses rows only beside a table that cannot close. So the hand-off comes
+ * after the waits and pauses of guard.h, moves only the changefeeds that needs.h finds fit, and
+ * does not end beside a table that it has asked to close in vain. */
 #ifndef TD_CORE_HAND_OFF_H
 #define TD_CORE_HAND_OFF_H
 
@@ -7,8 +11,8 @@
 
 /* Moves the tables off the capture one by one, in at most two rounds. The second round moves the
  * tables that TiCDC's balancer has put back. More rounds would not help: it keeps putting them
- * back. */
-void td_hand_off_move_tables(struct td_core *core);
+ * back. A coordinator resigns first. */
+void td_hand_off_run(struct td_core *core);
 
 /* Records that the moves of a round are being requested. */
 void td_hand_off_begin_round(struct td_core *core);
@@ -22,8 +26,8 @@ void td_hand_off_observe_tables(struct td_core *core, uint32_t tables);
 /* True while the moves wait for the preStop hook of a terminating pod. */
 bool td_hand_off_awaits_hook(const struct td_core *core);
 
-/* True if the local capture must resign as TiCDC's coordinator before its tables move. */
-bool td_hand_off_resigns_first(const struct td_core *core);
+/* True if the hand-off has had all of its time. */
+bool td_hand_off_is_out_of_time(const struct td_core *core);
 
 /* True if the sidecar should stop moving tables: no table is left, or more moves would not help.
  * Also true if no preStop hook comes, because the moves help only just before the pod stops. */

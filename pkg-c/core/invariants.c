@@ -98,7 +98,8 @@ static void check_progress(const struct td_core *core, const char **broken)
 /* No evidence of an empty capture outlasts a response that contradicts it. */
 static void check_proof(const struct td_core *core, const char **broken)
 {
-	bool has_work = td_work_counts_nonzero(&core->counts);
+	bool has_work = core->proof.is_of_tables ? td_work_counts_may_have_tables(&core->counts)
+						 : td_work_counts_nonzero(&core->counts);
 
 	REQUIRE(implies(core->proof.empty_ms, td_core_looks_empty(core)));
 	REQUIRE(implies(core->proof.settled_event, core->proof.empty_ms));

@@ -1,7 +1,7 @@
 /* Implements move_race.h. */
 #include "core/move_race.h"
 
-#include "core/needs.h"
+#include "core/facts.h"
 #include "core/polling.h"
 #include "core/timing.h"
 
@@ -33,9 +33,22 @@ void td_move_race_watch(struct td_core *core, enum td_move_kind kind)
 	       sizeof(core->withheld_moves.version));
 }
 
+void td_move_race_carry_over(const struct td_core *core, struct td_peers *peers)
+{
+	if (peers->coordinator[0] || !core->peers.has_unsafe_drain)
+		return;
+	peers->has_unsafe_drain = true;
+	peers->have_move_fix = core->peers.have_move_fix;
+}
+
 bool td_move_race_forbids_drain(const struct td_core *core)
 {
 	bool is_unsafe = core->status.has_unsafe_drain || core->peers.has_unsafe_drain;
 
-	return is_unsafe && !core->desired.opted_in_moves && td_core_may_withhold_drain(core);
+	return is_unsafe && td_core_can_lose_rows(core) && core->family != TD_FAMILY_MANAGED;
+}
+
+bool td_core_gets_hand_off(const struct td_core *core)
+{
+	return core->is_drain_forgone && core->peers.have_move_fix;
 }

@@ -2,9 +2,8 @@
  * for the same table, which then has two writers (TiCDC's #6069). Waves, batches and the hand-off
  * only save time. So they need the fix in every capture, or a user who has asked for them.
  *
- * No drain is safe in those versions either. A safe drain needs the sidecar's moves, and a closing
- * maintainer of v8.5.7 skips CREATE TABLEs, as does that of each version after v8.5.8. So all of
- * them count as undrainable, unless the user has asked for any of those moves. */
+ * TiCDC's own drain is requested only while each capture has a version that ticdc/versions.c allows
+ * it for. Any other cluster counts as undrainable, whatever the user has asked for. */
 #ifndef TD_CORE_MOVE_RACE_H
 #define TD_CORE_MOVE_RACE_H
 
@@ -17,7 +16,14 @@ bool td_move_race_allows(const struct td_core *core, enum td_move_kind kind);
  * records in core->withheld_moves whether they forbid the moves. */
 void td_move_race_watch(struct td_core *core, enum td_move_kind kind);
 
-/* True if a capture's version keeps TiCDC's own drain from beginning. */
+/* Copies what the versions allow into a new list that lacks a coordinator. Such a list is empty. */
+void td_move_race_carry_over(const struct td_core *core, struct td_peers *peers);
+
+/* True if a capture's version forbids any request for TiCDC's own drain. That also goes for a drain
+ * that has begun: a new coordinator would begin it again. */
 bool td_move_race_forbids_drain(const struct td_core *core);
+
+/* True if the versions give this cluster a hand-off in place of a drain. */
+bool td_core_gets_hand_off(const struct td_core *core);
 
 #endif

@@ -262,6 +262,33 @@ static bool creates_tables(struct td_changefeed_facts facts)
 	return facts.changefeed->created_ms && !facts.changefeed->is_stopped;
 }
 
+/* The lists lack the changefeeds of other keyspaces, for which no pause could follow. */
+bool td_changefeed_is_fit_for_hand_off(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	bool lags = td_checkpoint_lag_ms(&changefeed->listed) > TD_LAG_MS;
+
+	if (!is_running(facts) || changefeed->is_chosen_for_pause || has_jumped(facts))
+		return false;
+	return !lags && !seems_held(facts) && !own_tables_are_still(facts);
+}
+
+bool td_changefeed_may_be_handed_off(struct td_changefeed_facts facts)
+{
+	return td_changefeed_is_fit_for_hand_off(facts) && td_sink_has_passed_moment(facts);
+}
+
+/* True if a table here has not replicated past the hand-off's last request for its changefeed, and
+ * so may be unable to close. */
+static bool may_have_unclosed_table(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+
+	if (!changefeed->has_own_checkpoint || changefeed->is_stopped)
+		return false;
+	return changefeed->own.value_wall_ms < changefeed->history.handed_off_wall_ms;
+}
+
 /* True if tables have followed the maintainer, and no read has shown whether they met a new table.
  */
 static bool may_hide_new_table(struct td_changefeed_facts facts)
@@ -519,6 +546,9 @@ static const struct need_rule rules[] = {
 	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK},
 	/* A table that follows its maintainer can make a new table lose its first rows. */
 	[TD_RULE_FOLLOWERS]   = {has_followers, may_send_tables_first, TD_NEEDS_TABLES_FIRST},
+	/* A sink can hang just as a hand-off begins. The stop would then restart a maintainer amid
+	 * a stuck move, so the pod waits for that table, or else for the pause. */
+	[TD_RULE_UNCLOSED]    = {may_have_unclosed_table, always, TD_NEEDS_TABLES_TO_CLOSE},
 
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
 	[TD_RULE_YOUNG_HOLD]  = {td_changefeed_may_hide_hold, may_look_for_holds,

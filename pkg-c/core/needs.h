@@ -18,6 +18,8 @@ enum td_changefeed_need {
 	TD_NEEDS_WAIT_FOR_SINK,
 	/* The sidecar moves the changefeed's tables away before it requests the drain. */
 	TD_NEEDS_TABLES_FIRST,
+	/* A hand-off does not end before its time is up. */
+	TD_NEEDS_TABLES_TO_CLOSE,
 	/* The pod takes a few seconds for further reads before it counts as drained. */
 	TD_NEEDS_LOOK_BEFORE_STOP,
 	/* Nothing is done for the changefeed, and its pause is put off. */
@@ -85,6 +87,12 @@ uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts);
 
 /* True if it has such tables, and its sink has shown that they can close. */
 bool td_changefeed_may_send_tables(struct td_changefeed_facts facts);
+
+/* True if the changefeed runs, and neither lags nor is held, nor is about to be paused. */
+bool td_changefeed_is_fit_for_hand_off(struct td_changefeed_facts facts);
+
+/* True if it is, and its sink has shown that its tables can close. */
+bool td_changefeed_may_be_handed_off(struct td_changefeed_facts facts);
 
 /* True if the maintainer here has unfinished moves, and the sidecar has requested them all. */
 bool td_changefeed_has_first_moves(struct td_changefeed_facts facts);

@@ -133,8 +133,9 @@ static void store_peers(struct td_core *core, const struct td_peers *listed)
 	}
 	td_marks_carry_over(core, &next);
 	td_guard_carry_over(core, &next);
+	td_move_race_carry_over(core, &next);
 	*peers = next;
-	/* A rollback can bring an unsafe version while the drain waits. */
+	/* An upgrade or a rollback can bring an unsafe version at any time. */
 	if (core->family == TD_FAMILY_NATIVE)
 		store_family(core, TD_FAMILY_NATIVE);
 	if (td_turn_is_helper_late(core))
@@ -434,6 +435,14 @@ static void record_refusal(struct td_core *core, enum td_error_cause cause)
 	core->refusal.cause = cause;
 }
 
+/* True if only a login keeps the family from being detected, and the versions tell it anyway. */
+static bool is_family_evident(const struct td_core *core, const struct td_response *response)
+{
+	if (response->kind != TD_REQUEST_FAMILY || !td_is_unauthorized(response->cause))
+		return false;
+	return td_move_race_forbids_drain(core) && core->peers.have_move_fix;
+}
+
 void td_observe_failure(struct td_core *core, const struct td_response *response)
 {
 	struct td_poll *poll = &core->polls[response->kind];
@@ -447,6 +456,10 @@ void td_observe_failure(struct td_core *core, const struct td_response *response
 		record_no_leader(core, poll);
 	if (response->kind == TD_REQUEST_DRAIN)
 		record_refusal(core, response->cause);
+	if (is_family_evident(core, response)) {
+		store_family(core, TD_FAMILY_NATIVE);
+		core->hand_off.obstacle = TD_HAND_OFF_PASSWORD;
+	}
 }
 
 void td_observe_timeout(struct td_core *core, enum td_request_kind kind)

@@ -3,6 +3,9 @@
 
 #include "core/facts.h"
 #include "core/guard.h"
+#include "core/hand_off.h"
+#include "core/missing_metrics.h"
+#include "core/move_race.h"
 #include "core/needs.h"
 #include "core/polling.h"
 #include "core/resignation.h"
@@ -134,6 +137,7 @@ static void accept_if_recent(struct td_core *core, int64_t evidence_ms)
 	if (core->clock.now_ms - evidence_ms >= TD_PROOF_VALID_MS)
 		return;
 	core->proof.proven_ms = evidence_ms;
+	core->proof.is_of_tables = false;
 	td_core_become(core, TD_STATE_EMPTY);
 }
 
@@ -210,7 +214,9 @@ static int64_t list_patience_ms(const struct td_core *core)
 	return core->desired.hook_waits ? EMPTY_POD_WAIT_MS : NEW_COORDINATOR_MS;
 }
 
-bool td_proof_by_pause_is_possible(const struct td_core *core)
+/* A TiCDC that cannot drain confirms nothing, but it has no work to give while all changefeeds are
+ * paused. True until work, a changefeed that is not paused, or errors have ruled that proof out. */
+static bool is_pause_possible(const struct td_core *core)
 {
 	const struct td_poll *list = &core->polls[TD_REQUEST_CHANGEFEEDS];
 	/* Tables that the sidecar has moved may come back, even if the list lacks their changefeed:
@@ -219,8 +225,7 @@ bool td_proof_by_pause_is_possible(const struct td_core *core)
 
 	if (!may_be_undrainable(core) || has_work)
 		return false;
-	if (td_core_is_failing(core, TD_REQUEST_COUNTS) ||
-	    td_elapsed(core, core->entered_ms, HAND_OFF_MS))
+	if (td_core_is_failing(core, TD_REQUEST_COUNTS) || td_hand_off_is_out_of_time(core))
 		return false;
 	if (td_core_is_failing(core, TD_REQUEST_CHANGEFEEDS))
 		return !td_elapsed(core, list->failing_ms, list_patience_ms(core));
@@ -249,13 +254,69 @@ static void accept_pause_if_recent(struct td_core *core)
 					 core->polls[TD_REQUEST_CHANGEFEEDS].received_ms));
 }
 
-void td_proof_pursue_by_pause(struct td_core *core)
+static void pursue_by_pause(struct td_core *core)
 {
-	if (!td_proof_by_pause_is_possible(core))
-		return;
 	watch_pause(core);
 	if (is_read_as_paused(core) && core->family == TD_FAMILY_UNDRAINABLE)
 		accept_pause_if_recent(core);
+}
+
+/* True if the metrics show no table, and the pod can stop at once. Nothing keeps TiCDC's balancer
+ * from returning tables, so only the sidecar that holds the hook can prove a hand-off. */
+static bool is_read_without_tables(const struct td_core *core)
+{
+	if (!core->desired.hook_waits || !td_core_gets_hand_off(core))
+		return false;
+	if (!td_core_is_fresh(core, TD_REQUEST_COUNTS) || td_core_lacks_metrics(core))
+		return false;
+	return !td_work_counts_may_have_tables(&core->counts) &&
+	       !(core->metrics.missing & TD_METRICS_OF_WORK);
+}
+
+/* The pod's maintainers stop with it, so it obeys the guard like a pod with work. */
+static void pursue_without_tables(struct td_core *core)
+{
+	int64_t read_ms = core->polls[TD_REQUEST_COUNTS].received_ms;
+
+	if (td_guard_keeps_pod(core) || td_guard_forbids_stop(core))
+		return;
+	td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
+	if (td_missing_metrics_cast_doubt(core) || td_core_awaits_checkpoints(core))
+		return;
+	if (td_elapsed(core, read_ms, POLL_MEDIUM_MS))
+		return;
+	core->proof.proven_ms = read_ms;
+	core->proof.is_of_tables = true;
+	td_core_become(core, TD_STATE_EMPTY);
+}
+
+bool td_proof_may_follow_hand_off(const struct td_core *core)
+{
+	if (td_hand_off_is_out_of_time(core))
+		return false;
+	return is_pause_possible(core) || is_read_without_tables(core);
+}
+
+void td_proof_pursue_after_hand_off(struct td_core *core)
+{
+	if (is_pause_possible(core))
+		pursue_by_pause(core);
+	else if (is_read_without_tables(core))
+		pursue_without_tables(core);
+}
+
+bool td_proof_is_refuted(const struct td_core *core)
+{
+	if (core->proof.is_of_tables)
+		return td_work_counts_may_have_tables(&core->counts);
+	return td_work_counts_nonzero(&core->counts);
+}
+
+bool td_core_is_handed_off(const struct td_core *core)
+{
+	bool is_proven = core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED;
+
+	return is_proven && core->proof.is_of_tables;
 }
 
 void td_proof_pursue_without_drain(struct td_core *core)

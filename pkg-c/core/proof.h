@@ -31,12 +31,18 @@ bool td_proof_by_duration(const struct td_core *core);
  */
 void td_proof_pursue(struct td_core *core);
 
-/* A TiCDC that cannot drain confirms nothing, but it has no work to give while all changefeeds are
- * paused. True until work, a changefeed that is not paused, or errors have ruled that proof out. */
-bool td_proof_by_pause_is_possible(const struct td_core *core);
+/* True if a hand-off that is over may yet end with a proof: either the capture is empty and all
+ * changefeeds are paused, or it has no table. */
+bool td_proof_may_follow_hand_off(const struct td_core *core);
 
-/* Like td_proof_pursue(), for that proof. */
-void td_proof_pursue_by_pause(struct td_core *core);
+/* Like td_proof_pursue(), for those two proofs. */
+void td_proof_pursue_after_hand_off(struct td_core *core);
+
+/* True if the last read of the metrics shows work that the last proof has ruled out. */
+bool td_proof_is_refuted(const struct td_core *core);
+
+/* True if the capture is proven to have no table, and may still have maintainers. */
+bool td_core_is_handed_off(const struct td_core *core);
 
 /* Like td_proof_pursue(), for a capture without a destination, which TiCDC refuses to drain. Only
  * the proofs by pause and by duration count. */

@@ -218,9 +218,8 @@ struct td_response {
 	/* For TD_REQUEST_MOVE: the sidecar has gone through all tables left on the capture. False
 	 * if it stopped early, at its limit of moves. */
 	bool covers_all;
-	/* For TD_REQUEST_MOVE: the sidecar has requested no move, because a hand-off of so many
-	 * tables could lock TiCDC's API (see moves/connections.h). */
-	bool lacks_connections;
+	/* For TD_REQUEST_MOVE: why the sidecar has requested no move for a hand-off. */
+	enum td_hand_off_obstacle obstacle;
 	/* The result of TD_REQUEST_PEERS: whether any other capture is alive. */
 	struct td_peer_probe probe;
 	/* The result of TD_REQUEST_NETWORK: whether the API server could be reached. */

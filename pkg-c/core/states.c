@@ -428,7 +428,7 @@ static void moving(struct td_core *core)
 	} else if (td_core_is_read_as_empty(core)) {
 		td_core_become(core, TD_STATE_PROVING);
 	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
-		/* TiCDC's coordinator now runs an older version that cannot drain. */
+		/* A version that cannot be drained has joined the cluster. */
 		td_core_become(core, TD_STATE_HANDING_OFF);
 	} else if (td_marks_must_wait(core) && td_core_is_read_with_work(core)) {
 		td_core_become(core, TD_STATE_ASKING);
@@ -470,11 +470,12 @@ static void proving(struct td_core *core)
 
 static void empty(struct td_core *core)
 {
+	bool cannot_drain = core->family == TD_FAMILY_UNDRAINABLE || core->proof.is_of_tables;
+
 	if (!core->desired.hook_waits)
 		td_core_become(core, TD_STATE_DRAINED);
 	else if (td_elapsed(core, core->proof.proven_ms, TD_PROOF_VALID_MS))
-		td_core_become(core, core->family == TD_FAMILY_UNDRAINABLE ? TD_STATE_HANDING_OFF
-									   : TD_STATE_PROVING);
+		td_core_become(core, cannot_drain ? TD_STATE_HANDING_OFF : TD_STATE_PROVING);
 }
 
 /* The state Drained: the capture is empty and its process still runs. The sidecar keeps repeating
@@ -492,7 +493,7 @@ static void drained(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_COUNTS, may_stop_soon ? TD_TERMINATING_POLL_MS : REMIND_MS);
 	td_poll_every(core, TD_REQUEST_DRAIN, may_be_electing ? RETRY_MS : REMIND_MS);
 	if (td_core_wants_drain(core)) {
-		if (td_core_is_read_with_work(core))
+		if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_proof_is_refuted(core))
 			td_core_become(core, TD_STATE_MOVING);
 	} else if (!td_core_is_marked(core)) {
 		td_core_become(core, TD_STATE_IDLE);
@@ -509,7 +510,6 @@ static void handing_off(struct td_core *core)
 {
 	bool has_new_family = is_detection_over(core) && td_core_is_fresh(core, TD_REQUEST_FAMILY);
 	bool may_drain = core->family != TD_FAMILY_UNDRAINABLE;
-	bool resigns_first = td_hand_off_resigns_first(core);
 
 	detect_family(core);
 	td_poll_every(core, TD_REQUEST_STATUS, STATUS_POLL_MS);
@@ -517,16 +517,13 @@ static void handing_off(struct td_core *core)
 	if (td_hand_off_awaits_hook(core))
 		return;
 	td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
-	if (resigns_first)
-		td_resignation_request(core, RESIGN_MS);
-	if (!resigns_first || td_elapsed(core, core->entered_ms, HAND_OFF_RESIGN_MS))
-		td_hand_off_move_tables(core);
+	td_hand_off_run(core);
 	if (may_drain && td_core_is_marked(core))
 		td_core_become(core, TD_STATE_MOVING);
 	else if ((may_drain && has_new_family) || postpones_hand_off(core))
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	else if (td_hand_off_is_over(core) && !core->peer_loss.since_ms)
-		td_proof_pursue_by_pause(core);
+		td_proof_pursue_after_hand_off(core);
 }
 
 static const struct {

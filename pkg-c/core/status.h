@@ -53,8 +53,7 @@ struct td_core_status {
 	int64_t tables_first_ms;
 	bool has_begun_wave;
 	bool has_begun_hand_off;
-	/* True if the hand-off moves no table, because it would leave too many connections. */
-	bool is_hand_off_skipped;
+	enum td_hand_off_obstacle hand_off_obstacle;
 	/* How many tables TiCDC has moved back during the hand-off, at least. */
 	uint32_t returned_tables;
 	const struct td_skipped_tables *skipped;

@@ -44,6 +44,11 @@ bool td_work_counts_nonzero(const struct td_work_counts *counts)
 	return td_work_counts_show_work(counts) || counts->may_hide_work;
 }
 
+bool td_work_counts_may_have_tables(const struct td_work_counts *counts)
+{
+	return counts->dispatchers || counts->may_hide_work;
+}
+
 uint32_t td_work_counts_tables(const struct td_work_counts *counts)
 {
 	return counts->dispatchers - counts->paired;

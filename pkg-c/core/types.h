@@ -47,7 +47,7 @@ struct td_capture_status {
 	/* An enum td_liveness, as TiCDC reports it. Depending on TiCDC's version, TD_DRAINING means
 	 * that the capture is being drained or that it is about to stop. */
 	int liveness;
-	/* TiCDC's version, such as "v8.5.3", or "" if it is missing or too long. */
+	/* TiCDC's version, such as "v8.5.3", or "" until the process has responded. */
 	char version[TD_VERSION_MAX];
 	/* True if no drain is safe in that version (move_race.h). Only a drain's driver sets it. */
 	bool has_unsafe_drain;
@@ -136,6 +136,15 @@ enum td_move_kind {
 	TD_MOVES_PLANNED = TD_MOVES_WAVE | TD_MOVES_FIRST,
 	/* The kinds whose requests do not wait for earlier moves. */
 	TD_MOVES_BURST = TD_MOVES_HAND_OFF | TD_MOVES_PLANNED | TD_MOVES_QUEUED,
+};
+
+/* Why a hand-off moves no table at all. */
+enum td_hand_off_obstacle {
+	TD_HAND_OFF_UNHINDERED,
+	/* So many moves could lock TiCDC's API (see moves/connections.h). */
+	TD_HAND_OFF_CONNECTIONS,
+	/* TiCDC requires a password, and its moves fail with any. */
+	TD_HAND_OFF_PASSWORD,
 };
 
 /* A changefeed with tables that only TiCDC's own drain can move. */
@@ -258,6 +267,7 @@ enum td_rule {
 	TD_RULE_LAG,
 	TD_RULE_BEHIND,
 	TD_RULE_FOLLOWERS,
+	TD_RULE_UNCLOSED,
 	TD_RULE_YOUNG_HOLD,
 	TD_RULE_OLD_HOLD,
 	TD_RULE_FOLLOWED,
@@ -289,6 +299,10 @@ struct td_capture_health {
 	/* True if a running maintainer here has unfinished moves of another party, and no new
 	 * table. */
 	bool has_foreign_moves;
+	/* True if the capture has tables, and a hand-off must move none of them. */
+	bool has_only_unfit_tables;
+	/* True if a changefeed that a hand-off would move has yet to show that its sink works. */
+	bool has_unproven_tables;
 	/* The changefeed whose lag has grown most during the drain, and by how much. */
 	char slowest[TD_NAME_MAX];
 	int64_t added_lag_ms;
@@ -329,6 +343,9 @@ bool td_work_counts_show_work(const struct td_work_counts *counts);
 
 /* True if the capture runs any work, or if a missing metric may hide some. */
 bool td_work_counts_nonzero(const struct td_work_counts *counts);
+
+/* True if the capture runs any table, or if a missing metric may hide some. */
+bool td_work_counts_may_have_tables(const struct td_work_counts *counts);
 
 /* Returns the number of tables to report. It is 0 only if there is no dispatcher of either kind. */
 uint32_t td_work_counts_tables(const struct td_work_counts *counts);

@@ -172,6 +172,8 @@ enum td_wait_reason td_core_wait_reason(const struct td_core *core)
 		return wait_reason_of_beginning(core);
 	if (is_kept_by_pause(core))
 		return TD_WAIT_REASON_PAUSE;
+	if (core->state == TD_STATE_HANDING_OFF && is_blocked_by_pause(core))
+		return TD_WAIT_REASON_PAUSE;
 	if (core->state == TD_STATE_HANDING_OFF && td_core_is_guarded(core))
 		return TD_WAIT_REASON_GUARD;
 	if (is_moving(core) && td_core_is_blocked_by_mark(core))

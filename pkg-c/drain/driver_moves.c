@@ -1,6 +1,7 @@
 /* Implements driver_moves.h. */
 #include "drain/driver_moves.h"
 
+#include "core/needs.h"
 #include "core/single_moves.h"
 #include "drain/driver_responses.h"
 
@@ -32,6 +33,7 @@ static void ensure_executor(struct td_driver *driver, const struct td_request *r
 		.connections = td_driver_limited_connections(driver),
 		.wave_plan = &driver->wave_plan,
 		.first_plan = &driver->first_plan,
+		.known = driver->known,
 		.pass_settled = td_driver_on_pass_settled,
 		.userdata = driver};
 
@@ -63,6 +65,19 @@ static void plan_first_moves(struct td_driver *driver, struct td_strv *ret_names
 				 td_loop_now_ms(driver->context->loop), ret_names);
 }
 
+static void plan_hand_off(const struct td_driver *driver, struct td_strv *ret_names)
+{
+	const struct td_strv *names = &driver->changefeeds[TD_WORK_DISPATCHERS];
+
+	for (size_t i = 0; i < names->count; i++) {
+		const char *name = names->at[i];
+		const struct td_known_changefeed *found = td_known_find(driver->known, name);
+
+		if (found && td_changefeed_may_be_handed_off(td_known_facts(driver->known, found)))
+			td_strv_add(ret_names, &name, 1);
+	}
+}
+
 void td_driver_begin_pass(struct td_driver *driver, const struct td_request *request,
 			  const struct td_ticdc_endpoint *through)
 {
@@ -71,10 +86,11 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 	struct td_capture_load load = {.counts = drain.counts};
 	unsigned kinds = td_core_wanted_moves(core);
 	struct td_strv planned = {0};
-	const struct td_response no_pass = {
-		.kind = TD_REQUEST_MOVE, .lacks_connections = lacks_connections(driver, request)};
+	struct td_response no_pass = {.kind = TD_REQUEST_MOVE};
 
-	if (no_pass.lacks_connections || !driver->changefeeds[TD_WORK_DISPATCHERS].count) {
+	if (lacks_connections(driver, request))
+		no_pass.obstacle = TD_HAND_OFF_CONNECTIONS;
+	if (no_pass.obstacle || !driver->changefeeds[TD_WORK_DISPATCHERS].count) {
 		td_driver_deliver(driver, &no_pass);
 		return;
 	}
@@ -86,7 +102,9 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 		plan_wave(driver, through, &planned);
 	if (kinds & TD_MOVES_FIRST)
 		plan_first_moves(driver, &planned);
-	if (kinds & TD_MOVES_PLANNED) {
+	if (kinds & TD_MOVES_HAND_OFF)
+		plan_hand_off(driver, &planned);
+	if (kinds & (TD_MOVES_PLANNED | TD_MOVES_HAND_OFF)) {
 		load.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)planned.at;
 		load.changefeed_counts[TD_WORK_DISPATCHERS] = planned.count;
 	}
@@ -124,6 +142,6 @@ void td_driver_steer_moves(struct td_driver *driver)
 	if (!driver->executor)
 		return;
 	td_executor_restrict(driver->executor, td_core_wanted_moves(&driver->core));
-	if (td_core_wanted_moves(&driver->core) & TD_MOVES_PLANNED)
+	if (td_core_wanted_moves(&driver->core) & (TD_MOVES_PLANNED | TD_MOVES_HAND_OFF))
 		update_destinations(driver);
 }

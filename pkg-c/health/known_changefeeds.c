@@ -438,7 +438,7 @@ void td_known_note_progress(struct td_known_changefeeds *known, const struct td_
 
 	/* The end of the process moves its work, too, and so explains a lag that begins with it. */
 	known->drain.history.has_begun |= td_core_has_begun_drain(core) || has_ended;
-	for (size_t i = 0; i < known->count && td_core_has_begun_drain(core); i++)
+	for (size_t i = 0; i < known->count && td_core_may_move_maintainers(core); i++)
 		td_followers_note_drain(&known->at[i]);
 	if (!desired->pod_terminating)
 		return;

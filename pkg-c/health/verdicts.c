@@ -39,6 +39,24 @@ static void add_followers(struct td_changefeed_facts facts, struct td_capture_he
 	health->has_foreign_moves |= has_moves && !has_first_moves && !changefeed->created_ms;
 }
 
+/* Adds what core/hand_off.h needs to know of the tables here. */
+static void add_hand_off(const struct td_known_changefeeds *known, struct td_capture_health *health)
+{
+	bool has_tables = false;
+	bool has_fit_tables = false;
+
+	for (size_t i = 0; i < known->count; i++) {
+		const struct td_changefeed_facts facts = td_known_facts(known, &known->at[i]);
+
+		has_tables |= known->at[i].has_tables_here;
+		if (!known->at[i].has_tables_here || !td_changefeed_is_fit_for_hand_off(facts))
+			continue;
+		has_fit_tables = true;
+		health->has_unproven_tables |= !td_changefeed_may_be_handed_off(facts);
+	}
+	health->has_only_unfit_tables = has_tables && !has_fit_tables;
+}
+
 void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_capture_health *ret)
 {
 	int64_t since_wall_ms = known->since_ms + known->listed_wall_ms - known->listed_ms;
@@ -53,6 +71,7 @@ void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_c
 		if (changefeed->is_listed && !changefeed->is_stopped)
 			add_figures(td_known_facts(known, changefeed), since_wall_ms, ret);
 	}
+	add_hand_off(known, ret);
 }
 
 bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struct td_core *core,

@@ -9,6 +9,8 @@
 #define TD_SEE_VERSIONS "See docs/evaluate.md#versions"
 /* Follows "cannot be drained" if that version of TiCDC has a drain (core/move_race.h). */
 #define TD_UNSAFE_DRAIN " without a risk to the rows of new tables"
+/* What a version with a hand-off gets instead. */
+#define TD_HAND_OFF_EFFECT "its tables move to other pods, and its maintainers fail over"
 
 struct td_advice {
 	/* What is wrong, as a clause that can begin a message. It has no full stop. */

@@ -18,4 +18,8 @@ void td_drain_describe_drained(const struct td_core *core, const char *pod,
 void td_drain_describe_timeout(const struct td_core *core, const char *pod, long long seconds,
 			       struct td_drain_status *ret);
 
+/* Writes the message for a pod that has handed its tables off. */
+void td_drain_describe_handed_off(const struct td_core *core, const char *pod,
+				  struct td_drain_status *ret);
+
 #endif

@@ -14,6 +14,9 @@ const char *td_phase_name(enum td_phase phase);
 /* True if the drain has no result yet. */
 bool td_phase_is_progressing(enum td_phase phase);
 
+/* True for Drained and HandedOff. Each needs a proof that the pod has no table. */
+bool td_phase_has_proof(enum td_phase phase);
+
 /* Computes the status of the drain of this pod. changefeeds is the NULL-terminated list of the
  * changefeeds with tables in the pod. The message names them if they cannot be moved. */
 void td_drain_status_compute(const struct td_core *core, const char *pod,

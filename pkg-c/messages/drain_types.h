@@ -36,6 +36,9 @@
 #define TD_EXIT_TIMER_FORMAT                                                                       \
 	"The exit timer will abort TiCDC unless it has exited %lld s after SIGTERM"
 
+/* The only reason of the phase HandedOff. */
+#define TD_REASON_NO_TABLES "NoTables"
+
 enum td_phase {
 	TD_PHASE_PENDING,
 	TD_PHASE_DRAINING,

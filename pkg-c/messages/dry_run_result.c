@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "core/facts.h"
+#include "core/move_race.h"
 #include "core/guard.h"
 #include "core/needs.h"
 #include "core/stalls.h"
@@ -121,6 +122,8 @@ void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 	(void)td_drain_format_work(drain.family, &drain.counts, work);
 	if (!td_work_counts_nonzero(&drain.counts))
 		describe_needless_drain(core, pod, ret);
+	else if (td_core_gets_hand_off(core))
+		set_message(ret, "%s has %s. When it stops, " TD_HAND_OFF_EFFECT, pod, work);
 	else if (drain.family == TD_FAMILY_UNDRAINABLE)
 		set_message(ret, "%s: %s would be left in %s. " TD_SEE_VERSIONS,
 			    td_drain_undrainable_cause(core), work, pod);

@@ -5,6 +5,7 @@
 #include "core/wait_reason.h"
 #include "core/status.h"
 #include "messages/drain_phrases.h"
+#include "messages/drain_status.h"
 
 /* True if TiCDC's early end is all that went wrong. Other results have a cause of their own. */
 static bool is_cut_short(const struct td_core *core)
@@ -38,10 +39,10 @@ void td_missing_hook_describe(const struct td_core *core, const char *pod, enum 
 
 	status->is_fault = true;
 	status->hook_fault = fault;
-	if (status->phase == TD_PHASE_DRAINED)
-		set_message(status,
-			    "%s was empty in time, but %s, so the next pod may stop with its work",
-			    pod, advice->fact);
+	if (td_phase_has_proof(status->phase))
+		set_message(status, "%s %s in time, but %s, so the next pod may stop with its work",
+			    pod, status->phase == TD_PHASE_DRAINED ? "was empty" : "had no table",
+			    advice->fact);
 	else if (!is_cut_short(core))
 		set_message(status, "%s. Also, %s", status->message, advice->fact);
 	else if (td_core_has_work(core))

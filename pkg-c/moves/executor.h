@@ -34,6 +34,8 @@ struct td_executor_options {
 	 * tells it each move. */
 	struct td_wave_plan *wave_plan;
 	struct td_first_plan *first_plan;
+	/* Optional. The executor notes the moves of a hand-off in these records. */
+	struct td_known_changefeeds *known;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);

@@ -46,7 +46,7 @@ static void add_previous_totals(const struct td_drainrequest *previous, struct t
 /* True if the DrainRequest's status says that the capture had work, and is not drained yet. */
 static bool reports_work(const struct td_drainrequest *previous)
 {
-	return previous && previous->process[0] && !previous->is_drained &&
+	return previous && previous->process[0] && !td_drainrequest_has_proof(previous) &&
 	       td_work_counts_nonzero(&previous->initial);
 }
 
@@ -73,11 +73,13 @@ static bool has_vanished(const struct td_outcome_input *input)
 	return input->pod->is_node_lost || reports_work(input->previous);
 }
 
-bool td_outcome_has_work_since(const struct td_core *core, int64_t since_ms)
+bool td_outcome_has_work_since(const struct td_core *core, bool only_tables, int64_t since_ms)
 {
 	const struct td_core_status drain = td_core_status(core);
+	bool has_work = only_tables ? drain.counts.dispatchers > 0
+				    : td_work_counts_show_work(&drain.counts);
 
-	return td_work_counts_show_work(&drain.counts) && td_core_counted_ms(core) >= since_ms;
+	return has_work && td_core_counted_ms(core) >= since_ms;
 }
 
 /* True if the DrainRequest's status found no capture, and the kubelet has started TiCDC since. */
@@ -89,15 +91,16 @@ static bool has_started_since_previous(const struct td_outcome_input *input)
 	       input->pod->started_wall_ms >= began_wall_ms;
 }
 
-/* True if the DrainRequest says Drained, and neither work nor a new process was seen since. */
+/* True if the DrainRequest has a proof, and neither work nor a new process was seen since. */
 static bool has_previous_proof(const struct td_outcome_input *input)
 {
 	const struct td_drainrequest *previous = input->previous;
 	const struct td_core *core = input->core;
 	const char *running = td_core_status(core).capture->id;
-	bool has_new_work = td_outcome_has_work_since(core, input->helper_proof_ms);
 
-	if (!previous || !previous->is_drained || has_started_since_previous(input) || has_new_work)
+	if (!previous || !td_drainrequest_has_proof(previous) || has_started_since_previous(input))
+		return false;
+	if (td_outcome_has_work_since(core, previous->is_handed_off, input->helper_proof_ms))
 		return false;
 	return !running[0] || strcmp(running, previous->process) == 0;
 }
@@ -135,7 +138,7 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 	bool is_overdue = termination->is_terminating && termination->blocks_after_deadline &&
 			  input->now_ms >= termination->deadline_ms;
 
-	if (input->is_refilled && status->phase != TD_PHASE_DRAINED) {
+	if (input->is_refilled && !td_phase_has_proof(status->phase)) {
 		td_drain_status_for_refilled_pod(core, input->pod_name, status);
 	} else if (has_vanished(input)) {
 		describe_capture_gone(input->pod_name, status);
@@ -145,7 +148,7 @@ static void correct_verdict(const struct td_outcome_input *input, struct td_drai
 		   input->pod->is_down) {
 		describe_not_running(input, status);
 	} else if (is_overdue && !td_state_is_terminal(drain.state) &&
-		   status->phase != TD_PHASE_DRAINED) {
+		   !td_phase_has_proof(status->phase)) {
 		status->reason = "TimedOut";
 	}
 }
@@ -181,7 +184,7 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 					 "and is delayed because "
 				       : "No action is needed",
 			    is_delayed ? status->message : "");
-	} else if (status->phase == TD_PHASE_UNDRAINED && is_terminating(input)) {
+	} else if (status->phase != TD_PHASE_DRAINED && is_terminating(input)) {
 		*status = (struct td_drain_status){.phase = TD_PHASE_DRAINED,
 						   .reason = "ProvenEmpty"};
 		set_message(status,
@@ -191,12 +194,47 @@ static void keep_drained(const struct td_outcome_input *input, struct td_drain_s
 	}
 }
 
+/* Does the same for the phase HandedOff, which a drain can improve on. */
+static void keep_handed_off(const struct td_outcome_input *input, struct td_drain_status *status)
+{
+	if (td_phase_has_proof(status->phase))
+		return;
+	*status = (struct td_drain_status){.phase = TD_PHASE_HANDED_OFF,
+					   .reason = TD_REASON_NO_TABLES};
+	set_message(status,
+		    "%s has handed its tables off, and no check has found a table in it since. No "
+		    "action is needed",
+		    input->pod_name);
+}
+
+static void keep_proof(const struct td_outcome_input *input, struct td_outcome *outcome)
+{
+	if (input->previous->is_handed_off) {
+		keep_handed_off(input, &outcome->status);
+		return;
+	}
+	keep_drained(input, &outcome->status);
+	/* Any work that this daemon has read is older than that proof. */
+	if (outcome->status.phase == TD_PHASE_DRAINED)
+		td_core_show_no_work(&outcome->core);
+}
+
+static bool looks_as_proven(const struct td_core *core, enum td_phase phase)
+{
+	const struct td_core_status drain = td_core_status(core);
+
+	if (phase == TD_PHASE_HANDED_OFF)
+		return td_core_has_counts(core) && !td_work_counts_may_have_tables(&drain.counts);
+	return td_core_looks_empty(core);
+}
+
 /* Returns when the proven capture was last seen empty, by this daemon or by the writer of the
  * DrainRequest's status. Returns 0 if that is not known. */
-static int64_t seen_empty_wall_ms(const struct td_outcome_input *input)
+static int64_t seen_empty_wall_ms(const struct td_outcome_input *input, enum td_phase phase)
 {
 	int64_t read_age_ms = input->now_ms - td_core_counted_ms(input->core);
-	int64_t read_wall_ms = td_core_looks_empty(input->core) ? input->wall_ms - read_age_ms : 0;
+	int64_t read_wall_ms =
+		looks_as_proven(input->core, phase) ? input->wall_ms - read_age_ms : 0;
 
 	if (!has_previous_proof(input))
 		return read_wall_ms;
@@ -231,7 +269,7 @@ static int64_t last_chance_of_work_wall_ms(const struct td_outcome_input *input)
 	return input->wall_ms - (input->now_ms - last_ms);
 }
 
-/* Applies the rule of messages/proof_age.h to a terminating pod that is Drained. `own` is the
+/* Applies the rule of messages/proof_age.h to a terminating pod with a proof. `own` is the
  * status without an earlier proof. */
 static void check_proof_age(const struct td_outcome_input *input, const struct td_drain_status *own,
 			    struct td_outcome *outcome)
@@ -267,7 +305,7 @@ static void keep_replaced_process(const struct td_outcome_input *input, struct t
 		return;
 	td_core_show_capture(&outcome->core, input->previous->process);
 	td_core_show_no_progress(&outcome->core);
-	if (outcome->status.phase == TD_PHASE_DRAINED)
+	if (td_phase_has_proof(outcome->status.phase))
 		describe_capture_gone(input->pod_name, &outcome->status);
 }
 
@@ -487,17 +525,15 @@ void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome 
 	correct_verdict(input, &ret->status);
 	own = ret->status;
 	ret->is_left_to_helper = false;
-	if (has_previous_proof(input)) {
-		keep_drained(input, &ret->status);
-		/* Any work that this daemon has read is older than that proof. */
-		if (ret->status.phase == TD_PHASE_DRAINED)
-			td_core_show_no_work(&ret->core);
-	}
-	ret->seen_empty_wall_ms =
-		ret->status.phase == TD_PHASE_DRAINED ? seen_empty_wall_ms(input) : 0;
-	if (is_terminating(input) && ret->status.phase == TD_PHASE_DRAINED)
+	if (has_previous_proof(input))
+		keep_proof(input, ret);
+	ret->seen_empty_wall_ms = 0;
+	if (td_phase_has_proof(ret->status.phase))
+		ret->seen_empty_wall_ms = seen_empty_wall_ms(input, ret->status.phase);
+	if (is_terminating(input) && td_phase_has_proof(ret->status.phase))
 		check_proof_age(input, &own, ret);
-	ret->repeats_proof = ret->status.phase == TD_PHASE_DRAINED && own.phase != TD_PHASE_DRAINED;
+	ret->repeats_proof =
+		td_phase_has_proof(ret->status.phase) && own.phase != ret->status.phase;
 	if (was_replaced(input))
 		keep_replaced_process(input, ret);
 	add_advice(input, &ret->status);

@@ -59,8 +59,9 @@ struct td_outcome {
 	bool is_left_to_helper;
 };
 
-/* True if the last read of the capture shows work, and is not older than since_ms. */
-bool td_outcome_has_work_since(const struct td_core *core, int64_t since_ms);
+/* True if the last read of the capture shows work, and is not older than since_ms. With
+ * only_tables, maintainers do not count, as after a hand-off. */
+bool td_outcome_has_work_since(const struct td_core *core, bool only_tables, int64_t since_ms);
 
 void td_outcome_compute(const struct td_outcome_input *input, struct td_outcome *ret);
 

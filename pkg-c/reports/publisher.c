@@ -241,8 +241,8 @@ static bool contradicts_newer_status(const struct td_publisher *publisher,
 	if (publisher->shown.is_left_to_helper)
 		return !outcome->is_left_to_helper;
 	if (publisher->shown.repeats_proof)
-		return previous && previous->has_status && !previous->is_drained;
-	return outcome->repeats_proof && publisher->shown.status.phase != TD_PHASE_DRAINED;
+		return previous && previous->has_status && !td_drainrequest_has_proof(previous);
+	return outcome->repeats_proof && !td_phase_has_proof(publisher->shown.status.phase);
 }
 
 /* Names a missing hook in the final status. Until then the hook may still come, or come back. */

@@ -103,16 +103,13 @@ const struct td_option td_options[] = {
 	      "switches this off"),
 	LIMIT(DAEMON, "max-batch-size", max_batch_size, 0, TD_OPTION_BATCH_SIZE_MAX,
 	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "
-	      "off, and tables that TiCDC will not move still go ten at a time; setting any other "
-	      "number, even 100, "
-	      "risks rows in the new architecture, except in v8.5.8"),
+	      "off, and tables that TiCDC will not move still go ten at a time"),
 	SWITCH(DAEMON, "quick-drain", quick_drain, 0,
-	       "move tables in batches in each long drain, not only if it would miss its deadline; "
-	       "risks rows in the new architecture, except in v8.5.8"),
+	       "move tables in batches in each long drain, not only if it would miss its deadline"),
 	CHOICE(DAEMON, "all-at-once", all_at_once, 0,
 	       "begin a drain of TiCDC's new architecture by moving the tables in a wave: true for "
-	       "all changefeeds, which risks rows except in TiCDC v8.5.8; false for none "
-	       "(default: those with a redo log, in v8.5.8)"),
+	       "all changefeeds, and for a hand-off in versions where that risks rows; false for "
+	       "none (default: those with a redo log)"),
 	NUMBER(DAEMON, "replication-wait-seconds", replication_wait_seconds, 0, "300", 0, 300,
 	       "longest time that a new pod waits for the changefeeds to catch up before it "
 	       "becomes Ready; 0 means no wait"),

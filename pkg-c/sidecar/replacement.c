@@ -21,7 +21,7 @@ static bool exits_promptly(const struct td_drainrequest *report)
 
 	if (!report->finished_wall_ms || report->help != TD_HELP_NONE)
 		return false;
-	return report->is_drained || was_last_pod;
+	return td_drainrequest_has_proof(report) || was_last_pod;
 }
 
 /* Returns how long after the start of its drain such a TiCDC may still have run. The exit timer

@@ -143,6 +143,8 @@ static enum td_error_cause classify(const struct td_http_response *response, con
 	if (strstr(message, "coordinator is not fully initialized") ||
 	    strstr(message, "coordinator is not bootstrapped"))
 		return TD_ERROR_CAUSE_COORDINATOR_STARTING;
+	if (strstr(message, "Can't not find maintainer for changefeed"))
+		return TD_ERROR_CAUSE_CHANGEFEED_NOT_RUNNING;
 	return TD_ERROR_CAUSE_UNKNOWN;
 }
 
@@ -237,8 +239,10 @@ bool td_ticdc_parse_status(const struct td_http_response *response, struct td_ca
 	if (is_valid) {
 		(void)td_strlcpy_utf8(ret->id, sizeof(ret->id), id);
 		ret->liveness = (int)liveness;
-		if (!version || !td_strlcpy_utf8(ret->version, sizeof(ret->version), version))
-			ret->version[0] = '\0';
+		/* An empty version would pass for that of a capture that has yet to respond. */
+		if (!version || !version[0] || strlen(version) >= sizeof(ret->version))
+			version = "unknown";
+		(void)td_strlcpy_utf8(ret->version, sizeof(ret->version), version);
 		if (ret_is_classic)
 			*ret_is_classic = is_classic;
 	} else if (root) {

@@ -352,7 +352,7 @@ static void a_ticdc_that_becomes_undrainable_is_found_when_the_pods_change(void 
 	assert_result(TD_STATUS_FALSE, "Undrainable", "See docs/evaluate.md#versions");
 }
 
-static void the_note_on_an_unsafe_version_fits_the_values(void **state)
+static void the_note_on_a_version_says_what_it_gets(void **state)
 {
 	(void)state;
 	(void)play(healthy);
@@ -361,12 +361,9 @@ static void the_note_on_an_unsafe_version_fits_the_values(void **state)
 	td_dry_run_note_version(test.run, "None\n");
 	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC of an unreadable version cannot be drained");
 	td_dry_run_note_version(test.run, "v8.5.9");
-	assert_result(TD_STATUS_FALSE, "Undrainable", "TiCDC v8.5.9 cannot be drained without a risk");
+	assert_result(TD_STATUS_TRUE, "HandsOff", "TiCDC v8.5.9 gets a hand-off");
 	assert_null(strstr(td_dry_run_condition(test.run)->message, "v8.5.8"));
 	test.config.quick_drain = true;
-	td_dry_run_note_version(test.run, "v8.5.7");
-	assert_result(TD_STATUS_TRUE, "RiskyVersion", "Your values accept that risk. See docs/evaluate.md#versions");
-	test.config.max_batch_size = (struct td_limit){.is_set = true, .value = 0};
 	td_dry_run_note_version(test.run, "v8.5.7");
 	assert_result(TD_STATUS_FALSE, "Undrainable", "See docs/evaluate.md#versions");
 }
@@ -408,7 +405,7 @@ int main(void)
 		TEST(silence_is_no_evidence),
 		TEST(a_result_outlasts_one_miss_but_not_two),
 		TEST(a_ticdc_that_becomes_undrainable_is_found_when_the_pods_change),
-		TEST(the_note_on_an_unsafe_version_fits_the_values),
+		TEST(the_note_on_a_version_says_what_it_gets),
 		cmocka_unit_test(a_healthy_pod_with_a_sidecar_is_tested),
 	};
 

@@ -54,9 +54,14 @@ drain_has_just_begun() {
   [ -n "$drain_started" ] && ! has_passed "$drain_started" 60
 }
 
+# True if the pod was proven to have no table.
+drain_has_proof() {
+  [ "$drain_phase" = Drained ] || [ "$drain_phase" = HandedOff ]
+}
+
 # True if a terminating, drained pod has had its former grace period to end, and still runs.
 pod_outlives_its_drain() {
-  pod_is_terminating && [ "$drain_phase" = Drained ] || return 1
+  pod_is_terminating && drain_has_proof || return 1
   has_word "$container" "$pod_running" || return 1
   time_to_end=${pod_former_grace:-30}
   if [ "$drain_helped" = True ]; then
