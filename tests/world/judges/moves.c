@@ -54,12 +54,20 @@ static bool has_racy_capture(void)
 	return false;
 }
 
+static bool has_later_capture(void)
+{
+	for (int c = 0; c < world.ticdc.capture_count; c++) {
+		const struct capture *capture = &world.ticdc.captures[c];
+
+		if (capture->listed && capture->runs && release_of(world.capture_pods[c]) > FIXED_RELEASE)
+			return true;
+	}
+	return false;
+}
+
 bool is_drain_forbidden(void)
 {
-	const struct traits *traits = &world.traits;
-	bool asks_for_batches = !traits->has_batches_off && (traits->has_quick_drain || traits->has_small_batches);
-
-	return traits->arch == NATIVE && has_racy_capture() && !asks_for_batches && !traits->has_all_at_once;
+	return world.ticdc.arch == NATIVE && (has_racy_capture() || has_later_capture());
 }
 
 static bool may_have_batches(const struct pod *pod)
@@ -210,8 +218,6 @@ static void judge_first_move(const struct pod *caller, const struct pod *pod, in
 	int limit = traits_max_batch_size();
 	int unfinished = 0;
 
-	if (is_drain_forbidden())
-		sim_fail("rows: %s moves a table in v8.5.7, which can give it two writers", caller->name);
 	if (limit < OWN_PACE * FEEDS)
 		limit = OWN_PACE * FEEDS;
 	for (int i = 0; i < FEEDS; i++)
@@ -234,6 +240,20 @@ static void judge_rebalance(int feed)
 			   (long long)lag_ms);
 }
 
+/* A hand-off moves only the tables of healthy changefeeds, with the same allowance for a lag. */
+static void judge_handed_table(const struct pod *caller, const struct pod *pod, int feed)
+{
+	int64_t lag_ms = sim_now_ms() - world.checkpoint_ms[feed];
+
+	sim_count("moves: a table was handed off");
+	judge_hand_off(caller, pod->capture);
+	if (has_racy_capture() && !world.traits.has_all_at_once)
+		sim_fail("rows: %s moves a table in v8.5.7, which can give it two writers", caller->name);
+	if (lag_ms > SECONDS(20))
+		sim_fail("rows: %s hands off a table of %s, which lags by %lld ms", caller->name, changefeed_names[feed],
+			 (long long)lag_ms);
+}
+
 void judge_single_move(const struct pod *caller, int feed, int number, int destination, bool waits)
 {
 	const struct ticdc *ticdc = &world.ticdc;
@@ -250,6 +270,10 @@ void judge_single_move(const struct pod *caller, int feed, int number, int desti
 		judge_rebalance(feed);
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)
 		return;
+	if (!waits && is_drain_forbidden()) {
+		judge_handed_table(caller, pod, feed);
+		return;
+	}
 	if (!waits && goes_first(pod, feed)) {
 		is_in_wave[feed][number] = false;
 		judge_first_move(caller, pod, feed);

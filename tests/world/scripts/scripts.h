@@ -52,5 +52,6 @@ extern const struct life scripts_holds[];
 extern const struct life scripts_new_tables[];
 extern const struct life scripts_overlaps[];
 extern const struct life scripts_single_moves[];
+extern const struct life scripts_hand_offs[];
 
 #endif
