@@ -3,7 +3,8 @@
 
 #define BATCH 10
 #define LEASE_MS 10000
-#define DELIST_MS 5000	/* after its key is gone, a capture stays in the list for this long */
+#define DELIST_MS 5000 /* after its key is gone, a capture stays in the list for this long */
+#define LATER_DELIST_MS 10000
 #define GAUGE_MS 5000	/* the event broker counts its entries */
 #define BALANCE_MS 5000 /* tables of the old new architecture even out */
 
@@ -242,16 +243,36 @@ int ticdc_start(struct ticdc *t, bool is_old)
 	return t->capture_count++;
 }
 
+/* Returns for how long the capture stays listed after its key has gone. A later version marks its key when it exits cleanly.
+ * Its own kind then drops it at once, and waits longer than v8.5.8 for any other capture (pkg/orchestrator/reactor_state.go).
+ * Each process has a list of its own, and the model's single list is the slowest of them. */
+static int64_t delist_delay_ms(const struct ticdc *t, int capture, bool crash)
+{
+	bool is_marked = t->captures[capture].is_later && !crash;
+	int64_t longest_ms = 0;
+	bool has_observer = false;
+
+	for (int c = 0; c < t->capture_count; c++) {
+		int64_t later_ms = is_marked ? 0 : LATER_DELIST_MS;
+		int64_t delay_ms = t->captures[c].is_later ? later_ms : DELIST_MS;
+
+		has_observer |= is_up(t, c);
+		if (is_up(t, c) && delay_ms > longest_ms)
+			longest_ms = delay_ms;
+	}
+	return has_observer || is_marked ? longest_ms : DELIST_MS;
+}
+
 void ticdc_stop(struct ticdc *t, int capture, bool crash)
 {
 	t->captures[capture].runs = false;
 	t->captures[capture].resign_ms = t->now_ms + (crash ? LEASE_MS : 0);
-	t->captures[capture].delist_ms = t->captures[capture].resign_ms + DELIST_MS;
+	t->captures[capture].delist_ms = t->captures[capture].resign_ms + delist_delay_ms(t, capture, crash);
 }
 
 void ticdc_exit_late(struct ticdc *t, int capture, int64_t exit_ms, bool is_killed)
 {
-	t->captures[capture].delist_ms = exit_ms + DELIST_MS + (is_killed ? LEASE_MS : 0);
+	t->captures[capture].delist_ms = exit_ms + delist_delay_ms(t, capture, is_killed) + (is_killed ? LEASE_MS : 0);
 }
 
 static void delist(struct ticdc *t, int capture)

@@ -56,7 +56,7 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 	struct td_changefeed_info *info = &call->items.info;
 
 	(void)capture;
-	if (refuse_while_starting(call))
+	if (refuse_read_of_changefeeds(call))
 		return;
 	if (!changefeed || changefeed->is_removed || is_denied_for_now(call)) {
 		info->state = TD_CHANGEFEED_GONE;

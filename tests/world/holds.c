@@ -2,6 +2,7 @@
 #include "holds.h"
 
 #include "changefeeds.h"
+#include "later_versions.h"
 
 #include <string.h>
 
@@ -187,7 +188,7 @@ static void follow_table(int feed, int number)
 	hold->capture = table->at;
 	if (has_changed_place)
 		stale_watermarks[feed][number].due_ms = 0;
-	if (has_moved)
+	if (has_moved && !is_later_capture(table->at))
 		prepare_stale_watermark(feed, number, origin);
 	if (hold->is_passed && (has_changed_place || !capture_runs(table->at)))
 		lose_passed_rows(feed, number);

@@ -14,7 +14,7 @@
  * stale watermark that lacks a held table of its new capture (collectComponentStatusWhenChanged). The checkpoint then jumps
  * up to 9 s past the held table, but never past the moment at which the carrier has closed. That is far more frequent here
  * than in TiCDC, and also hits a held table that has not moved. The table then loses rows if it restarts before the hold
- * ends: by a move, a stop or a pause.
+ * ends: by a move, a stop or a pause. A later version sends no such watermark (later_versions.h).
  *
  * Not simulated: eight held tables that stop the other tables of their classic process. */
 #ifndef TD_WORLD_HOLDS_H

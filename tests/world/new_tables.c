@@ -3,6 +3,7 @@
 
 #include "../simulation/model.h"
 #include "judges/truth.h"
+#include "later_versions.h"
 
 #define PERIOD_MS 500	     /* the changefeeds take turns */
 #define WINDOW_MS SECONDS(6) /* for so long after its maintainer's move, table 0 may be behind */
@@ -76,7 +77,7 @@ static void note_losses(int feed)
 	const struct piece *maintainer = piece_of(feed, 0);
 	struct new_tables *own = &new_tables[feed];
 
-	if (!own->created_ms || own->created_ms < maintainer->move_ms)
+	if (!own->created_ms || own->created_ms < maintainer->move_ms || is_later_capture(maintainer->at))
 		return;
 	for (int number = 1; number <= TABLES; number++) {
 		const struct piece *table = piece_of(feed, number);
@@ -93,8 +94,27 @@ static void note_losses(int feed)
 	}
 }
 
+static void note_skipped_table(int feed)
+{
+	const struct piece *maintainer = piece_of(feed, 0);
+	bool begins_move = maintainer->to != NOBODY && maintainer->sent_ms == sim_now_ms() && capture_runs(maintainer->at);
+	bool creates_table = world.traits.creates_tables_at_moves || sim_now_ms() < world.new_tables_until_ms;
+
+	if (!begins_move || !creates_table)
+		return;
+	/* An unfinished move of a table holds the checkpoint back, too (GetMinCheckpointTs). */
+	if (!changefeed_advances(feed) || count_unfinished_moves(feed, sim_now_ms()))
+		return;
+	sim_count(maintainer->at == world.ticdc.target ? TABLE_SKIPPED_IN_DRAIN : TABLE_SKIPPED_IN_RETURN);
+	sim_trace("TiCDC", "* %s skips a CREATE TABLE: its maintainer moves from capture-%d to capture-%d",
+		  changefeed_names[feed], maintainer->at, maintainer->to);
+	judge_skipped_table(feed, maintainer->at);
+}
+
 void new_tables_tick(void)
 {
+	for (int feed = 0; feed < FEEDS && has_later_coordinator(); feed++)
+		note_skipped_table(feed);
 	if (world.ticdc.arch == CLASSIC || !world.new_tables_until_ms)
 		return;
 	if (sim_now_ms() < world.new_tables_until_ms && sim_now_ms() % PERIOD_MS == 0)

@@ -5,6 +5,11 @@
  * the checkpoint over any CREATE TABLE that waits, whose table then lacks its first rows. The model loses them whenever the
  * moves have that order beside a CREATE TABLE, although TiCDC also needs that timing.
  *
+ * The versions after v8.5.8 have no such watermark, but another loss. A maintainer that closes for a move stops table 0, and
+ * still advances its checkpoint (calCheckpointTs). A later coordinator starts the successor from there (TiCDC's #6280), so
+ * the downstream never gets a table that was created meanwhile. The model skips one whenever a maintainer moves while
+ * tables are being created, unless something holds its checkpoint back. A maintainer that fails over skips nothing.
+ *
  * The model's changefeeds have a fixed size, so each new table replaces an old one. No metric shows these quick DDLs run. */
 #ifndef TD_WORLD_NEW_TABLES_H
 #define TD_WORLD_NEW_TABLES_H
@@ -13,6 +18,8 @@
 
 #define NEW_TABLE_LOSS_IN_DRAIN "rows: a table followed its maintainer beside a CREATE TABLE, in a drain"
 #define NEW_TABLE_LOSS_IN_RETURN "rows: a table followed its maintainer beside a CREATE TABLE, in a return"
+#define TABLE_SKIPPED_IN_DRAIN "rows: a maintainer skipped a CREATE TABLE, in a drain"
+#define TABLE_SKIPPED_IN_RETURN "rows: a maintainer skipped a CREATE TABLE, in a return"
 
 struct new_tables {
 	int64_t created_ms; /* when the changefeed last created a table, or 0 */

@@ -75,7 +75,8 @@ struct td_ticdc_call *send_request(struct td_ticdc_client *client, const struct 
 __attribute__((format(printf, 3, 4))) void record_request(const struct td_ticdc_client *client,
 							  const struct td_ticdc_endpoint *peer, const char *format, ...);
 void refuse(struct td_ticdc_call *call, int http_status, const char *text);
-bool refuse_while_starting(struct td_ticdc_call *call); /* true if it has refused the request */
+bool refuse_read_of_changefeeds(struct td_ticdc_call *call); /* true if it has refused the request */
+bool refuse_while_starting(struct td_ticdc_call *call);	     /* true if it has refused the request */
 int parse_changefeed(const char *name);
 int64_t to_wall_ms(int64_t at_ms);
 uint64_t to_tso(int64_t at_ms);

@@ -93,6 +93,9 @@ void traits_trace(void)
 	TRACE_TRAIT(has_all_at_once);
 	TRACE_TRAIT(has_waves_off);
 	TRACE_TRAIT(racy_pods);
+	TRACE_TRAIT(later_pods);
+	TRACE_TRAIT(has_passwords);
+	TRACE_TRAIT(creates_tables_at_moves);
 	TRACE_TRAIT(ddls);
 	TRACE_TRAIT(stuck_maintainers);
 	TRACE_TRAIT(hangs_stop_table_0);

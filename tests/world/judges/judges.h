@@ -24,6 +24,12 @@ const char *judge_unfinished(void);
 void judge_begin_quiet_period(void);
 void judge_end_quiet_period(void);
 
+/* ---- the versions after v8.5.8 ---- */
+
+void judge_drain_of_later_version(const struct pod *caller, int capture); /* before TiCDC serves the request */
+void judge_skipped_table(int feed, int origin);				  /* of its maintainer's move */
+void judge_stopped_writes(int capture);					  /* every tick in which its tables lack a lease */
+
 /* ---- drains and reports ---- */
 
 void truth_note_new_pod(void);
