@@ -91,9 +91,19 @@ static void grant_leases(void)
 	}
 }
 
+/* The tables of a paused changefeed only close. */
+static bool has_rows_to_write(int capture)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		for (int number = 1; number <= TABLES && !is_paused(feed); number++)
+			if (piece_of(feed, number)->at == capture && !piece_of(feed, number)->has_closed)
+				return true;
+	return false;
+}
+
 static void note_stopped_tables(int capture)
 {
-	bool stops_tables = lacks_write_lease(capture) && ticdc_holding(&world.ticdc, capture).tables;
+	bool stops_tables = lacks_write_lease(capture) && has_rows_to_write(capture);
 
 	if (stops_tables && !leases[capture].has_stopped_tables) {
 		sim_count(WRITES_STOPPED);
