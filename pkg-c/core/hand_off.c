@@ -22,15 +22,22 @@
 #define MOVE_EFFECT_MS (2 * SECOND)
 /* The next round begins when no table has left for this long. */
 #define ROUND_PAUSE_MS (5 * SECOND)
+/* Each changefeed's balancer has its own timer. This long after the last table has left, all have
+ * returned their tables, so that a round can take them away together. */
+#define REFILL_MS (7 * SECOND)
 /* The hand-off ends when no table has left for this long. */
 #define STUCK_MS (15 * SECOND)
 
 static_assert(MOVE_EFFECT_MS < ROUND_PAUSE_MS, "a table that is leaving is not moved again");
 static_assert(HAND_OFF_RESIGN_MS + ROUND_PAUSE_MS < STUCK_MS, "a stuck hand-off gets both rounds");
+static_assert(REFILL_MS + MOVE_EFFECT_MS < STUCK_MS, "a refilled capture gets its next round");
 static_assert(HOOK_WAIT_MS + STUCK_MS < HAND_OFF_MS, "a late hook leaves time for the moves");
 
 /* Each table is moved at most this many times. */
 #define HAND_OFF_ROUNDS 2
+/* The same for a small capture that can end as HandedOff. A round empties it unless a balancer
+ * happens to look in the second that the slowest table takes, so it is worth repeating. */
+#define SMALL_CAPTURE_ROUNDS 5
 /* A round takes about a second, in which the balancer returns about a fifth of the tables. So with
  * less than one in this many tables left, a further round would end with more. */
 #define FEW_TABLES_DIVISOR 4
@@ -117,8 +124,20 @@ static bool has_bottomed_out(const struct td_core *core)
 
 static bool is_last_round(const struct td_core *core)
 {
+	if (!is_large(core) && td_core_gets_hand_off(core))
+		return core->hand_off.rounds >= SMALL_CAPTURE_ROUNDS;
 	return core->hand_off.rounds >= HAND_OFF_ROUNDS ||
 	       (is_large(core) && core->hand_off.returned && has_few_tables(core));
+}
+
+static bool is_round_due(const struct td_core *core, int64_t quiet_ms)
+{
+	if (is_last_round(core))
+		return false;
+	if (core->hand_off.rounds >= HAND_OFF_ROUNDS)
+		return td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, REFILL_MS);
+	return has_bottomed_out(core) ||
+	       td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, ROUND_PAUSE_MS);
 }
 
 /* The hand-off's times begin when the waits that come before any move are over. */
@@ -152,10 +171,7 @@ static void move_tables(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
 	else if (is_in_round(hand_off))
 		td_poll_every(core, TD_REQUEST_MOVE, BURST_MS);
-	else if (is_last_round(core))
-		return;
-	else if (has_bottomed_out(core) ||
-		 td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, ROUND_PAUSE_MS))
+	else if (is_round_due(core, quiet_ms))
 		td_poll_every(core, TD_REQUEST_MOVE, 0);
 }
 

@@ -9,9 +9,8 @@
 
 #include "core/core_state.h"
 
-/* Moves the tables off the capture one by one, in at most two rounds. The second round moves the
- * tables that TiCDC's balancer has put back. More rounds would not help: it keeps putting them
- * back. A coordinator resigns first. */
+/* Moves the tables off the capture one by one, in a few rounds. The later rounds move the tables
+ * that TiCDC's balancer has put back. A coordinator resigns first. */
 void td_hand_off_run(struct td_core *core);
 
 /* Records that the moves of a round are being requested. */

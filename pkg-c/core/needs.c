@@ -278,15 +278,21 @@ bool td_changefeed_may_be_handed_off(struct td_changefeed_facts facts)
 	return td_changefeed_is_fit_for_hand_off(facts) && td_sink_has_passed_moment(facts);
 }
 
-/* True if a table here has not replicated past the hand-off's last request for its changefeed, and
- * so may be unable to close. */
+/* True if a table may be unable to close for its move. A table here that has been asked to leave
+ * must replicate past that request, and go on. The maintainer here also shows the moves by which
+ * TiCDC's balancer answers a hand-off. */
 static bool may_have_unclosed_table(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
+	int64_t asked_wall_ms = changefeed->history.handed_off_wall_ms;
 
-	if (!changefeed->has_own_checkpoint || changefeed->is_stopped)
+	if (!is_running(facts))
 		return false;
-	return changefeed->own.value_wall_ms < changefeed->history.handed_off_wall_ms;
+	if (changefeed->has_moves && td_checkpoint_may_be_still(&changefeed->listed))
+		return true;
+	if (!asked_wall_ms || !changefeed->has_own_checkpoint)
+		return false;
+	return changefeed->own.value_wall_ms < asked_wall_ms || own_tables_are_still(facts);
 }
 
 /* True if tables have followed the maintainer, and no read has shown whether they met a new table.
@@ -474,6 +480,11 @@ static bool may_look_for_holds(const struct td_core *core)
 	return td_core_has_time_for_tikv(core) && is_just_emptied(core);
 }
 
+static bool has_begun_hand_off(const struct td_core *core)
+{
+	return core->hand_off.begun;
+}
+
 static bool always(const struct td_core *core)
 {
 	(void)core;
@@ -548,7 +559,8 @@ static const struct need_rule rules[] = {
 	[TD_RULE_FOLLOWERS]   = {has_followers, may_send_tables_first, TD_NEEDS_TABLES_FIRST},
 	/* A sink can hang just as a hand-off begins. The stop would then restart a maintainer amid
 	 * a stuck move, so the pod waits for that table, or else for the pause. */
-	[TD_RULE_UNCLOSED]    = {may_have_unclosed_table, always, TD_NEEDS_TABLES_TO_CLOSE},
+	[TD_RULE_UNCLOSED]    = {may_have_unclosed_table, has_begun_hand_off,
+				 TD_NEEDS_TABLES_TO_CLOSE},
 
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
 	[TD_RULE_YOUNG_HOLD]  = {td_changefeed_may_hide_hold, may_look_for_holds,

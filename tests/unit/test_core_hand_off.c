@@ -1,6 +1,9 @@
 /* When a hand-off lets its pod stop. test_core_states.c has how it begins, and its limits. */
 #include "core_script.h"
 
+#include "core/proof.h"
+#include "core/timing.h"
+
 static void begin_hand_off(struct script *s)
 {
 	script_begin(s, TD_FAMILY_UNDRAINABLE);
@@ -212,6 +215,118 @@ static void a_hand_off_is_not_over_before_the_hook_has_come(void **state)
 	assert_int_not_equal(s.asked[TD_REQUEST_MOVE], 0);
 }
 
+/* ---- the versions that get a hand-off ---- */
+
+static void begin_later(struct script *s)
+{
+	script_begin(s, TD_FAMILY_NATIVE);
+	s->status.has_unsafe_drain = s->others.has_unsafe_drain = true;
+	s->moved = true;
+}
+
+static void a_pod_without_tables_is_handed_off_until_one_returns(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	s.goal.opted_in_moves = TD_MOVES_HAND_OFF | TD_MOVES_WAVE | TD_MOVES_BATCH;
+	script_delete(&s);
+	hold_tables(&s, 1, 1000);
+	assert_false(script_is_empty(&s));
+	hold_tables(&s, 0, 300);
+	assert_true(script_is_empty(&s) && td_core_is_handed_off(&s.core));
+	assert_false(td_core_has_valid_proof(&s.core, s.now_ms + TD_PROOF_VALID_MS));
+	hold_tables(&s, 1, TD_PROOF_VALID_MS);
+	assert_false(script_is_empty(&s) || td_core_is_handed_off(&s.core));
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+}
+
+static void a_missing_metric_or_a_missing_hook_proves_no_hand_off(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int lacks_hook = 0; lacks_hook <= 1; lacks_hook++) {
+		begin_later(&s);
+		s.counts.dispatchers = 0;
+		s.gaps.absent = s.gaps.missing = lacks_hook ? 0 : TD_METRIC_TABLES;
+		s.goal = (struct td_desired){.pod_terminating = true, .hook_waits = !lacks_hook, .since_ms = s.now_ms};
+		script_want(&s);
+		script_until(&s, TD_STATE_UNDRAINABLE, 11000);
+		assert_int_equal(s.core.proof.proven_ms, 0);
+	}
+}
+
+static void the_times_of_a_hand_off_begin_after_the_pause(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_SINKS;
+	script_delete(&s);
+	hold_tables(&s, 10, 70000);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+	s.goal.pause_wait = TD_PAUSE_WAIT_NONE;
+	script_want(&s);
+	hold_tables(&s, 10, 1500);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 1);
+	s.counts.dispatchers = 0;
+	script_until(&s, TD_STATE_EMPTY, 1000);
+}
+
+static void a_hand_off_does_not_end_beside_a_table_that_may_not_close(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	script_delete(&s);
+	set_subject(&s.health, TD_RULE_UNCLOSED, "default/orders");
+	hold_tables(&s, 1, 50000);
+	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
+	script_until(&s, TD_STATE_UNDRAINABLE, 11000);
+}
+
+static void a_later_version_that_refuses_the_login_stops_at_once(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	s.fails[TD_REQUEST_FAMILY] = "401";
+	s.cause = TD_ERROR_CAUSE_LOGIN_REFUSED;
+	script_delete(&s);
+	script_until(&s, TD_STATE_UNDRAINABLE, 1500);
+	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
+}
+
+/* A new coordinator would begin the drain again. */
+static void no_drain_is_requested_once_a_later_version_has_joined(void **state)
+{
+	struct script s;
+	unsigned requests;
+
+	(void)state;
+	for (int is_drained = 0; is_drained <= 1; is_drained++) {
+		script_request(&s);
+		s.left = 1;
+		if (is_drained) {
+			script_leave_nothing(&s);
+			script_until(&s, TD_STATE_DRAINED, 20000);
+		}
+		s.others.has_unsafe_drain = true;
+		script_pass(&s, is_drained ? 5100 : 2100);
+		requests = s.asked[TD_REQUEST_DRAIN];
+		script_pass(&s, 30000);
+		/* The list is empty during an election. */
+		s.others = (struct td_peers){.registered = true};
+		script_pass(&s, 30000);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], requests);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -227,6 +342,12 @@ int main(void)
 		cmocka_unit_test(a_running_coordinator_does_not_resign_for_the_check),
 		cmocka_unit_test(a_pause_proves_nothing_of_a_capture_that_has_or_had_work),
 		cmocka_unit_test(a_hand_off_is_not_over_before_the_hook_has_come),
+		cmocka_unit_test(a_pod_without_tables_is_handed_off_until_one_returns),
+		cmocka_unit_test(a_missing_metric_or_a_missing_hook_proves_no_hand_off),
+		cmocka_unit_test(the_times_of_a_hand_off_begin_after_the_pause),
+		cmocka_unit_test(a_hand_off_does_not_end_beside_a_table_that_may_not_close),
+		cmocka_unit_test(a_later_version_that_refuses_the_login_stops_at_once),
+		cmocka_unit_test(no_drain_is_requested_once_a_later_version_has_joined),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

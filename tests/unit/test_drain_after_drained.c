@@ -15,6 +15,7 @@
 	"ticdc_dispatcher_event_collector_registered_dispatcher_count 0\n"                                                  \
 	"ticdc_dispatchermanager_table_dispatcher_count{namespace=\"default\",changefeed=\"a\"} %d\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
+#define MAINTAINER "ticdc_changefeed_maintainer_counter{namespace=\"default\",changefeed=\"a\"} 1\n"
 #define REFILLED                                                                                                            \
 	"Undrained ticdc-0 stops UNDRAINED: it did not exit after its drain, and got new work. When it was last "           \
 	"asked, it had "
@@ -28,6 +29,7 @@ struct test {
 	struct td_termination termination;
 	bool hook_waits;
 	bool is_pod_gone;
+	bool is_later; /* its version gets a hand-off, and it keeps a maintainer */
 	enum td_finality finality;
 	int tables;
 	const char *capture;
@@ -43,10 +45,14 @@ static json_t *listed(const char *capture, bool is_owner, const char *address)
 
 static json_t *ticdc_response(const struct test *test, const struct peer_request *request)
 {
+	const char *version = test->is_later ? "v8.5.9" : "v8.5.8";
+
 	if (strcmp(peer_header(request, "Host"), test->coordinator_address) == 0)
-		return json_pack("{s:s, s:b, s:i}", "id", "coordinator", "is_owner", true, "liveness", TD_ALIVE);
+		return json_pack("{s:s, s:b, s:i, s:s}", "id", "coordinator", "is_owner", true, "liveness", TD_ALIVE,
+				 "version", version);
 	if (strstr(request->uri, "/status"))
-		return json_pack("{s:s, s:b, s:i}", "id", test->capture, "is_owner", false, "liveness", TD_STOPPING);
+		return json_pack("{s:s, s:b, s:i, s:s}", "id", test->capture, "is_owner", false, "liveness",
+				 test->is_later ? TD_ALIVE : TD_STOPPING, "version", version);
 	if (strstr(request->uri, "/captures/drain"))
 		return json_pack("{s:i}", "current_table_count", test->tables);
 	return json_pack("[o, o]", listed(test->capture, false, test->cluster.config.ticdc_address),
@@ -56,14 +62,14 @@ static json_t *ticdc_response(const struct test *test, const struct peer_request
 static void on_request(struct peer *peer, const struct peer_request *request)
 {
 	struct test *test = peer->test;
-	char metrics[400];
+	char metrics[1000];
 
 	/* A connection that stayed open would outlive its port. */
 	peer_set_header(request, "Connection", "close");
 	if (strstr(request->uri, "/namespaces/")) {
 		cluster_on_request(peer, request);
 	} else if (strcmp(request->uri, "/metrics") == 0) {
-		(void)snprintf(metrics, sizeof(metrics), METRICS, test->tables);
+		(void)snprintf(metrics, sizeof(metrics), METRICS "%s", test->tables, test->is_later ? MAINTAINER : "");
 		peer_set_header(request, "Content-Type", "text/plain");
 		peer_reply(request, 200, metrics);
 	} else if (strstr(request->body, "ticdc-drain-probe")) {
@@ -306,6 +312,41 @@ static void a_drained_pod_that_closes_its_port_was_checked_until_its_end(void **
 	}
 }
 
+static void a_hand_off_is_no_alarm_until_a_table_returns(void **state)
+{
+	struct test test = {.termination.is_terminating = true, .hook_waits = true, .is_later = true};
+
+	(void)state;
+	start(&test, "");
+	while (strcmp(report_field(&test, "status.phase"), "HandedOff") != 0 &&
+	       td_loop_now_ms(test.cluster.peer.loop) < test.termination.deadline_ms)
+		(void)run(&test, 100);
+	test.hook_waits = false;
+	test.finality = TD_FINAL;
+	assert_non_null(strstr(run(&test, 20000), "over; mark HandedOff; "));
+	assert_string_equal(td_json_get_string(json_array_get(test.cluster.events, 1), "type"), "Normal");
+	assert_string_equal(td_json_get_string(json_array_get(test.cluster.events, 1), "reason"), "HandedOff");
+	test.tables = 1;
+	(void)run(&test, 5000);
+	assert_string_equal(report_field(&test, "status.phase"), "Undrained");
+	assert_string_equal(report_field(&test, "status.reason"), "Refilled");
+	stop(&test);
+}
+
+static void a_restarted_sidecar_takes_handed_off_back_only_for_a_table(void **state)
+{
+	struct test test = {.termination.is_terminating = true, .is_later = true};
+
+	(void)state;
+	start(&test, REPORT(0, "'phase':'HandedOff','captureID':'old','podUID':'u-0'"));
+	assert_only_drained(run(&test, 20000));
+	assert_string_equal(report_field(&test, "status.phase"), "HandedOff");
+	test.tables = 1;
+	(void)run(&test, 5000);
+	assert_string_equal(report_field(&test, "status.phase"), "Undrained");
+	stop(&test);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -318,6 +359,8 @@ int main(void)
 		cmocka_unit_test(a_restarted_sidecar_takes_drained_back_only_for_work_or_a_new_process),
 		cmocka_unit_test(a_last_status_follows_the_proof_of_a_newer_report),
 		cmocka_unit_test(a_drained_pod_that_closes_its_port_was_checked_until_its_end),
+		cmocka_unit_test(a_hand_off_is_no_alarm_until_a_table_returns),
+		cmocka_unit_test(a_restarted_sidecar_takes_handed_off_back_only_for_a_table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -176,6 +176,16 @@ static void a_lost_pod_that_was_proven_empty_stays_drained(void **state)
 	stop(&test);
 }
 
+static void an_abandoned_hand_off_keeps_its_phase(void **state)
+{
+	struct test test = {0};
+
+	(void)state;
+	start(&test, "ticdc-0", DRAIN("r", "\"podName\":\"ticdc-1\",\"podUID\":\"former\"", "\"phase\":\"HandedOff\""));
+	assert_done(&test, 5000, "close r NoTables ticdc-1 had no table at its last report, and has stopped; ");
+	stop(&test);
+}
+
 static void an_old_proof_of_a_lost_pod_is_not_closed_as_drained(void **state)
 {
 	struct test test = {0};
@@ -536,6 +546,7 @@ int main(void)
 		cmocka_unit_test(second_pod_waits_its_turn),
 		cmocka_unit_test(report_of_a_lost_pod_is_closed),
 		cmocka_unit_test(a_lost_pod_that_was_proven_empty_stays_drained),
+		cmocka_unit_test(an_abandoned_hand_off_keeps_its_phase),
 		cmocka_unit_test(an_old_proof_of_a_lost_pod_is_not_closed_as_drained),
 		cmocka_unit_test(pods_of_another_selector_are_not_ours_to_miss),
 		cmocka_unit_test(what_is_about_another_clusters_pod_is_left_to_it),

@@ -48,7 +48,13 @@ static void the_rule_is_that_of_the_owners_version(void **state)
 
 static void only_known_versions_have_the_fix_for_moves(void **state)
 {
-	static const char *const fixed[] = {"v8.5.8",
+	static const char *const fixed[] = {"v26.9.0",
+					    "v26.9.0-3-g3f1c2ab",
+					    "v26.10.0",
+					    "v27.3.1",
+					    "v8.5.4-nextgen.202510.5-548-g32c43f8bf",
+					    "v8.5.4-nextgen.202510.5-1001-g32c43f8bf-dirty",
+					    "v8.5.8",
 					    "8.5.8",
 					    "v8.5.8-fips",
 					    "v8.5.8-12-g3f1c2ab",
@@ -66,6 +72,12 @@ static void only_known_versions_have_the_fix_for_moves(void **state)
 					     "v8.5.8-20260728-c8d4d68",
 					     "v9.0.0-beta.2",
 					     "v26.3.4",
+					     "v26.3.8",
+					     "v26.9.0-beta.1",
+					     "v8.5.4-release",
+					     "v8.5.4-nextgen.202510.5",
+					     "v8.5.4-nextgen.202510.5-386-g32c43f8bf",
+					     "v8.5.4-nextgen.202510.8-548-g32c43f8bf",
 					     "v8.5",
 					     "None",
 					     ""};
@@ -95,6 +107,7 @@ static void only_the_release_whose_drain_is_safe_is_drained(void **state)
 					     "v9.0.0",
 					     "v26.3.1",
 					     "v26.9.0",
+					     "v8.5.4-nextgen.202510.5-548-g32c43f8bf",
 					     "None"};
 	static const char *const others[] = {"v8.5.8",
 					     "8.5.8",

@@ -42,6 +42,11 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 
 	if (td_config_load(ret, argc, argv, &show_help, &show_version, &err) != TD_OK)
 		sim_abort("the sidecar's options are refused: %s", err.text);
+	/* Only the real client would read that file. */
+	if (world.traits.has_passwords) {
+		free(ret->ticdc_password_file);
+		ret->ticdc_password_file = td_strdup("/password");
+	}
 	for (int i = 0; i < argc; i++)
 		free(argv[i]);
 }

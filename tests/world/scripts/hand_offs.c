@@ -1,6 +1,8 @@
 /* Scripts in which pods of a version after v8.5.8 stop. They get a hand-off in place of a drain. */
 #include "scripts.h"
 
+#include "../later_versions.h"
+
 #define HANDED_OFF "report: HandedOff"
 #define HANDED_TABLE "moves: a table was handed off"
 #define LATER .later_pods = LATER_ALL, .has_merged_sidecars = true
@@ -87,6 +89,15 @@ const struct life scripts_hand_offs[] = {
 		.shows = UNDRAINED_STOP,
 		.traits = {LATER, ALL_SPLIT},
 		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
+	},
+	{
+		.name = "a later pod with a password stops at once",
+		.shows = TABLES_NEED_PASSWORD,
+		.forbids = HANDED_TABLE,
+		.traits = {LATER, .has_passwords = true},
+		.replicas = 3,
+		.stop_limit_s = 10,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
 	},
 	{
