@@ -122,9 +122,20 @@ static bool has_bottomed_out(const struct td_core *core)
 	       td_observed_for(core, TD_REQUEST_COUNTS, quiet_ms, POLL_SLOW_MS);
 }
 
+/* True if further rounds may leave the capture without a table. Each can meet a sink that has only
+ * just hung, so there must be time left to pause its changefeed. */
+static bool is_worth_more_rounds(const struct td_core *core)
+{
+	bool keeps_tables = core->health.has_unfit_tables || core->skipped.cause != TD_SKIPPED_NONE;
+
+	if (is_large(core) || keeps_tables || !td_core_gets_hand_off(core))
+		return false;
+	return td_desired_allows_pause(&core->desired, core->clock.now_ms + HAND_OFF_MS);
+}
+
 static bool is_last_round(const struct td_core *core)
 {
-	if (!is_large(core) && td_core_gets_hand_off(core))
+	if (is_worth_more_rounds(core))
 		return core->hand_off.rounds >= SMALL_CAPTURE_ROUNDS;
 	return core->hand_off.rounds >= HAND_OFF_ROUNDS ||
 	       (is_large(core) && core->hand_off.returned && has_few_tables(core));
@@ -212,7 +223,7 @@ static bool is_left_out(const struct td_core *core)
 
 	if (core->hand_off.obstacle || (core->withheld_moves.kinds & TD_MOVES_HAND_OFF))
 		return true;
-	return has_list && core->health.has_only_unfit_tables;
+	return has_list && core->health.has_only_unfit_tables && !core->health.has_paused_tables;
 }
 
 bool td_hand_off_is_over(const struct td_core *core)

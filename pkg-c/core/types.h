@@ -299,8 +299,11 @@ struct td_capture_health {
 	/* True if a running maintainer here has unfinished moves of another party, and no new
 	 * table. */
 	bool has_foreign_moves;
-	/* True if the capture has tables, and a hand-off must move none of them. */
+	/* True if the capture has tables that a hand-off must not move, and if it has no others. */
+	bool has_unfit_tables;
 	bool has_only_unfit_tables;
+	/* True if it has tables of a paused changefeed, which close by themselves. */
+	bool has_paused_tables;
 	/* True if a changefeed that a hand-off would move has yet to show that its sink works. */
 	bool has_unproven_tables;
 	/* The changefeed whose lag has grown most during the drain, and by how much. */

@@ -42,19 +42,22 @@ static void add_followers(struct td_changefeed_facts facts, struct td_capture_he
 /* Adds what core/hand_off.h needs to know of the tables here. */
 static void add_hand_off(const struct td_known_changefeeds *known, struct td_capture_health *health)
 {
-	bool has_tables = false;
 	bool has_fit_tables = false;
 
 	for (size_t i = 0; i < known->count; i++) {
 		const struct td_changefeed_facts facts = td_known_facts(known, &known->at[i]);
 
-		has_tables |= known->at[i].has_tables_here;
-		if (!known->at[i].has_tables_here || !td_changefeed_is_fit_for_hand_off(facts))
+		if (!facts.changefeed->has_tables_here)
 			continue;
+		health->has_paused_tables |= facts.changefeed->is_stopped;
+		if (!td_changefeed_is_fit_for_hand_off(facts)) {
+			health->has_unfit_tables = true;
+			continue;
+		}
 		has_fit_tables = true;
 		health->has_unproven_tables |= !td_changefeed_may_be_handed_off(facts);
 	}
-	health->has_only_unfit_tables = has_tables && !has_fit_tables;
+	health->has_only_unfit_tables = health->has_unfit_tables && !has_fit_tables;
 }
 
 void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_capture_health *ret)

@@ -1,11 +1,11 @@
 """Before v8.5.8, a move by the sidecar can race with TiCDC's own. After v8.5.8, a drain can skip a CREATE TABLE.
-So by default, those versions are not drained at all."""
+So those versions are not drained at all."""
 
 from claims import ALL_AT_ONCE, Stop, cluster_of, followers
 from harness import wait_for
 from rollout import condition
 from scenarios_rollout import is_complete, rollout_of
-from scenarios_single_moves import QUICK, first_move_requests, move_requests, native_cluster, plain_stop
+from scenarios_single_moves import QUICK, move_requests, plain_stop
 
 RACY = "v8.5.7"
 REDO = ("--redo", "1")
@@ -95,18 +95,18 @@ def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
 
 def scenario_later_version_hands_its_tables_off_without_a_drain():
     """A maintainer that moves can skip a CREATE TABLE there, but the moves of tables are safe."""
-    with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60) as cluster:
+    with cluster_of("N1", changefeeds=1, tables=60) as cluster:
         set_version(cluster, "v8.5.9")
         cluster.configure("tables_unbalanced")  # the balancer could return a table just before the stop
         stop = plain_stop(cluster).delete()
-        stop.undrained("Undrainable", "docs/evaluate.md#versions")
+        assert stop.end()["phase"] == "HandedOff", stop.end()
         assert wait_for("the judge has its stop", stop.stop)["truth"]["dispatchers"] == 0, stop.stop()
         assert not drain_requests(cluster)
 
 
-def scenario_race_is_accepted_by_each_value_only_for_its_own_moves():
-    for sidecar_args, is_batch in ((ALL_AT_ONCE, False), (QUICK, True)):
-        with native_cluster(100, *REDO, sidecar_args=sidecar_args) as cluster:
-            set_version(cluster, RACY)
-            cluster.apply("maintenance", podName=plain_stop(cluster).pod)
-            assert {request["waits"] for request in first_move_requests(cluster, 10)} == {is_batch}
+def scenario_race_is_not_drained_whatever_the_values_are():
+    with cluster_of("N1", changefeeds=1, tables=60, sidecar_args=(*ALL_AT_ONCE, *QUICK)) as cluster:
+        set_version(cluster, RACY)
+        cluster.apply("maintenance", podName=plain_stop(cluster).pod)
+        cluster.wait_phase("maintenance", "Undrained")
+        assert not move_requests(cluster) and not drain_requests(cluster)

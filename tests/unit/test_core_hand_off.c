@@ -234,12 +234,27 @@ static void a_pod_without_tables_is_handed_off_until_one_returns(void **state)
 	script_delete(&s);
 	hold_tables(&s, 1, 1000);
 	assert_false(script_is_empty(&s));
-	hold_tables(&s, 0, 300);
+	/* The list is empty during an election. */
+	s.others = (struct td_peers){.registered = true};
+	hold_tables(&s, 1, 5000);
+	hold_tables(&s, 0, 1100);
 	assert_true(script_is_empty(&s) && td_core_is_handed_off(&s.core));
 	assert_false(td_core_has_valid_proof(&s.core, s.now_ms + TD_PROOF_VALID_MS));
 	hold_tables(&s, 1, TD_PROOF_VALID_MS);
 	assert_false(script_is_empty(&s) || td_core_is_handed_off(&s.core));
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+}
+
+static void a_hand_off_that_leaves_a_table_proves_nothing(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	script_delete(&s);
+	s.counts.dispatchers = 1;
+	script_until(&s, TD_STATE_UNDRAINABLE, 20000);
+	assert_int_equal(s.core.proof.proven_ms, 0);
 }
 
 static void a_missing_metric_or_a_missing_hook_proves_no_hand_off(void **state)
@@ -287,6 +302,7 @@ static void a_hand_off_does_not_end_beside_a_table_that_may_not_close(void **sta
 	hold_tables(&s, 1, 50000);
 	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
 	script_until(&s, TD_STATE_UNDRAINABLE, 11000);
+	assert_int_equal(s.core.proof.proven_ms, 0);
 }
 
 static void a_later_version_that_refuses_the_login_stops_at_once(void **state)
@@ -343,6 +359,7 @@ int main(void)
 		cmocka_unit_test(a_pause_proves_nothing_of_a_capture_that_has_or_had_work),
 		cmocka_unit_test(a_hand_off_is_not_over_before_the_hook_has_come),
 		cmocka_unit_test(a_pod_without_tables_is_handed_off_until_one_returns),
+		cmocka_unit_test(a_hand_off_that_leaves_a_table_proves_nothing),
 		cmocka_unit_test(a_missing_metric_or_a_missing_hook_proves_no_hand_off),
 		cmocka_unit_test(the_times_of_a_hand_off_begin_after_the_pause),
 		cmocka_unit_test(a_hand_off_does_not_end_beside_a_table_that_may_not_close),

@@ -271,6 +271,8 @@ void judge_single_move(const struct pod *caller, int feed, int number, int desti
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)
 		return;
 	if (!waits && is_drain_forbidden()) {
+		if (piece->cannot_close)
+			sim_count("moves: a hand-off met a table that cannot close");
 		judge_handed_table(caller, pod, feed);
 		return;
 	}

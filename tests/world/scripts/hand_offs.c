@@ -67,13 +67,13 @@ const struct life scripts_hand_offs[] = {
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(100)}},
 	},
 	{
-		.name = "a sink hangs just as a hand-off begins",
-		.shows = "pause: TiCDC got a resume",
+		.name = "a sink hangs between two rounds of a hand-off",
+		.shows = "moves: a hand-off met a table that cannot close",
 		.forbids = ROWS_AT_RISK,
 		.traits = {LATER},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(80)},
-			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, .at_ms = 81500, .span_ms = SECONDS(200)}},
+			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(85), .span_ms = SECONDS(200)}},
 	},
 	{
 		.name = "a hand-off follows a hold",
