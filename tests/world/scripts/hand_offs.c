@@ -69,7 +69,7 @@ const struct life scripts_hand_offs[] = {
 	{
 		.name = "a sink hangs between two rounds of a hand-off",
 		.shows = "moves: a hand-off met a table that cannot close",
-		.forbids = ROWS_AT_RISK,
+		.forbids = "gate: opened amid a stuck move of a hand-off",
 		.traits = {LATER},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(80)},
