@@ -42,6 +42,9 @@ const struct td_condition *td_dry_run_condition(const struct td_dry_run *run);
 /* Returns the family of TiCDC that the last successful dry run has found. */
 enum td_family td_dry_run_family(const struct td_dry_run *run);
 
+/* True if the condition says that TiCDC's version is not drained. */
+bool td_dry_run_is_undrainable(const struct td_dry_run *run);
+
 /* Returns a False condition if a new sidecar would lack a Secret that it needs, or NULL. */
 const struct td_condition *td_dry_run_missing_secret(const struct td_dry_run *run,
 						     const struct td_dry_run_scope *scope);

@@ -40,6 +40,8 @@ struct td_observer {
 	struct td_ledger ledger;
 	/* Since when the rollout has had nothing to wait for but the changefeeds. */
 	struct td_streak unblocked;
+	/* Runs while a pod's stop waits for the changefeeds to keep up. */
+	struct td_streak catching_up;
 	/* The changefeed for whose stuck maintainer the last pod was replaced, or "". */
 	char stuck_changefeed[TD_NAME_MAX];
 

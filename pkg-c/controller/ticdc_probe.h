@@ -30,6 +30,7 @@ struct td_process {
 	/* True if TiCDC has said that it has no coordinator. */
 	bool lacks_coordinator;
 	/* See struct td_pod_snapshot. */
+	bool is_stopping;
 	bool stays_in_office;
 };
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *probe, const char *pod_uid);
@@ -79,6 +80,9 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 /* Returns the recorded checkpoints of the changefeeds, or NULL if TiCDC has not listed them for
  * 30 s although it was asked, unless it says that it has no coordinator. */
 const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_probe *probe);
+
+/* Returns the same checkpoints, or NULL unless the last survey has listed them. */
+const struct td_checkpoints *td_ticdc_probe_current_checkpoints(const struct td_ticdc_probe *probe);
 
 /* True if a survey that ended at since_ms or later has found a new coordinator. The first
  * coordinator that the controller sees counts as new. */

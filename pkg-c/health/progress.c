@@ -72,3 +72,27 @@ void td_progress_assess(const struct td_checkpoints *checkpoints,
 			assess_changefeed(checkpoint, input, ret);
 	}
 }
+
+/* A small lag alone proves nothing, because PD's clock may be ahead of this node's. */
+static bool keeps_up(const struct td_checkpoint *checkpoint, int64_t limit_ms)
+{
+	const struct td_worst_lag lag = {.lag_ms = td_checkpoint_lag_ms(checkpoint)};
+	bool has_advanced = checkpoint->advanced_after_ms >= checkpoint->listed_ms - RECENT_MS;
+
+	return has_advanced && !td_lag_deserves_warning(&lag, limit_ms);
+}
+
+void td_progress_assess_lag(const struct td_checkpoints *checkpoints, int64_t limit_ms,
+			    struct td_keeping_up *ret)
+{
+	size_t count = td_checkpoints_current_count(checkpoints);
+
+	*ret = (struct td_keeping_up){0};
+	for (size_t i = 0; i < count; i++) {
+		const struct td_checkpoint *checkpoint = &checkpoints->at[i];
+
+		if (!checkpoint->lacks_sink && !keeps_up(checkpoint, limit_ms))
+			td_name_list_add(&ret->behind, checkpoint->name);
+	}
+	ret->is_shown = count ? !ret->behind.count : has_no_changefeeds(checkpoints);
+}

@@ -40,4 +40,16 @@ struct td_progress {
 void td_progress_assess(const struct td_checkpoints *checkpoints,
 			const struct td_progress_input *input, struct td_progress *ret);
 
+/* What a stop waits for if no hook would pause the changefeeds that are behind. */
+struct td_keeping_up {
+	/* True if TiCDC has just shown that each running changefeed keeps up. */
+	bool is_shown;
+	/* The changefeeds that lag, or that have not been seen to advance recently. */
+	struct td_name_list behind;
+};
+
+/* Judges the last list, which must be current. limit_ms is that of td_lag_deserves_warning(). */
+void td_progress_assess_lag(const struct td_checkpoints *checkpoints, int64_t limit_ms,
+			    struct td_keeping_up *ret);
+
 #endif

@@ -114,8 +114,9 @@ static bool closes_request(const struct td_publisher *publisher,
 {
 	bool has_core_ended = td_state_is_terminal(td_core_status(&publisher->shown.core).state);
 
+	/* A request that waits for its pod's restart outlasts the core. */
 	if (!news->termination->is_terminating)
-		return has_core_ended;
+		return has_core_ended && !td_phase_is_progressing(publisher->shown.status.phase);
 	/* TD_PROVISIONAL means that another pod runs the drain, and has a result. A failure
 	 * finishes the DrainRequest at once. Drained does not, because the pod can get new work
 	 * until it stops. */

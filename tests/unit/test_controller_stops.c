@@ -8,6 +8,13 @@
 
 #define EMPTY .drain = {.phase = TD_DRAIN_DONE, .load = TD_LOAD_EMPTY, .is_external = true, .restarts_pod = true}
 #define RUNNING .drain = {.phase = TD_DRAIN_RUNNING, .name = "restart-0", .is_external = true, .is_open = true}
+#define REFUSED_RESTART                                                                                                     \
+	.drain = {.phase = TD_DRAIN_RUNNING,                                                                                \
+		  .is_external = true,                                                                                      \
+		  .is_open = true,                                                                                          \
+		  .restarts_pod = true,                                                                                     \
+		  .is_served_locally = true,                                                                                \
+		  .is_refused_for_version = true}
 
 enum evidence { EMPTY_POD, SURVEY, WATCH };
 
@@ -59,6 +66,9 @@ static const struct row rows[] = {
 	 .status = "ticdc-0 is empty"},
 	{"the hold is over", {.process = TD_PROCESS_DRAINED, .restart = {.is_kept = true, .is_keeping_over = true}, EMPTY},
 	 .status = "ticdc-0 is empty"},
+	{"a restart without a drain", {.process = TD_PROCESS_ALIVE, REFUSED_RESTART},
+	 .needs = WATCH,
+	 .status = "ticdc-0 is replaced through its hook"},
 	{"a rollout", {.process = TD_PROCESS_DRAINED, .drain = {.phase = TD_DRAIN_DONE, .load = TD_LOAD_EMPTY}},
 	 .status = "ticdc-0 is empty"},
 };
@@ -81,6 +91,7 @@ static void make_world(const struct row *row, struct world *world)
 		.replaced_pod = "",
 		.replaced_uid = "",
 		.may_act = true,
+		.heeds_lag = true,
 		.checks = {.complete = true, .watch_matches = true, .error = ""},
 		.ticdc = {.surveyed = true, .is_leaderless = row->is_leaderless},
 	};
@@ -95,7 +106,7 @@ static void make_world(const struct row *row, struct world *world)
 
 		pod->name = pod->uid = i ? "ticdc-1" : "ticdc-0";
 		pod->sidecar = TD_SIDECAR_RUNS;
-		pod->ready = pod->stable = pod->min_ready = true;
+		pod->ready = pod->stable = pod->min_ready = pod->is_listed = true;
 		pod->action_error = pod->stuck_reason = pod->image_refusal = "";
 		pod->stuck_changefeed = "default/orders";
 	}

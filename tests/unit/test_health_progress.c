@@ -170,10 +170,50 @@ static void the_changefeed_of_a_stuck_maintainer_counts_although_it_had_stopped_
 	td_checkpoints_done(&checkpoints);
 }
 
+static void only_a_changefeed_that_advances_without_a_lag_keeps_up(void **state)
+{
+	static const struct example {
+		const char *claim;
+		bool keeps_up;
+		/* The checkpoints in the lists at 100 s and at 105 s. */
+		int64_t first_s, second_s;
+		bool has_failed, is_pause_off;
+	} examples[] = {
+		{"it replicates", true, 98, 103},
+		{"it advances, but lags", false, 80, 90},
+		{"it has just stopped", false, 99, 99},
+		{"it stands still, and its clock is ahead", false, 500, 500},
+		{"it has failed, and so has no sink", true, 10, 10, .has_failed = true},
+		{"without the pause, only a lag as long as a stall counts", true, 80, 90, .is_pause_off = true},
+	};
+
+	(void)state;
+	for (const struct example *example = examples; example < examples + sizeof(examples) / sizeof(*example); example++) {
+		struct td_changefeed changefeed = {.name = "default/orders", .lacks_sink = example->has_failed};
+		struct td_checkpoints checkpoints = {0};
+		struct td_keeping_up result;
+
+		changefeed.checkpoint_wall_ms = example->first_s * 1000;
+		list(&checkpoints, &changefeed, 1, 100);
+		changefeed.checkpoint_wall_ms = example->second_s * 1000;
+		list(&checkpoints, &changefeed, 1, 105);
+		td_progress_assess_lag(&checkpoints, example->is_pause_off ? 0 : 30000, &result);
+		if (result.is_shown != example->keeps_up || (result.behind.count == 0) != example->keeps_up)
+			fail_msg("%s", example->claim);
+
+		/* A new coordinator lists nothing at first. */
+		list(&checkpoints, NULL, 0, 106);
+		td_progress_assess_lag(&checkpoints, 30000, &result);
+		assert_false(result.is_shown);
+		td_checkpoints_done(&checkpoints);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_changefeed_that_replicated_at_the_start_must_have_advanced_recently),
+		cmocka_unit_test(only_a_changefeed_that_advances_without_a_lag_keeps_up),
 		cmocka_unit_test(an_advance_during_a_long_gap_is_not_recent),
 		cmocka_unit_test(only_lasting_empty_lists_show_that_all_changefeeds_are_paused),
 		cmocka_unit_test(a_cluster_without_changefeeds_waits_only_for_a_second_list),

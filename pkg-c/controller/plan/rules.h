@@ -34,6 +34,11 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod);
  * an eviction. */
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 
+/* True if TiCDC's version rules out the pod's drain, and no hook would pause the changefeeds that
+ * lag. The pod may then stop only while all changefeeds keep up. */
+bool td_stop_needs_keeping_up(const struct td_snapshot *snapshot,
+			      const struct td_pod_snapshot *pod);
+
 /* True if TiCDC's last responses are fresh enough for an eviction. */
 bool td_survey_is_fresh(const struct td_snapshot *snapshot);
 
@@ -97,6 +102,11 @@ const struct td_pod_snapshot *td_find_pod_in_transit(const struct td_snapshot *s
 /* True if another pod is missing, or is in transit and takes no work. Readiness does not count,
  * because it may wait for the very stall that this pod's restart would cure. */
 bool td_other_pod_is_away(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+/* True if a capture can take this pod's work, and no other pod is missing, in transit, or without a
+ * TiCDC that takes work. */
+bool td_other_pods_can_take_over(const struct td_snapshot *snapshot,
+				 const struct td_pod_snapshot *pod);
 
 /* True if there are fewer pods than expected, or the replacement of an evicted pod does not exist
  * yet. */

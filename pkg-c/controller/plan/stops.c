@@ -120,12 +120,32 @@ static bool has_turn_to_restart(const struct td_snapshot *snapshot,
 	return pod->restart.is_keeping_over && !awaits_replacement;
 }
 
+/* True if a request waits for the restart of a pod that it cannot drain. */
+static bool awaits_restart_undrained(const struct td_pod_snapshot *pod)
+{
+	bool is_waiting = pod->drain.restarts_pod && pod->drain.is_open && !pod->terminating;
+
+	return is_waiting && pod->drain.is_refused_for_version;
+}
+
+/* restartAfterSeconds says how long an empty pod is kept, so it delays nothing here. The pod still
+ * has its work, so its restart begins a disruption, and the off switch prevents that. */
+static bool has_turn_to_restart_undrained(const struct td_snapshot *snapshot,
+					  const struct td_pod_snapshot *pod)
+{
+	if (snapshot->is_switched_off || snapshot->is_switch_unread)
+		return false;
+	return awaits_restart_undrained(pod) && td_other_pods_can_take_over(snapshot, pod);
+}
+
 /* ---- the table ---- */
 
 /* The stop of an empty pod has an Event only if it bypasses a budget, so these rows share their
  * sentence. */
 static const char terminating_pod_needs_it[] =
 	"it is empty, and the drain of a terminating pod needs its restart";
+
+static const char version_rules_out_drain[] = "its version of TiCDC is not drained";
 
 /* The first row that applies decides, so the emergencies come first. */
 static const struct td_stop_cause causes[] = {
@@ -245,10 +265,20 @@ static const struct td_stop_cause causes[] = {
 		.situation = TD_SITUATION_EVICTING,
 		.sentence = "it is empty, and its restart is due",
 	},
+	/* A restart request cannot drain its pod, because of TiCDC's version. */
+	{
+		.test = has_turn_to_restart_undrained,
+		.urgency = TD_URGENCY_ORDINARY,
+		.evidence = TD_EVIDENCE_ROWS_ARE_SAFE,
+		.budget = TD_BUDGET_RESPECTED,
+		.grace = TD_GRACE_FULL,
+		.situation = TD_SITUATION_EVICTING_FOR_VERSION,
+		.sentence = version_rules_out_drain,
+	},
 };
 #define CAUSE_COUNT (sizeof(causes) / sizeof(causes[0]))
 
-/* A rollout replaces the pod. This last row has no test, because plan.c chooses that pod. */
+/* A rollout replaces the pod. These last two rows have no test, because plan.c chooses that pod. */
 static const struct td_stop_cause rollout = {
 	.urgency = TD_URGENCY_ORDINARY,
 	.evidence = TD_EVIDENCE_EMPTY_POD,
@@ -256,6 +286,16 @@ static const struct td_stop_cause rollout = {
 	.grace = TD_GRACE_FULL,
 	.situation = TD_SITUATION_EVICTING,
 	.sentence = terminating_pod_needs_it,
+};
+
+/* The same, but TiCDC's version has ruled out the controller's drain. */
+static const struct td_stop_cause rollout_undrained = {
+	.urgency = TD_URGENCY_ORDINARY,
+	.evidence = TD_EVIDENCE_ROWS_ARE_SAFE,
+	.budget = TD_BUDGET_RESPECTED,
+	.grace = TD_GRACE_FULL,
+	.situation = TD_SITUATION_EVICTING_FOR_VERSION,
+	.sentence = version_rules_out_drain,
 };
 
 /* ---- reading the table ---- */
@@ -271,7 +311,10 @@ const struct td_stop_cause *td_stop_find_cause(const struct td_snapshot *snapsho
 
 const struct td_stop_cause *td_stop_terms(const struct td_pod_snapshot *pod)
 {
-	return pod->stop_cause ? pod->stop_cause : &rollout;
+	const struct td_stop_cause *terms = pod->stop_cause ? pod->stop_cause : &rollout;
+	bool needs_drain = terms->evidence == TD_EVIDENCE_EMPTY_POD;
+
+	return needs_drain && pod->drain.is_refused_for_version ? &rollout_undrained : terms;
 }
 
 bool td_stop_is_emergency(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
@@ -294,7 +337,12 @@ bool td_stop_is_for_blocked_drain(const struct td_pod_snapshot *pod)
 
 bool td_stop_is_for_external_drain(const struct td_pod_snapshot *pod)
 {
-	return pod->stop_cause && is_in_external_drain(pod);
+	return pod->stop_cause && (is_in_external_drain(pod) || awaits_restart_undrained(pod));
+}
+
+bool td_stop_is_for_version(const struct td_pod_snapshot *pod)
+{
+	return td_stop_terms(pod)->situation == TD_SITUATION_EVICTING_FOR_VERSION;
 }
 
 bool td_stop_is_for_coordinator(const struct td_pod_snapshot *pod)

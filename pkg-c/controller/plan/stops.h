@@ -26,6 +26,9 @@ enum td_stop_evidence {
 	/* The pod stops with its work. A DrainRequest shows the cause, so the watches must be up to
 	 * date. */
 	TD_EVIDENCE_FRESH_WATCH,
+	/* The same, but the stop is not urgent, so it must not put rows at risk. Either the pod's
+	 * hook pauses the changefeeds that are behind, or a fresh survey shows none. */
+	TD_EVIDENCE_ROWS_ARE_SAFE,
 };
 
 /* What happens if a PodDisruptionBudget refuses the eviction. To bypass a budget, the controller
@@ -71,8 +74,8 @@ struct td_stop_cause {
 const struct td_stop_cause *td_stop_find_cause(const struct td_snapshot *snapshot,
 					       const struct td_pod_snapshot *pod);
 
-/* Returns the row on whose terms the pod is stopped. That is the rollout's row if the pod has no
- * other cause. */
+/* Returns the row on whose terms the pod is stopped. That is a rollout's row if the pod has no
+ * other cause, or if its cause needs a drain that TiCDC's version rules out. */
 const struct td_stop_cause *td_stop_terms(const struct td_pod_snapshot *pod);
 
 /* True if the test of an emergency is true for the pod. */
@@ -83,6 +86,9 @@ bool td_stop_is_for_blocked_drain(const struct td_pod_snapshot *pod);
 
 /* True if the pod has a cause that does not rest on the controller's own drain alone. */
 bool td_stop_is_for_external_drain(const struct td_pod_snapshot *pod);
+
+/* True if the pod is stopped with its work, because TiCDC's version rules out its drain. */
+bool td_stop_is_for_version(const struct td_pod_snapshot *pod);
 
 /* True if the pod is stopped because TiCDC gets no coordinator until then. */
 bool td_stop_is_for_coordinator(const struct td_pod_snapshot *pod);

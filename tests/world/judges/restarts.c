@@ -5,6 +5,8 @@
  *  - It waits until the last replacement pod has been Ready, unless replication or a terminating pod cannot wait.
  *  - It does not leave the pod drained, outside the gaps that the manual lists.
  *  - If the drain stands still for a minute, it may evict the pod with its work, and leave the rest to the hook.
+ *  - If TiCDC's version rules the drain out, it evicts the pod as soon as all other pods are up, whatever the hold. The
+ *    request then ends as the pod's report does.
  *  - It never deletes the request, which says in the end that its pod is gone.
  *  - While the pod is kept, the SidecarTemplate is Ready, and no Warning names the pod. */
 #include "rollout.h"
@@ -19,7 +21,7 @@ struct wish {
 	const json_t *request; /* as it was last stored */
 	const struct pod *pod;
 	int capture;
-	bool has_begun, is_deleted, is_fulfilled, is_in_gap;
+	bool has_begun, is_deleted, is_fulfilled, is_in_gap, is_fulfilled_undrained;
 	/* The last time at which the kept pod was in the way of replication, and of a rollout. 0 if it never was. */
 	int64_t harmful_ms, hindering_ms;
 	int64_t applied_ms;
@@ -67,6 +69,24 @@ static bool is_time_up(const struct wish *wish, int64_t since_ms)
 bool is_restart_wanted(const struct pod *pod)
 {
 	return wish_of(pod) != NULL;
+}
+
+/* Returns the wish of a request that TiCDC's version keeps from draining the pod, and that may still seem open. */
+static struct wish *undrained_wish_of(const struct pod *pod)
+{
+	FOR_EACH_WISH (wish) {
+		bool may_seem_open = wish->closed_ms == NEVER || is_recent(wish->closed_ms, FRESH_MS);
+		bool is_refused = !wish->has_begun && judge.undrainable_ms >= wish->applied_ms;
+
+		if (wish->pod == pod && may_seem_open && is_refused && !is_duplicate(wish))
+			return wish;
+	}
+	return NULL;
+}
+
+bool is_undrained_restart_wanted(const struct pod *pod)
+{
+	return undrained_wish_of(pod) != NULL;
 }
 
 bool is_restart_blocked(const struct pod *pod)
@@ -268,6 +288,18 @@ void judge_restart(const struct pod *pod)
 	unsettled_restart_ms = sim_now_ms();
 }
 
+void judge_undrained_restart(const struct pod *pod, const struct api_request *request)
+{
+	struct wish *wish = undrained_wish_of(pod);
+
+	if (unsettled_restart_ms != NEVER || judge.no_pod_missing_ms < request->sent_ms - FRESH_MS)
+		sim_object("restart: %s is evicted undrained before the last replacement pod is Ready", pod->name);
+	sim_count("restart: a pod was evicted without a drain");
+	wish->is_fulfilled = wish->is_fulfilled_undrained = true;
+	restart_count++;
+	unsettled_restart_ms = sim_now_ms();
+}
+
 /* ---- a pod that stays ---- */
 
 static bool has_starting_successor(void)
@@ -314,6 +346,37 @@ static void judge_hold(struct wish *wish)
 		sim_object("restart: %s is kept as asked, and the SidecarTemplate is %s", pod->name, judge.claim.reason);
 }
 
+static bool have_all_pods_joined(void)
+{
+	FOR_EACH_REPLICA (pod)
+		if (!is_serving(&pod->ticdc) || is_ticdc_silent(pod) || !world.ticdc.captures[pod->capture].listed)
+			return false;
+	return cluster_has_coordinator();
+}
+
+static void judge_undrained_wait(struct wish *wish)
+{
+	const struct pod *pod = wish->pod;
+	bool is_due = wish->closed_ms == NEVER && is_cluster_undrainable();
+	bool are_rows_safe = (has_pausing_hook(pod) || do_changefeeds_keep_up()) && !has_unended_pause();
+	bool is_free_to_go = !may_be_blocked(pod) && are_all_pods_available() && have_all_pods_joined();
+
+	if (outlasts(&wish->overdue, is_due && are_rows_safe && is_free_to_go,
+		     OVERDUE_MS + SECONDS(world.traits.min_ready_s)))
+		sim_object("restart: %s is not restarted, although only its version keeps it undrained", pod->name);
+}
+
+/* The pod's sidecar writes its report and its request, unless a fault comes between the two. */
+static void judge_undrained_result(const struct wish *wish)
+{
+	const struct record *report = report_of(wish->pod);
+	const char *phase = text_at(wish->request, "status.phase");
+	const char *expected = report ? text_at(report->object, "status.phase") : "Undrained";
+
+	if (!is_equal(phase, expected) && !has_had_mishap())
+		sim_object("restart: the request for %s ends as %s, but its pod as %s", wish->pod->name, phase, expected);
+}
+
 void judge_restarts_step(void)
 {
 	if (!is_pod_missing() && !has_starting_successor())
@@ -322,6 +385,8 @@ void judge_restarts_step(void)
 		note_gap(wish);
 		if (wish_of(wish->pod) == wish && !pod_is_terminating(wish->pod))
 			judge_hold(wish);
+		else if (wish->pod && undrained_wish_of(wish->pod) == wish && !pod_is_terminating(wish->pod))
+			judge_undrained_wait(wish);
 	}
 }
 
@@ -334,5 +399,7 @@ void judge_restarts_end(void)
 
 		if (wish->is_fulfilled && !wish->is_deleted && !ends_well)
 			sim_object("restart: the request for %s ends as %s with %s", wish->pod->name, phase, reason);
+		if (wish->is_fulfilled_undrained && !wish->is_deleted)
+			judge_undrained_result(wish);
 	}
 }

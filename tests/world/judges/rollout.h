@@ -1,6 +1,6 @@
 /* The rules of the rollout, checked against the truth of the world.
  *
- *  1. It evicts only a pod that is empty now.                                  rollout_actions.c
+ *  1. It evicts only a pod that is empty now, unless its version forbids that. rollout_actions.c
  *  2. A drain that it has begun is finished first.                             rollout_actions.c,
  *                                                                              needed_restarts.c
  *  3. The status is true now.                                                  rollout_status.c
@@ -35,7 +35,7 @@ struct pod_record {
 	bool is_known;
 	/* The last time at which each of these was true. */
 	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
-	int64_t emergency_ms, blocked_ms;
+	int64_t emergency_ms, blocked_ms, hooked_ms;
 	bool is_requested;     /* the controller has asked for its drain */
 	int64_t requested_ms;  /* when it last did */
 	int requested_capture; /* the pod's last TiCDC process at that time */
@@ -76,6 +76,7 @@ struct judge {
 
 	/* The last time at which each of these was true. */
 	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms, coordinator_silent_ms;
+	int64_t undrainable_ms, keeping_up_ms, resumed_ms;
 
 	/* For the current spec. */
 	struct replica_record replicas[OWNERS_MAX][ORDINALS_MAX];
@@ -117,6 +118,14 @@ bool is_left_drained(const struct pod *pod);
 bool is_emergency(const struct pod *pod);
 /* True if only the restart of this pod gives TiCDC a coordinator again. */
 bool is_last_hope(const struct pod *pod);
+/* True if a capture runs a version of the new architecture other than v8.5.8. */
+bool is_cluster_undrainable(void);
+/* True if no running changefeed lags by more than the manual allows beside a stop without a pause. */
+bool do_changefeeds_keep_up(void);
+/* True if a report has a pause that has not ended. */
+bool has_unended_pause(void);
+/* True if the pod's hook would pause the changefeeds that lag. */
+bool has_pausing_hook(const struct pod *pod);
 /* True if the API server or the owner would not let this pod be replaced. */
 bool is_blocked(const struct pod *pod);
 /* True if a check may refuse: the replacement is forbidden or useless, or nothing says what it is. */
@@ -148,6 +157,8 @@ struct claim read_claim(const json_t *template);
 
 /* True if a user wants the pod restarted, and TiCDC has drained its present process for that, or has begun to. */
 bool is_restart_wanted(const struct pod *pod);
+/* True if a user wants the pod restarted, and TiCDC's version has ruled out the drain for that. */
+bool is_undrained_restart_wanted(const struct pod *pod);
 /* True if a requested restart has stood still for so long that the pod's hook may decide. */
 bool is_restart_blocked(const struct pod *pod);
 /* True if the pod's request is open, and its hold is not over. */
@@ -162,6 +173,7 @@ void restarts_note_request(const json_t *before, const json_t *after, const stru
 void restarts_note_truth(void);
 void judge_restarts_step(void);
 void judge_restart(const struct pod *pod); /* the eviction of a pod whose restart is wanted */
+void judge_undrained_restart(const struct pod *pod, const struct api_request *request);
 void judge_restarts_end(void);
 
 #endif

@@ -1,4 +1,5 @@
 /* What the controller does to pods, and what it must not leave undone: rules 1, 2 and 6. */
+#include "../later_versions.h"
 #include "rollout.h"
 
 #include <string.h>
@@ -7,6 +8,7 @@
 #define FRESH_LOAD_MS (SECONDS(2) + SLOW_TICK_MS)
 #define RESUME_MS SECONDS(70)
 #define HEADLESS_MS SECONDS(60)
+#define STUCK_RESUME_MS SECONDS(300) /* no stop waits for longer for a pause to end */
 
 /* True if what was last so at last_ms is recent enough for this request to rest on it. */
 static bool is_fresh(int64_t last_ms, const struct api_request *request)
@@ -102,6 +104,38 @@ static int64_t oldest_fact_ms(const struct api_request *request)
 	return request->sent_ms - (is_undisturbed() ? FRESH_LOAD_MS : FRESH_MS);
 }
 
+/* True if a drain was requested for the pod, and TiCDC's version has ruled it out. */
+static bool is_evicted_for_version(const struct pod *pod)
+{
+	const struct pod_record *record = record_of(pod);
+	bool is_refused = record->is_requested && judge.undrainable_ms >= record->requested_ms;
+
+	return is_serving(&pod->ticdc) && (is_refused || is_undrained_restart_wanted(pod));
+}
+
+/* Unless a drain had begun, the eviction itself is the disruption, and nothing makes it urgent. */
+static void judge_eviction_for_version(const struct pod *pod, const struct api_request *request)
+{
+	if (is_fresh(record_of(pod)->hooked_ms, request))
+		sim_count("judge: a pod of an undrainable version was left to its hook");
+	else if (is_capture_stopping(pod->capture))
+		sim_count("judge: a drained pod was evicted after a later version had joined");
+	else if (is_fresh(judge.keeping_up_ms, request))
+		sim_count("judge: a pod of an undrainable version got a plain stop");
+	else
+		sim_fail("rule 1: %s is evicted beside a changefeed that lags, and no hook pauses that", pod->name);
+	if (request->verb == TD_KUBE_DELETE || truth_of(pod)->is_grace_cut)
+		sim_fail("rule 1: %s is stopped in haste, although only its version keeps it undrained", pod->name);
+	if (!is_fresh(judge.resumed_ms, request) && is_recent(judge.resumed_ms, STUCK_RESUME_MS) &&
+	    !is_capture_stopping(pod->capture))
+		sim_object("rule 6: %s is evicted undrained before the last pause has ended", pod->name);
+	if (is_undrained_restart_wanted(pod) || is_draining(pod))
+		return;
+	judge_new_replacement(pod, "is evicted undrained", request);
+	if (is_available(pod))
+		judge_progress("the next pod is evicted undrained", request);
+}
+
 static void judge_eviction_with_work(const struct pod *pod, const struct api_request *request)
 {
 	const struct pod_record *record = record_of(pod);
@@ -144,6 +178,7 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 	const json_t *options = is_deletion ? request->body : node_at(request->body, "deleteOptions");
 	int tables = work_of(pod);
 	bool is_for_stall;
+	bool is_for_version;
 
 	note_truth();
 	is_for_stall = is_fresh(later(record->emergency_ms, record->blocked_ms), request);
@@ -152,18 +187,21 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 		sim_fail("rows: the controller shortens the grace period of %s, whose tables cannot close", pod->name);
 	sim_trace("judge", "%s is evicted with %d tables", pod->name, tables);
 	judge.evicted_ms = sim_now_ms();
+	is_for_version = !is_for_stall && is_evicted_for_version(pod);
+	if (is_for_version)
+		judge_eviction_for_version(pod, request);
 	progress_note_action(request, true);
 	if (is_deletion)
 		judge_deletion(pod, request);
-	if (!is_for_stall || !tables)
+	if (!is_for_version && (!is_for_stall || !tables))
 		judge_proof(pod, request);
 	replica_of(pod)->is_last_pod_evicted = true;
 	record_of(pod)->was_evicted_empty = tables == 0;
 	if (!is_equal(text_at(options, "preconditions.uid"), pod->uid))
 		sim_fail("rule 1: the eviction of %s names no uid, so it could hit the next pod", pod->name);
-	if (tables > 0)
+	if (tables > 0 && !is_for_version)
 		judge_eviction_with_work(pod, request);
-	else
+	else if (tables == 0)
 		sim_count("judge: an empty pod was evicted");
 	if (!is_fresh(record->admissible_ms, request))
 		sim_object("rule 1: %s is evicted, but its successor would be refused", pod->name);
@@ -171,6 +209,10 @@ void judge_eviction(const struct pod *pod, const struct api_request *request)
 		sim_object("rule 1: %s is evicted while its owner is paused", pod->name);
 	if (is_restart_wanted(pod)) {
 		judge_restart(pod);
+		return;
+	}
+	if (is_undrained_restart_wanted(pod)) {
+		judge_undrained_restart(pod, request);
 		return;
 	}
 	if (is_for_stall && !record->is_requested)

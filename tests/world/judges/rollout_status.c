@@ -180,6 +180,15 @@ static void judge_finish(const struct api_request *request)
 			sim_object("rule 3: the rollout becomes Complete while %s is not Ready", pod->name);
 }
 
+/* A plain stop waits for each changefeed, whenever that has fallen behind. */
+static bool may_need_plain_stop(void)
+{
+	FOR_EACH_REPLICA (pod)
+		if (is_cluster_undrainable() && !has_pausing_hook(pod))
+			return true;
+	return false;
+}
+
 static void judge_new_reason(const json_t *template, const struct api_request *request)
 {
 	const char *reason = judge.claim.reason;
@@ -190,7 +199,7 @@ static void judge_new_reason(const json_t *template, const struct api_request *r
 		judge_completion(request);
 	if (is_equal(reason, "NoProgress") && !strstr(text_at(template, "status.message"), "default/"))
 		sim_object("rule 6: NoProgress names no changefeed");
-	if (is_equal(reason, "NoProgress") && world.traits.has_stuck_changefeed &&
+	if (is_equal(reason, "NoProgress") && world.traits.has_stuck_changefeed && !may_need_plain_stop() &&
 	    strstr(text_at(template, "status.message"), "default/users"))
 		sim_object("rule 6: the rollout waits for a changefeed that has never replicated");
 }

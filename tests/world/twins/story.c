@@ -25,7 +25,7 @@ static bool excludes(enum feature a, enum feature b)
 		return b <= FEATURE_FIVE_PODS;
 	if (a == FEATURE_ORDERED)
 		return b == FEATURE_PARALLEL;
-	/* Requests and rollouts restart no pod that cannot be drained. */
+	/* The twins have no requests or rollouts for pods that cannot be drained. Scripts play those. */
 	if (a == FEATURE_UNDRAINABLE)
 		return !IS_LARGE || needs_native(b) || b == FEATURE_CLASSIC || b == FEATURE_REQUESTS || b == FEATURE_ROLLOUT;
 	return a == FEATURE_CLASSIC && needs_native(b);
