@@ -103,8 +103,11 @@ static void note_skipped_table(int feed)
 	if (!begins_move || !creates_table)
 		return;
 	/* An unfinished move of a table holds the checkpoint back, too (GetMinCheckpointTs). */
-	if (!changefeed_advances(feed) || count_unfinished_moves(feed, sim_now_ms()))
+	if (!changefeed_advances(feed) || count_unfinished_moves(feed, sim_now_ms())) {
+		sim_trace("TiCDC", "* %s skips nothing: its maintainer moves, but its checkpoint is held back",
+			  changefeed_names[feed]);
 		return;
+	}
 	sim_count(maintainer->at == world.ticdc.target ? TABLE_SKIPPED_IN_DRAIN : TABLE_SKIPPED_IN_RETURN);
 	sim_trace("TiCDC", "* %s skips a CREATE TABLE: its maintainer moves from capture-%d to capture-%d",
 		  changefeed_names[feed], maintainer->at, maintainer->to);
