@@ -7,6 +7,12 @@
  *  - A capture leaves the list when it has exited cleanly, and 20 s after a crash (tests/simulation/ticdc.c).
  *  - A cluster with passwords wants one for the list and the details of changefeeds. Nobody can list or move its tables.
  *
+ * These claims test them:
+ *	claim_a_drained_capture_stops_the_writes_of_its_only_peer
+ *	claim_a_maintainer_that_moves_can_skip_a_create_table
+ *	claim_a_later_version_unlists_a_stopped_capture_at_once
+ *	claim_a_later_version_wants_the_password_for_reads_and_cannot_move_a_table
+ *
  * Not simulated: the moment without leases after each election, the lease of etcd, keyspaces, and that a crashed capture
  * leaves the list up to 5 s sooner if a new capture has its address. */
 #ifndef TD_WORLD_LATER_VERSIONS_H
