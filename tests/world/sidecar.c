@@ -12,10 +12,26 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #define RESTART_MS 200
 
 /* ---- the supervisor ---- */
+
+/* The client of this world sends no password, but a sidecar is only Ready if it can read one. */
+static const char *password_file(void)
+{
+	static char path[32];
+	int fd;
+
+	if (path[0])
+		return path;
+	fd = memfd_create("password", 0);
+	if (fd < 0 || dprintf(fd, "secret") < 0)
+		abort();
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	return path;
+}
 
 static void load_options(const struct pod *pod, struct td_config *ret)
 {
@@ -42,10 +58,9 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 
 	if (td_config_load(ret, argc, argv, &show_help, &show_version, &err) != TD_OK)
 		sim_abort("the sidecar's options are refused: %s", err.text);
-	/* Only the real client would read that file. */
 	if (world.traits.has_passwords) {
 		free(ret->ticdc_password_file);
-		ret->ticdc_password_file = td_strdup("/password");
+		ret->ticdc_password_file = td_strdup(password_file());
 	}
 	for (int i = 0; i < argc; i++)
 		free(argv[i]);

@@ -226,6 +226,20 @@ static void judge_pauses_of_healthy_changefeeds(void)
 	}
 }
 
+/* A life in which no pod stops would expose nothing. */
+static void judge_that_pods_have_stopped(void)
+{
+	int expected = kind->stops == TWO_PODS ? 2 : 1;
+	int stopped = 0;
+
+	if (kind->stops == ROLLING || kind->stops == ROLLING_WITH_GAPS)
+		expected = kind->replicas;
+	FOR_EACH_POD (pod)
+		stopped += pod->owner && pod->is_gone;
+	if (stopped < expected)
+		sim_fail("later: only %d of %d pods have stopped", stopped, expected);
+}
+
 static void play(enum side side)
 {
 	int64_t *harms = life->harms[side];
@@ -234,6 +248,7 @@ static void play(enum side side)
 	set_up(side == WITH_HOOK);
 	sim_after(SETTLED_MS, note_earlier_harms, earlier);
 	world_live();
+	judge_that_pods_have_stopped();
 	judge_pauses_of_healthy_changefeeds();
 	count_harms(harms);
 	for (enum harm harm = 0; harm < HARM_COUNT; harm++) {
