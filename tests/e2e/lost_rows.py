@@ -5,7 +5,7 @@ that the sidecar says counts. A request or a release is excused if the move bega
 A release is also excused at a deadline that ticdc-drain did not shorten, or if no other pod should have stopped first.
 
 ticdc-sim also records the rows that a held table loses behind a jump of its checkpoint (holds.py).
-Nothing excuses those.
+Nothing excuses those, nor what a drain does to a later version: a skipped CREATE TABLE, or writes that stop.
 """
 
 import dataclasses
@@ -88,6 +88,12 @@ def unsafe_restarts(cluster):
 def behind_jumps(cluster):
     """Returns the losses of the held tables that have closed while their checkpoint was ahead of them."""
     return [event for event in cluster.judge().get("timeline", ()) if event["event"] == "rows_lost"]
+
+
+def harm_of_drains(cluster):
+    """Returns each CREATE TABLE that a drain has skipped, and each time that a drain has cost a capture its lease."""
+    return [event for event in cluster.judge().get("timeline", ())
+            if event["event"] in ("create_table_skipped", "writes_blocked") and event.get("by_drain")]
 
 
 def of_new_tables(cluster):

@@ -57,9 +57,10 @@ class Names(unittest.TestCase):
 class StoredCluster(Cluster):
     """A Cluster without processes, whose kube-sim has these objects and whose sidecar has this log."""
 
-    def __init__(self, logs, events=(), drains=(), log=""):
+    def __init__(self, logs, events=(), drains=(), log="", timeline=()):
         self.logs, self.keep, self.is_torn_down = logs, False, False
         self._stored = {"/sim/events": events, "/sim/drainrequests": drains, "/sim/timeline": ()}
+        self.judge = lambda: {"timeline": timeline}
         pathlib.Path(logs, "ticdc-0.ticdc-drain.log").write_text(log, encoding="utf-8")
 
     def kube_sim(self, _method, path):
@@ -92,6 +93,12 @@ class EndToEnd(unittest.TestCase):
                 cluster = StoredCluster(self.logs, **trace)
                 self.assertIn("unexpected alarms", self.play(cluster))
                 self.assertTrue(cluster.keep)
+
+    def test_the_harm_of_a_drain_fails_a_scenario_even_if_it_names_a_risk(self):
+        for name in ("create_table_skipped", "writes_blocked"):
+            for by_drain, verdict in (True, "a drain has skipped"), (False, "1 passed"):
+                cluster = StoredCluster(self.logs, timeline=[{"event": name, "by_drain": by_drain}])
+                self.assertIn(verdict, self.play(cluster, alarms.expect_risk()))
 
     def test_a_named_risk_passes(self):
         cluster = StoredCluster(self.logs, [WARNED], [MARKED], LOGGED)

@@ -1,6 +1,7 @@
 """The two commands: `cluster`, the central process, and `capture`, the cdc container of one pod. See the package's docstring."""
 
 import argparse
+import dataclasses
 import os
 import signal
 
@@ -23,6 +24,7 @@ def _arguments():
     commands = parser.add_subparsers(dest="command", required=True)
     cluster = commands.add_parser("cluster", help="the central process: model, timing, control API")
     cluster.add_argument("--family", choices=sorted(FAMILIES), required=True)
+    cluster.add_argument("--version", help="what the captures call themselves, in place of the family's version")
     cluster.add_argument("--control", type=_address, default=("127.0.0.1", 0))
     cluster.add_argument("--changefeeds", type=int, default=30)
     cluster.add_argument("--tables", type=int, default=600, help="in all")
@@ -64,7 +66,8 @@ def _run_cluster(args):
 
     durations = Durations(move_ms=args.move_ms, ttl_ms=args.ttl_ms, stop_ms=args.stop_ms, bootstrap_ms=args.bootstrap_ms,
                           register_ms=args.register_ms, balance_ms=args.balance_ms, maintainer_move_ms=args.maintainer_move_ms)
-    cluster = Cluster(FAMILIES[args.family], durations, args.expect or args.captures or 3, args.seed)
+    family = dataclasses.replace(FAMILIES[args.family], version=args.version or FAMILIES[args.family].version)
+    cluster = Cluster(family, durations, args.expect or args.captures or 3, args.seed)
     keyspaces = (args.keyspaces or "default").split(",")
     if args.keyspaces and not cluster.family.classic:
         cluster.keyspaces = keyspaces

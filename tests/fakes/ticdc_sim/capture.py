@@ -33,6 +33,11 @@ class Capture:
         self.registered = False
         self.capability_known = False  # to the coordinator, by a node heartbeat
         self.lease_end_ms = None  # set when the process is lost and its key waits for the lease to end
+        self.granted_ms = None  # when its write lease was last renewed; this and the next three: see leases.py
+        self.lacks_lease = False
+        self.is_blocked = False  # it lacks the lease, and has tables
+        self.has_stopped_writes = False  # it has ended cleanly
+        self.is_drained = False  # a drain has brought it to Stopping
         self.coordinator = None
         self.owner_until_ms = 0.0  # /status may say is_owner a moment longer than it is true
         self.ownership_minutes = 0

@@ -1,13 +1,14 @@
 """The control API under /sim/: set faults, look at belief and truth, read the judge. For the test harness only; no TiCDC has it.
 
-GET /sim/state, GET /sim/work, GET /sim/judge, GET /sim/costs, GET|POST|DELETE /sim/fault, POST /sim/changefeed, POST /sim/changefeed/{id}/pause|resume.
+GET /sim/state, GET /sim/work, GET /sim/judge, GET /sim/costs, GET|POST|DELETE /sim/fault, POST /sim/changefeed, POST /sim/changefeed/{id}/pause|resume,
+POST /sim/table.
 """
 
 import json
 from http.server import BaseHTTPRequestHandler
 from urllib.parse import urlsplit
 
-from . import faults, holds, incidents, stalls
+from . import faults, holds, incidents, new_tables, stalls
 
 
 def serve_connection(sock, cluster):
@@ -121,6 +122,8 @@ class _Handler(BaseHTTPRequestHandler):
             return set_fault(cluster, body)
         if call == ("DELETE", "/sim/fault"):
             return cluster.faults.clear() or {}
+        if call == ("POST", "/sim/table"):
+            return new_tables.create_upstream(cluster) or {}
         if call == ("POST", "/sim/changefeed"):
             return {"id": cluster.add_changefeed(str(body["name"]), int(body["tables"]), bool(body.get("redo"))).id}
         return self._change(*path.removeprefix("/sim/changefeed/").split("/"))

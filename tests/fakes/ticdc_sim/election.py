@@ -20,6 +20,7 @@ class Coordinator:
         self.created_ms = cluster.now()
         self.bootstrapped = False
         self.balanced_ms = self.created_ms  # when its balancer of maintainers last looked
+        self.gc_checked_ms = self.created_ms  # see pauses.py
         self.drain_calls = 0  # the fake counter of N0 and M
         self.native = NativeDrain(cluster, self)
         self.classic = classic.Owner(cluster, self)

@@ -36,9 +36,27 @@ def answer(value, status=200, indent=None):
 def authenticate(cluster, capture, request):
     """Basic auth, when the fault auth_401 asks for it. Only its own user and password pass, if it has any."""
     with cluster.lock:
-        fault = cluster.faults.take("auth_401", capture)
+        fault = not request.is_authenticated and cluster.faults.take("auth_401", capture)
     if fault:
         tidb.verify(cluster, fault, request.headers.get("authorization", ""))
+
+
+def authenticate_in_keyspace(cluster, capture, request):
+    """With credentials, v26 also wants the keyspace whose TiDB checks them (AuthenticateNodeMiddleware)."""
+    with cluster.lock:
+        needs_user = cluster.faults.find("auth_401", capture)
+    if needs_user and "authorization" in request.headers:
+        check_keyspace_exists(cluster, request)
+    authenticate(cluster, capture, request)
+
+
+def _authenticate_read(cluster, capture, request, finds_something):
+    """A later version checks the user only once it has found a changefeed, whose keyspace names the TiDB."""
+    with cluster.lock:
+        _initialized(capture)
+        needs_user = cluster.family.is_later and finds_something()
+    if needs_user:
+        authenticate(cluster, capture, request)
 
 
 def coordinator_of(capture):
@@ -53,13 +71,22 @@ def check_name(changefeed_id):
 
 
 def keyspace_of(cluster, request):
-    """None on the classic kernel. Since 99cc6adc2 the refusal has the usual form."""
+    """None on the classic kernel. Since 99cc6adc2 the refusal has the usual form.
+
+    A later version takes any name here, and finds no changefeed in it (KeyspaceNameCheckerMiddleware)."""
     if not cluster.keyspaces:
         return None
     given = request.query.get("keyspace", "")
-    if given not in cluster.keyspaces:
+    if given not in cluster.keyspaces and not (given and cluster.family.is_later):
         raise ApiError("CDC:ErrAPIInvalidParam", f"invalid api parameter: keyspace {given!r}")
     return given
+
+
+def check_keyspace_exists(cluster, request):
+    """A later version still asks PD for the keyspace of a resume, a move or a list of tables."""
+    if cluster.family.is_later and keyspace_of(cluster, request) not in (None, *cluster.keyspaces):
+        raise ApiError("CDC:ErrAPIInvalidParam",
+                       f'keyspace "{request.query["keyspace"]}" does not exist, please check --keyspace or -k')
 
 
 def find_changefeed(cluster, request, changefeed_id):
@@ -103,25 +130,25 @@ def _initialized(capture):
 
 
 def changefeeds_v1(cluster, capture, request):
+    _authenticate_read(cluster, capture, request, lambda: cluster.changefeeds)
     with cluster.lock:
-        _initialized(capture)
         return answer(views.changefeeds(cluster, request.query.get("state")))
 
 
 def changefeeds_v2(cluster, capture, request):
+    _authenticate_read(cluster, capture, request, lambda: views.changefeeds(cluster, "all", keyspace_of(cluster, request)))
     with cluster.lock:
-        _initialized(capture)
         return listing(views.changefeeds(cluster, request.query.get("state"), keyspace_of(cluster, request)))
 
 
 def changefeed(cluster, capture, request, changefeed_id):
+    _authenticate_read(cluster, capture, request, lambda: find_changefeed(cluster, request, changefeed_id))
     with cluster.lock:
-        _initialized(capture)
         return answer(views.changefeed(cluster, find_changefeed(cluster, request, changefeed_id)))
 
 
 def changefeed_status(cluster, capture, request, changefeed_id):
-    """Unlike the changefeed's details, this route needs the password (api/v2/api.go)."""
+    """Unlike the changefeed's details, this route needs the password in all versions (api/v2/api.go)."""
     authenticate(cluster, capture, request)
     with cluster.lock:
         _initialized(capture)
@@ -148,6 +175,7 @@ def pause(cluster, capture, request, changefeed_id):
 
 def resume(cluster, capture, request, changefeed_id):
     with operations.recorded(cluster, capture, request, "resume", changefeed_id) as labels:
+        check_keyspace_exists(cluster, request)
         authenticate(cluster, capture, request)
         start_tso = overwritten_checkpoint(request.body)
         with cluster.lock:

@@ -2,9 +2,13 @@
 
 N0 answers the drain call from a counter, N1 drains natively, M is N0 plus an explicit maintainer move and without a balance scheduler.
 C is the classic architecture: see classic.py.
+
+N2 and C2 are the later versions of N1 and C, written from the branches release-8.5. N2 has write leases and quick
+unlisting (leases.py), can skip a CREATE TABLE (new_tables.py), and stores a lost checkpoint (pauses.py). In both, reads
+need the password, too (routes.py, endpoints.py). With --keyspaces and --version v26.9.0, N2 stands for that line.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 
 @dataclass(frozen=True)
@@ -16,9 +20,14 @@ class Family:
     balances: bool
     exit_code: int  # after SIGTERM
     classic: bool = False
+    is_later: bool = False
     records_operations: bool = False  # see operations.py
     maintainer_balance_ms: int = 60000  # up to v8.5.7; later, debug.scheduler.check-balance-interval
     maintainer_balance_batch: int = 10000  # up to v8.5.7; later, debug.scheduler.max-task-concurrency
+
+    @property
+    def has_leases(self) -> bool:
+        return self.is_later and not self.classic
 
 
 FAMILIES = {
@@ -29,6 +38,8 @@ FAMILIES = {
     "M": Family("M", "v8.5.7-12-g3f1c2ab", native_drain=False, moves_maintainers=True, balances=False, exit_code=0,
                 records_operations=True),
 }
+FAMILIES["C2"] = replace(FAMILIES["C"], name="C2", version="v8.5.9", is_later=True)
+FAMILIES["N2"] = replace(FAMILIES["N1"], name="N2", version="v8.5.9", is_later=True)
 
 
 @dataclass(frozen=True)

@@ -25,6 +25,8 @@ def render(cluster, capture):
     else:
         families = list(_process(capture)) + list(_dispatchers(cluster, capture)) + list(_broker(cluster, capture))
         families += _moves(cluster, capture)
+    if cluster.family.has_leases:
+        families += _write_gate(capture)
     if capture.coordinator and not cluster.family.classic:
         families += _coordinator(cluster)
     if capture is cluster.log_coordinator.capture:
@@ -188,6 +190,13 @@ def _broker(cluster, capture):
     yield ("ticdc_event_service_dispatcher_status_count", "gauge", "The number of dispatchers in event service by status",
            [("", {"status": status}, capture.broker_gauge if status == "total" else 0) for status in ("paused", "running", "total")]
            if capture.broker_gauge is not None else [])
+
+
+def _write_gate(capture):
+    state = "p2p_expired" if capture.lacks_lease else "writable"
+    yield ("ticdc_server_capture_write_gate_state", "gauge", "Whether the capture write gate is in the labeled state.",
+           [("", {"state": each}, int(each == state))
+            for each in ("both_expired", "etcd_proof_expired", "fenced", "p2p_expired", "writable")])
 
 
 def _coordinator(cluster):

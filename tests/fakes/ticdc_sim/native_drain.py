@@ -181,6 +181,7 @@ class NativeDrain:
         self._taught.add(target.id)  # the reply to a command with the wrong process epoch teaches the right one
         if not rejected and target.liveness == liveness - 1:
             self._cluster.set_liveness(target, liveness)
+            target.is_drained = liveness == 2
 
     def _target_left(self):
         session = self.session

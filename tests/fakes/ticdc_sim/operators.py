@@ -17,7 +17,7 @@ See claim_a_native_move_stops_the_table_before_it_arrives.
 import copy
 import zlib
 
-from . import closing
+from . import closing, new_tables
 from .redo import REDO_MODE
 
 _REPORT_MS = 10000  # a capture reports the checkpoints of single tables this often (dispatchermanager/task.go)
@@ -157,6 +157,7 @@ class MaintainerOperator:
             origin.drop_maintainer(self.changefeed, self.cluster.broker_end_ms(origin))
             self.changefeed.previous_maintainer_addr = origin.address
             self.changefeed.closed_on = origin
+            new_tables.note_closed_maintainer(self.cluster, self.changefeed, origin)
         self.cluster.cancel_spans_of(self.changefeed)
         self.changefeed.bootstrapped = False
         self.changefeed.maintainer = self.destination

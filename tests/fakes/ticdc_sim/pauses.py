@@ -9,7 +9,9 @@ coordinator/controller.go. Each fault applies to the changefeeds that it names:
   instead gives it a second maintainer, and leaves it in warning. The cure is to pause it, to end the process of the
   first maintainer, and to resume it.
 - election_loses_checkpoint: a coordinator that takes over within 3 s of the end of the pause shows the checkpoint 1,
-  and refuses each resume. The next coordinator reads the true value.
+  and refuses each resume. The next coordinator reads the true value. But each minute, the coordinator of a later
+  version also checks paused changefeeds against garbage collection (checkStaleCheckpoints in coordinator.go). It then
+  fails the changefeed, and stores the checkpoint 1. Only a replay starts it again.
 - resume_is_cut_off: the resume reaches etcd, but not the coordinator's memory, and its connection breaks. Further
   resumes are refused until the next pause.
 - sink_is_unreachable: each resume fails, because TiCDC first connects to a MySQL sink.
@@ -33,6 +35,7 @@ LOST_CHECKPOINT_TSO = 1
 _SETTLE_MS = 3000
 _HUNG_COMMIT_MS = 120000
 _GC_LIFE_MS = 600000
+_GC_CHECK_MS = 60000
 _RETRY_MS = 10000
 _RESUMABLE = ("stopped", "failed", "finished")
 
@@ -47,6 +50,7 @@ class Pause:
         self.awaits_start = False  # the changefeed is listed as normal, but has yet to close
         self.is_cut_off = False
         self.has_lost_checkpoint = False
+        self.has_stored_loss = False  # etcd has the checkpoint 1, too
         self.has_two_maintainers = False
         self.lacks_table = False
         self.stray_maintainer = None  # the capture with a maintainer that the coordinator does not know
@@ -127,13 +131,13 @@ def pause(cluster, changefeed):
     cluster.pause(changefeed)
 
 
-def _check_resume(cluster, changefeed):
+def _check_resume(cluster, changefeed, start_tso):
     stored_state = "normal" if changefeed.pause.is_cut_off else shown_state(changefeed)
     if stored_state not in _RESUMABLE:
         raise errors.not_resumable(stored_state)
     if _take_fault(cluster, "sink_is_unreachable", changefeed):
         raise errors.sink_is_unreachable()
-    if changefeed.pause.has_lost_checkpoint:
+    if changefeed.pause.has_lost_checkpoint and not (start_tso and cluster.family.is_later):
         raise errors.start_ts_before_gc(LOST_CHECKPOINT_TSO, (changefeed.checkpoint_ms << 18) - 1)
 
 
@@ -157,12 +161,13 @@ def note_resume(cluster, changefeed, start_tso):
 def resume(cluster, changefeed, start_tso=0):
     """Raises TiCDC's refusal, if there is one. claim_a_resume_starts_the_tables_again"""
     state = changefeed.pause
-    _check_resume(cluster, changefeed)
+    _check_resume(cluster, changefeed, start_tso)
     check_start(cluster, changefeed, start_tso)
     state.is_cut_off = bool(_take_fault(cluster, "resume_is_cut_off", changefeed))
     if state.is_cut_off:
         return
     note_resume(cluster, changefeed, start_tso)
+    state.has_lost_checkpoint = state.has_stored_loss = False
     if state.has_missed:
         state.has_missed = False
         state.stray_maintainer = cluster.maintainer_node(changefeed)
@@ -210,10 +215,24 @@ def note_take_over(cluster, changefeed):
     """A new coordinator has bootstrapped."""
     is_unsettled = not changefeed.running() and cluster.now() - changefeed.pause.closing_ms < _SETTLE_MS
     fault = is_unsettled and _take_fault(cluster, "election_loses_checkpoint", changefeed)
-    changefeed.pause.has_lost_checkpoint = bool(fault)
+    changefeed.pause.has_lost_checkpoint = bool(fault) or changefeed.pause.has_stored_loss
+
+
+def _check_against_gc(cluster, now):
+    coordinator = cluster.coordinator()
+    if not coordinator or now - coordinator.gc_checked_ms < _GC_CHECK_MS:
+        return
+    coordinator.gc_checked_ms = now
+    for changefeed in cluster.changefeeds.values():
+        if coordinator.bootstrapped and changefeed.pause.has_lost_checkpoint and changefeed.state != "failed":
+            changefeed.state = "failed"
+            changefeed.pause.has_stored_loss = True
+            cluster.judge.event("failed_by_gc", changefeed=changefeed.id)
 
 
 def step(cluster, now):
+    if cluster.family.is_later:
+        _check_against_gc(cluster, now)
     for changefeed in cluster.changefeeds.values():
         if changefeed.pause.retry_ms and now >= changefeed.pause.retry_ms:
             _start(cluster, changefeed, is_replay=False)

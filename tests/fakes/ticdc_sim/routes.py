@@ -2,6 +2,9 @@
 
 Claims: no capture opens a connection to another one here; a forward is a call, which fails and counts as the connection would. A route is answered
 by the process itself ("self"), by the coordinator ("owner") or by the maintainer's process ("maintainer").
+
+Classic release-8.5 checks the user before it forwards a request, and the owner checks again, so that costs two logins
+(cdc/api/v1/api.go and cdc/http.go in tiflow): claim_a_later_classic_version_wants_the_password_for_the_captures.
 """
 
 import json
@@ -15,6 +18,7 @@ from .errors import ApiError, BindError
 
 _FORWARDS_MAX = 2
 _LOOPBACK = ("127.0.0.1", "localhost", "[::1]")
+_OPEN_IN_CLASSIC = ("/status", "/health", "/metrics")  # the ends of the paths that need no password in any version
 _HANDSHAKE_MS = 10000  # Go's limit, which a port without room lets pass
 _DIAL_SECONDS = 30  # a forward has no timeout of its own; any wait beyond a client's patience looks the same
 
@@ -28,6 +32,7 @@ class Request:
     headers: dict  # lower-case names
     body: bytes = b""
     has_client_left: Callable[[], bool] = lambda: False
+    is_authenticated: bool = False  # by the process that serves it now
 
     @property
     def forwards(self):
@@ -36,7 +41,7 @@ class Request:
 
     def forwarded(self, sender, host):
         headers = {**self.headers, "host": host, "ticdc-forwardfrom": sender.id, "ticdc-forwardtimes": str(self.forwards + 1)}
-        return replace(self, headers=headers)
+        return replace(self, headers=headers, is_authenticated=False)
 
 
 def _routes():
@@ -95,10 +100,16 @@ def serve(cluster, capture, request):
         found = match(cluster, request)
         if not found:
             return Response(404, b"404 page not found", "text/plain")
-        _, place, handler, arguments = found
+        name, place, handler, arguments = found
+        if cluster.family.classic and cluster.family.is_later and not name.endswith(_OPEN_IN_CLASSIC):
+            endpoints.authenticate(cluster, capture, request)
+            request = replace(request, is_authenticated=True)
+        if handler is endpoints.resign and cluster.family.is_later and cluster.keyspaces:
+            endpoints.authenticate_in_keyspace(cluster, capture, request)
         if place == "owner" and not capture.coordinator:
             return _to_owner(cluster, capture, request)
         if place == "maintainer":
+            endpoints.check_keyspace_exists(cluster, request)
             if request.method == "POST":
                 endpoints.authenticate(cluster, capture, request)
             address = _maintainer_address(cluster, capture, request, arguments[0])
@@ -111,6 +122,10 @@ def serve(cluster, capture, request):
 
 
 def _to_owner(cluster, capture, request):
+    return _forward(cluster, capture, request, _owner_address(cluster))
+
+
+def _owner_address(cluster):
     cluster.clock.sleep(cluster.etcd_wait_ms() / 1000)  # who coordinates is read there, each time
     with cluster.lock:
         leader_id = cluster.election.leader_id()
@@ -119,7 +134,7 @@ def _to_owner(cluster, capture, request):
         raise ApiError("", "election: no leader")
     if not leader:
         raise ApiError("CDC:ErrOwnerNotFound", "owner not found")
-    return _forward(cluster, capture, request, leader.address)
+    return leader.address
 
 
 def _forward(cluster, capture, request, address):
@@ -148,9 +163,12 @@ def _call(cluster, caller, address, request):
 
 
 def _maintainer_address(cluster, capture, request, changefeed_id):
-    """The process fetches the detail from itself, at the address in the Host header; an error there decodes to an empty detail."""
+    """The process fetches the detail from itself, at the address in the Host header; an error there decodes to an empty detail.
+
+    A later version asks the coordinator (getChangeFeed in api/v2/helper.go). That request has no credentials either,
+    but needs them there: claim_a_later_version_wants_the_password_for_reads_and_cannot_move_a_table."""
     path = f"/api/v2/changefeeds/{changefeed_id}"
-    host = request.headers.get("host", "")
+    host = _owner_address(cluster) if cluster.family.is_later else request.headers.get("host", "")
     itself = Request("GET", path, path, request.query, {"host": host})
     endpoints.check_name(changefeed_id)
     response = _call(cluster, capture, capture.address if _is_own_loopback(capture, host) else host, itself)

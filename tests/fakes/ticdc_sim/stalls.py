@@ -8,6 +8,8 @@
   and its maintainer wherever that is. This was only read (stopWritePath in dispatcher_manager.go).
 - exits_late: after SIGTERM the process stops its tables and gives up its office, but stays registered for `ms`.
 
+A process without its write lease (leases.py) is like one in which the connections of all changefeeds hang.
+
 The rest was seen beside a hung MySQL connection or a silent Kafka broker. It is no claim of tests/contract, which
 cannot make a sink hang. Not simulated: that Kafka's timeouts end such a wait after some minutes.
 """
@@ -18,15 +20,22 @@ def _named(cluster, name, capture):
     return fault["changefeeds"] if fault else ()
 
 
+def _unflushed(cluster, capture):
+    """Returns the changefeeds whose rows this process cannot flush."""
+    if capture and capture.lacks_lease:
+        return cluster.changefeeds
+    return _named(cluster, "connection_hangs", capture)
+
+
 def keeps_table(cluster, operator):
     """True if the operator moves a table that its origin cannot close."""
     origin = hasattr(operator, "span") and cluster.registered(operator.origin)
-    return operator.changefeed.id in _named(cluster, "connection_hangs", origin)
+    return operator.changefeed.id in _unflushed(cluster, origin)
 
 
 def hung_in(cluster, capture):
     """Returns the changefeeds that have a table in this process whose rows it cannot flush."""
-    return {name for name in _named(cluster, "connection_hangs", capture)
+    return {name for name in _unflushed(cluster, capture)
             if any(key[0] == name for key in capture.dispatchers)}
 
 
@@ -45,7 +54,7 @@ def backlog_rates(cluster):
     rates = {}
     for capture in cluster.captures:
         for name in hung_in(cluster, capture):
-            rate = cluster.faults.find("connection_hangs", capture).get("rate", 0)
+            rate = 0 if capture.lacks_lease else cluster.faults.find("connection_hangs", capture).get("rate", 0)
             rates[name] = min(rate, rates.get(name, rate))
     return {name: rate for name, rate in rates.items() if rate}
 

@@ -61,6 +61,7 @@ class Changefeed:
         self.jumped_from_ms = 0  # how far its hung tables are after a jump of the checkpoint, or 0: the same file
         self.operator_kinds = Counter()  # by (mode, kind): the operators that its maintainer has had
         self.created_table_ms = 0.0  # see new_tables.py
+        self.waiting_tables = 0  # created upstream, while table 0 has yet to run their DDLs: the same file
         self.abandoned_operators = Counter()  # by (mode, kind): those that a stop has left unfinished, until its maintainer has gone
         self.report = None  # (epoch, dispatchers on the target, moves off it): the maintainer's last status about a drain
         self.drain_limit = None  # (epoch, {mode: concurrent moves})
