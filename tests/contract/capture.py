@@ -15,6 +15,7 @@ TABLE_GAUGES = (
     "ticdc_dispatchermanager_table_event_dispatcher_count",
 )
 MAINTAINER_GAUGES = ("ticdc_changefeed_maintainer_counter",)
+WRITE_GATE = "ticdc_server_capture_write_gate_state"
 _REQUEST_S = 20
 _EXIT_S = 30
 

@@ -5,7 +5,7 @@ import time
 
 from capture import samples
 from registry import holds_for
-from targets import CLASSIC, FAMILIES, NATIVE, TABLES
+from targets import CLASSIC, FAMILIES, MANAGED, NATIVE, TABLES, UNDRAINABLE
 from ticdc import CHANGEFEED, DEFAULT_LEASE_S, DRAIN, SCOPE, family_of
 from waiting import expect, stays, until
 
@@ -22,7 +22,8 @@ def claim_a_killed_capture_stays_listed_beyond_its_lease(ticdc):
     ticdc.wait_for_tables(30)
 
 
-@holds_for(*FAMILIES)
+@holds_for(CLASSIC)
+@holds_for(NATIVE, UNDRAINABLE, MANAGED, later=False)
 def claim_a_stopped_capture_stays_listed_for_five_seconds_with_its_tables(ticdc):
     """SIGTERM hands nothing over. A drain saves these seconds."""
     owner, capture, other = ticdc.begin(lease_s=DEFAULT_LEASE_S)

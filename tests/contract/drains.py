@@ -17,7 +17,6 @@ _DEFAULT_BALANCE_S = 60
 METRICS_HOOK = '"$@"; curl -qsS --noproxy "*" --max-time 20 -o "$0/$POD_UID.metrics" "http://$POD_IP:8300/metrics"'
 # The changefeeds need different numbers of batches, so their drains end at different times.
 _CHANGEFEEDS = {CHANGEFEED: TABLES[:75], "second": TABLES[75:114], "third": TABLES[114:]}
-_DRAINABLE = (CLASSIC, NATIVE, MANAGED)
 
 
 class Pods(Cluster):
@@ -89,21 +88,24 @@ def _pods(ticdc):
             ticdc.remove_changefeeds()  # while the pods still run
 
 
-@holds_for(*_DRAINABLE)
+@holds_for(CLASSIC, MANAGED)
+@holds_for(NATIVE, later=False)
 def drain_of_one_pod(ticdc):
     """The plain case."""
     with _pods(ticdc) as (pods, _, others):
         pods.stop_empty(others[:1])
 
 
-@holds_for(*_DRAINABLE)
+@holds_for(CLASSIC, MANAGED)
+@holds_for(NATIVE, later=False)
 def drain_of_the_owner(ticdc):
     """The owner has to resign first."""
     with _pods(ticdc) as (pods, owner, _):
         pods.stop_empty([owner])
 
 
-@holds_for(*_DRAINABLE)
+@holds_for(CLASSIC, MANAGED)
+@holds_for(NATIVE, later=False)
 def drain_of_two_pods_at_once(ticdc):
     """Neither pod may fill the other."""
     with _pods(ticdc) as (pods, _, others):

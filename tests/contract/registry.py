@@ -1,11 +1,29 @@
-"""The list of tests, and the families that each is about."""
+"""The list of tests, and the versions of TiCDC that each is about."""
 
-TESTS = []  # (function, families, since)
+from collections.abc import Callable
+from dataclasses import dataclass
 
 
-def holds_for(*families, since=()):
-    """Registers a test. It gets a Ticdc that has no capture yet. since: the oldest version, such as (7, 5)."""
+@dataclass(frozen=True)
+class Test:
+    function: Callable
+    families: tuple[str, ...]
+    since: tuple[int, ...]
+    later: bool | None
+    needs_tidb: bool
+
+    def is_about(self, target) -> bool:
+        return target.family in self.families and target.version >= self.since and self.later in (None, target.is_later)
+
+
+TESTS: list[Test] = []
+
+
+def holds_for(*families, since=(), later=None, needs_tidb=False):
+    """Registers a test. It gets a Ticdc that has no capture yet. since: the oldest version, such as (7, 5).
+
+    later: True for only the versions after v8.5.8, and False for only the others. needs_tidb: it runs SQL."""
     def register(function):
-        TESTS.append((function, families, since))
+        TESTS.append(Test(function, families, since, later, needs_tidb))
         return function
     return register

@@ -50,6 +50,7 @@ class Ticdc:
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"ticdc-drain-{purpose}-"))
         self.captures = []
         self.command = None  # command(address, name) runs a capture
+        self.control = None  # the address of the simulator's control API
         self._owner = None
         self._processes = []
         self._reservations = contextlib.ExitStack()
@@ -85,10 +86,13 @@ class Ticdc:
         self._processes.append(process)
         return process
 
-    def launch(self, address=None):
+    def launch(self, address=None, wants_password=False):
         address = address or f"127.0.0.1:{reserve_port(self._reservations)}"
         name = f"capture-{len(self.captures)}"
-        self.captures.append(Capture(address, self.spawn(name, self.command(address, name))))
+        command = self.command(address, name)
+        if wants_password:
+            command = self.target.with_password(self, command, address)
+        self.captures.append(Capture(address, self.spawn(name, command)))
         return self.captures[-1]
 
     def start(self, count=1, address=None):
