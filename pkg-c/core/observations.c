@@ -416,8 +416,18 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 		core->since.no_coordinator_ms = core->clock.now_ms;
 }
 
-/* Records that TiCDC has refused the drain request, if that keeps work from leaving. Other errors
- * in between, as from a retry through another capture, restart the count only if they last. */
+/* True if the capture's work cannot leave without this request. An owner resigns only after a list
+ * of the captures, for which classic TiCDC after v8.5.8 wants the password. */
+static bool is_in_the_way(const struct td_core *core, enum td_request_kind kind)
+{
+	if (core->state == TD_STATE_MOVING_OWNERSHIP)
+		return kind == TD_REQUEST_CAPTURES;
+	return kind == TD_REQUEST_DRAIN &&
+	       (core->state == TD_STATE_ASKING || core->state == TD_STATE_MOVING);
+}
+
+/* Records that TiCDC has refused a request that keeps work from leaving. Other errors in between,
+ * as from a retry through another capture, restart the count only if they last. */
 static void record_refusal(struct td_core *core, enum td_error_cause cause)
 {
 	int64_t now_ms = core->clock.now_ms;
@@ -426,8 +436,6 @@ static void record_refusal(struct td_core *core, enum td_error_cause cause)
 	bool is_recent = core->refusal.since_ms && now_ms - core->refusal.last_ms < TD_STALE_MS;
 
 	if (!is_for_login && cause != TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS)
-		return;
-	if (core->state != TD_STATE_ASKING && core->state != TD_STATE_MOVING)
 		return;
 	if (!is_recent || !is_same_kind)
 		core->refusal.since_ms = now_ms;
@@ -454,7 +462,7 @@ void td_observe_failure(struct td_core *core, const struct td_response *response
 	record_failure(core, response->kind, response->error, response->cause, 1);
 	if (response->no_leader && !poll->via_peer)
 		record_no_leader(core, poll);
-	if (response->kind == TD_REQUEST_DRAIN)
+	if (is_in_the_way(core, response->kind))
 		record_refusal(core, response->cause);
 	if (is_family_evident(core, response)) {
 		store_family(core, TD_FAMILY_NATIVE);

@@ -23,7 +23,7 @@ struct td_login_pause {
 };
 
 enum td_login_step {
-	/* The request only reads, or no user is configured. */
+	/* The request is a read that needs no user, or no user is configured. */
 	TD_LOGIN_NONE,
 	TD_LOGIN_SENT,
 	TD_LOGIN_WITHHELD,

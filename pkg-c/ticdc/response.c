@@ -119,7 +119,7 @@ static enum td_error_cause classify_login(const struct td_http_response *respons
 					  const char *message)
 {
 	if (td_ticdc_response_has_error_code(response, 401, "CDC:ErrCredentialNotFound"))
-		return TD_ERROR_CAUSE_LOGIN_REFUSED;
+		return TD_ERROR_CAUSE_NO_CREDENTIALS;
 	for (size_t i = 0; i < sizeof(login_verdicts) / sizeof(login_verdicts[0]); i++)
 		if (strcasestr(message, login_verdicts[i].words))
 			return login_verdicts[i].cause;

@@ -62,7 +62,16 @@ class Reader:
 
 
 def scenario_plain_commands_with_tls_and_a_password():
-    with cluster_of("N1", pods=2, changefeeds=2, tables=8, tls=True, names=True, password=PASSWORD) as cluster:
+    paste_all_blocks("N1")
+
+
+def scenario_plain_commands_of_a_later_version():
+    """Its list needs the password, too."""
+    paste_all_blocks("N2")
+
+
+def paste_all_blocks(family):
+    with cluster_of(family, pods=2, changefeeds=2, tables=8, tls=True, names=True, password=PASSWORD) as cluster:
         cluster.configure("auth_401", user="drainer", password=PASSWORD)
         reader = Reader(cluster)
         reader.expect(r"curl: \(60\)", "List", PEERS="")

@@ -334,6 +334,20 @@ static void a_refused_drain_waits_for_a_minute_after_work_last_left(void **state
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS), 60000, 66000);
 }
 
+static void an_owner_whose_list_is_refused_stops_with_all_pods(void **state)
+{
+	struct script s;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_CLASSIC);
+	arrange(&s, TD_ENDING_ALL_PODS_REFUSED);
+	s.fails[TD_REQUEST_CAPTURES] = s.fails[TD_REQUEST_RESIGN] = "401";
+	s.status.is_coordinator = true;
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS), 60000, 80000);
+	assert_int_equal(s.core.ending, TD_ENDING_ALL_PODS_REFUSED);
+}
+
 static void a_refused_resignation_does_not_end_a_drain(void **state)
 {
 	struct script s;
@@ -698,6 +712,7 @@ int main(void)
 		cmocka_unit_test(conflicting_versions_need_no_metrics),
 		cmocka_unit_test(a_refused_drain_waits_until_a_list_shows_that_all_pods_terminate),
 		cmocka_unit_test(a_refused_drain_waits_for_a_minute_after_work_last_left),
+		cmocka_unit_test(an_owner_whose_list_is_refused_stops_with_all_pods),
 		cmocka_unit_test(a_refused_resignation_does_not_end_a_drain),
 		cmocka_unit_test(the_process_is_read_at_once_when_its_hook_leaves),
 		cmocka_unit_test(after_the_end_a_process_without_a_hook_is_read_until_its_port_closes),

@@ -1,6 +1,9 @@
-/* The causes of a 401, and the pause that follows it. The server counts each request with credentials as a login. */
+/* The causes of a 401, the pause that follows it, and the pace of reads that need a user.
+ * The server counts each request with credentials as a login. */
 #include "text_file.h"
 #include "ticdc_peer.h"
+
+#include "ticdc/login_pace.h"
 
 #define UNAUTHORIZED(text) FAULT("CDC:ErrUnauthorized", "[CDC:ErrUnauthorized]user cdc unauthorized, error: " text)
 #define FROM_TIDB(text) UNAUTHORIZED("[CDC:ErrMySQLConnectionError]fail to open MySQL connection: " text)
@@ -16,16 +19,21 @@ static struct {
 	/* The body of the 401 with which a login fails, or NULL if it succeeds. */
 	const char *refusal;
 	unsigned logins;
+	/* The requests for a guarded route, with or without credentials. */
+	unsigned requests;
 } test;
 
-/* The drain needs a user, and the resignation does not. */
-static void on_drain_request(struct evhttp_request *request, void *userdata)
+/* The drain and the list of captures need a user, and the resignation does not. */
+static void on_guarded_request(struct evhttp_request *request, void *userdata)
 {
 	bool has_user = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
 	const char *refusal = has_user ? test.refusal : FAULT("CDC:ErrCredentialNotFound", "credential not found");
 	static struct rule rules[2];
 
 	rules[0] = (struct rule){"*", refusal ? 401 : 202, JSON, refusal ? refusal : "{'current_table_count':1}"};
+	if (!refusal && evhttp_request_get_command(request) == EVHTTP_REQ_GET)
+		rules[0] = (struct rule){"*", 200, JSON, "[{'id':'a','address':'h:1','is_owner':true}]"};
+	test.requests++;
 	test.logins += has_user;
 	test.peer->rules = rules;
 	on_request(request, userdata);
@@ -49,7 +57,8 @@ static int setup(void **state)
 	(void)close(mkstemp(test.password_file));
 	write_file(test.password_file, "old");
 	evhttp_set_timeout(test.peer->server, 3600);
-	evhttp_set_cb(test.peer->server, "/api/v1/captures/drain", on_drain_request, test.peer);
+	evhttp_set_cb(test.peer->server, "/api/v1/captures/drain", on_guarded_request, test.peer);
+	evhttp_set_cb(test.peer->server, "/api/v1/captures", on_guarded_request, test.peer);
 	restart_client("cdc");
 	return 0;
 }
@@ -66,12 +75,12 @@ static const char *drain_after(int64_t delay_ms)
 	return ask(test.peer, DRAIN, NULL);
 }
 
-static void drain_in_parallel(int count)
+static void ask_in_parallel(enum what what, int count)
 {
 	int ended = test.peer->ended + count;
 
 	for (int i = 0; i < count; i++)
-		(void)start(test.peer, DRAIN);
+		(void)start(test.peer, what);
 	while (test.peer->ended < ended)
 		peer_run(test.peer);
 }
@@ -124,7 +133,7 @@ static void only_one_request_logs_in_when_the_pause_is_over(void **state)
 		assert_string_equal(test.peer->authorization, "none");
 		skipped_ms += 60000;
 		assert_string_equal(ask(*state, RESIGN, needs_no_user), "accepted");
-		drain_in_parallel(8);
+		ask_in_parallel(DRAIN, 8);
 		assert_int_equal(test.logins, 1 + minute);
 	}
 }
@@ -135,7 +144,7 @@ static void an_accepted_login_ends_the_pause(void **state)
 	(void)drain_after(0);
 	test.refusal = NULL;
 	assert_string_equal(drain_after(60000), "1");
-	drain_in_parallel(8);
+	ask_in_parallel(DRAIN, 8);
 	assert_int_equal(test.logins, 10);
 }
 
@@ -183,6 +192,152 @@ static void silence_may_be_tidbs_only_if_the_request_had_a_user(void **state)
 	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_SILENCE);
 }
 
+/* ---- reads ---- */
+
+#define CAPTURE "a*@h:1"
+
+static const char *list_after(int64_t delay_ms)
+{
+	skipped_ms += delay_ms;
+	return ask(test.peer, CAPTURES, NULL);
+}
+
+static void a_refused_read_is_repeated_and_then_carries_the_password_at_once(void **state)
+{
+	test.refusal = NULL;
+	for (unsigned i = 1; i <= 3; i++) {
+		assert_string_equal(list_after(1000), CAPTURE);
+		assert_int_equal(test.logins, i);
+		assert_int_equal(test.requests, i + 1);
+	}
+	(void)ask(*state, TABLES, NULL);
+	assert_string_equal(test.peer->authorization, "none");
+}
+
+static void the_status_and_the_metrics_never_carry_the_password(void **state)
+{
+	static const struct rule refused[] = {{"*", 401, JSON, FAULT("CDC:ErrCredentialNotFound", "x")}, {0}};
+	static const enum what reads[] = {STATUS, LOAD, FAMILY};
+	struct peer *peer = *state;
+
+	test.refusal = NULL;
+	(void)list_after(0);
+	for (size_t i = 0; i < COUNT(reads); i++) {
+		assert_string_equal(ask(peer, reads[i], refused), "ERR");
+		assert_string_equal(peer->authorization, "none");
+		assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_UNEXPECTED_RESPONSE);
+	}
+}
+
+static void a_read_without_a_user_is_not_repeated(void **state)
+{
+	const struct peer *peer = *state;
+
+	restart_client(NULL);
+	assert_string_equal(list_after(0), "ERR");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_NO_CREDENTIALS);
+	assert_int_equal(test.requests, 1);
+}
+
+static void reads_and_changes_fail_one_login_in_a_minute_together(void **state)
+{
+	const struct peer *peer = *state;
+
+	for (unsigned minute = 1; minute <= 3; minute++) {
+		ask_in_parallel(CAPTURES, 8);
+		assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_REFUSED);
+		(void)drain_after(0);
+		(void)list_after(30000);
+		assert_int_equal(test.logins, minute);
+		skipped_ms += 30000;
+	}
+	test.refusal = NULL;
+	write_file(test.password_file, "new");
+	assert_string_equal(list_after(0), CAPTURE);
+}
+
+static void one_request_tests_a_password_that_tidb_may_have_changed(void **state)
+{
+	(void)state;
+	test.refusal = NULL;
+	(void)list_after(0);
+	skipped_ms += 2000;
+	test.refusal = DENIED;
+	ask_in_parallel(DRAIN, 8);
+	assert_int_equal(test.logins, 2);
+}
+
+static void a_fast_poll_logs_in_once_a_second_and_can_be_cancelled(void **state)
+{
+	struct peer *peer = *state;
+	int64_t began_ms = td_loop_now_ms(peer->loop);
+
+	test.refusal = NULL;
+	(void)list_after(0);
+	(void)td_ticdc_cancel(start(peer, CAPTURES));
+	assert_string_equal(list_after(900), CAPTURE);
+	assert_true(td_loop_now_ms(peer->loop) - began_ms >= 1000);
+	assert_int_equal(test.logins, 2);
+}
+
+static void a_silent_list_of_captures_is_not_blamed_on_tidb(void **state)
+{
+	static const struct rule silence[] = {{"*", 0, NULL, NULL}, {0}};
+	struct peer *peer = *state;
+
+	test.refusal = NULL;
+	(void)list_after(0);
+	evhttp_del_cb(peer->server, "/api/v1/captures");
+	skipped_ms += 1000;
+	(void)ask(peer, CAPTURES, silence);
+	assert_string_not_equal(peer->authorization, "none");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_SILENCE);
+}
+
+static void each_read_has_its_kind(void **state)
+{
+	static const struct {
+		const char *path;
+		enum td_read read;
+	} cases[] = {
+		{"/status", TD_READ_NONE},
+		{"/api/v1/status", TD_READ_NONE},
+		{"/metrics", TD_READ_NONE},
+		{"/config", TD_READ_CONFIG},
+		{"/api/v1/captures", TD_READ_CAPTURES},
+		{"/api/v2/changefeeds?keyspace=default&state=all", TD_READ_CHANGEFEEDS},
+		{"/api/v2/changefeeds/orders?namespace=default", TD_READ_DETAILS},
+		{"/api/v2/changefeeds/orders/tables?mode=0", TD_READ_TABLES},
+		{"/api/v2/processors/orders/a?namespace=default", TD_READ_PROCESSOR},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++)
+		assert_int_equal(td_read_of_path(cases[i].path), cases[i].read);
+}
+
+static void a_request_waits_only_beside_reads_with_a_password_and_for_a_second(void **state)
+{
+	struct td_login_pace pace = {0};
+	struct td_paced_request first = {.read = TD_READ_CHANGEFEEDS, .polled_path = 7};
+	const struct td_paced_request details = {.read = TD_READ_DETAILS, .polled_path = 7 + TD_POLL_SLOTS, .began_ms = 100};
+	const struct td_paced_request next_list = {.read = TD_READ_CHANGEFEEDS, .began_ms = 600};
+	const struct td_paced_request next_poll = {.read = TD_READ_CHANGEFEEDS, .polled_path = 7, .began_ms = 600};
+
+	(void)state;
+	td_login_pace_sent(&pace, &first, 1, 500);
+	assert_int_equal(td_login_pace_delay_ms(&pace, &details, 1, 600), 0);
+	td_login_pace_refused(&pace, TD_READ_CHANGEFEEDS);
+	assert_true(pace.needs_password[TD_READ_DETAILS]);
+	assert_true(td_login_pace_delay_ms(&pace, &details, 1, 600) > 0);
+	assert_int_equal(td_login_pace_delay_ms(&pace, &details, 1, 1100), 0);
+
+	td_login_pace_ended(&pace, &first, 1, 600);
+	assert_int_equal(td_login_pace_delay_ms(&pace, &details, 1, 600), 0);
+	assert_int_equal(td_login_pace_delay_ms(&pace, &next_list, 1, 600), 0);
+	assert_int_equal(td_login_pace_delay_ms(&pace, &next_poll, 1, 600), 900);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -194,6 +349,15 @@ int main(void)
 		TEST(other_credentials_end_the_pause_and_a_restart_does_not),
 		TEST(a_request_that_was_in_flight_does_not_shorten_the_pause),
 		TEST(silence_may_be_tidbs_only_if_the_request_had_a_user),
+		TEST(a_refused_read_is_repeated_and_then_carries_the_password_at_once),
+		TEST(the_status_and_the_metrics_never_carry_the_password),
+		TEST(a_read_without_a_user_is_not_repeated),
+		TEST(reads_and_changes_fail_one_login_in_a_minute_together),
+		TEST(one_request_tests_a_password_that_tidb_may_have_changed),
+		TEST(a_fast_poll_logs_in_once_a_second_and_can_be_cancelled),
+		TEST(a_silent_list_of_captures_is_not_blamed_on_tidb),
+		TEST(each_read_has_its_kind),
+		TEST(a_request_waits_only_beside_reads_with_a_password_and_for_a_second),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -38,7 +38,7 @@ def authenticate(cluster, capture, request):
     with cluster.lock:
         fault = not request.is_authenticated and cluster.faults.take("auth_401", capture)
     if fault:
-        tidb.verify(cluster, fault, request.headers.get("authorization", ""))
+        tidb.verify(cluster, fault, request)
 
 
 def authenticate_in_keyspace(cluster, capture, request):

@@ -22,8 +22,9 @@ _ERRORS = {
 }
 
 
-def verify(cluster, account, authorization):
-    """Raises TiCDC's 401 unless TiDB accepts the user in this header. Called without the lock."""
+def verify(cluster, account, request):
+    """Raises TiCDC's 401 unless TiDB accepts the user of this request. Called without the lock."""
+    authorization = request.headers.get("authorization", "")
     name, colon, password = (_decode(authorization.removeprefix("Basic ")) or b"").partition(b":")
     user = name.decode(errors="replace")
     if not colon:
@@ -31,9 +32,9 @@ def verify(cluster, account, authorization):
                        "credential not found: please specify the user and password via authorization header", 401)
     if user != account.get("user"):
         raise _unauthorized(user, "The user is not allowed." if user else "Empty username is not allowed.")
-    result = _connect(cluster) or _log_in(cluster, account, password)
+    result = _connect(cluster) or _log_in(cluster, account, password, request)
     if result == "denied" and (decoded := _decode(password)):
-        result = _log_in(cluster, account, decoded)  # TiCDC also accepts a password in base64
+        result = _log_in(cluster, account, decoded, request)  # TiCDC also accepts a password in base64
     if result == "absent":
         raise _unauthorized(user, _NOT_LISTED) if cluster.family.classic else ApiError("", _NOT_LISTED, 401)
     if result != "accepted":
@@ -62,7 +63,7 @@ def _connect(cluster):
         cluster.clock.sleep(_POLL_SECONDS)
 
 
-def _log_in(cluster, account, password):
+def _log_in(cluster, account, password, request):
     with cluster.lock:
         limit = account.get("locks_after", float("inf"))
         failures = account.get("failures", 0)
@@ -72,5 +73,5 @@ def _log_in(cluster, account, password):
         else:
             account["failures"] = failures + 1
             result = "locked" if account["failures"] >= limit else "denied"
-        cluster.judge.event("login", result=result)
+        cluster.judge.event("login", result=result, request=f"{request.method} {request.path}")
         return result
