@@ -24,7 +24,7 @@ enum td_pause_wait {
 	TD_PAUSE_WAIT_FOR_SINKS,
 	/* The same, until the lagging changefeeds have the state "stopped". */
 	TD_PAUSE_WAIT_FOR_PAUSES,
-	/* A terminating pod causes no election until the pauses have finished. */
+	/* The pod causes no election until the pauses have finished. */
 	TD_PAUSE_WAIT_BEFORE_ELECTION,
 	/* A request's drain does not begin until the paused changefeeds are resumed. */
 	TD_PAUSE_WAIT_FOR_RESUMES,

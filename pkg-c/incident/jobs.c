@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "incident/console.h"
 #include "incident/container.h"
+#include "incident/reports.h"
 #include "messages/advice.h"
 
 #include <inttypes.h>
@@ -162,6 +163,17 @@ void td_job_recall_pause(struct td_job *job, const struct td_notes *notes,
 		job->pause.paused_wall_ms = latest_ms;
 	job->pause.is_repeated =
 		(is_same_pause && note.is_repeated) || (recorded && recorded->is_repeated);
+}
+
+void td_job_recall_checkpoint(struct td_job *job, const struct td_notes *notes)
+{
+	uint64_t noted_tso = td_notes_get(notes, TD_NOTE_PAUSE, &job->pause).checkpoint_tso;
+
+	if (!td_changefeed_needs_replay(&job->info))
+		return;
+	job->pause.checkpoint_tso = td_reports_find_checkpoint(notes->run, &job->pause);
+	if (td_checkpoint_is_lost(job->pause.checkpoint_tso))
+		job->pause.checkpoint_tso = noted_tso;
 }
 
 void td_job_warn_of_unproven_replay(const struct td_job *job, const struct td_note *replay)

@@ -14,7 +14,7 @@ static bool is_request_taken(const struct td_job *job, const struct td_changefee
 {
 	bool is_unanswered = job->request == TD_SEND_RESUME && job->reply.err.code != TD_ERR_HTTP;
 
-	if (info->state == TD_CHANGEFEED_STOPPED)
+	if (info->state == TD_CHANGEFEED_STOPPED || td_changefeed_needs_replay(info))
 		return false;
 	if (td_job_is_resume_accepted(job))
 		return true;

@@ -12,6 +12,10 @@ void td_reports_require(const struct td_invocation *run);
 /* Returns the automatic pauses that ticdc-drain has yet to end. */
 struct td_pause_record td_reports_read_open_pauses(struct td_invocation *run);
 
+/* Returns the checkpoint that the newest automatic pause of the same changefeed has recorded.
+ * Returns 0 if there is no such pause, or if the changefeed is known to have run since. */
+uint64_t td_reports_find_checkpoint(struct td_invocation *run, const struct td_pause *pause);
+
 /* True if the changefeed is stopped, and has one of those pauses. */
 bool td_reports_have_paused(const struct td_pause_record *open,
 			    const struct td_changefeed *changefeed);

@@ -22,6 +22,8 @@
  *
  * Whoever finds that a changefeed has missed its pause repeats that. A pause that is only slow is
  * not repeated, because TiCDC would lose track of the closing maintainer.
+ * An election while a pause closes can lose the checkpoint. The next election restores it, but only
+ * within a minute in the versions after v8.5.8, so that cure does not wait for the resume.
  * docs/internals/upstream.md has the faults of TiCDC that the steps allow for. */
 #ifndef TD_PAUSE_STEPS_H
 #define TD_PAUSE_STEPS_H
@@ -34,7 +36,8 @@
 /* The other daemons get this long to see a record. */
 #define TD_PAUSE_SEEN_MS 1000
 #define TD_PAUSE_NOTICE_MS (TD_PAUSE_SEEN_MS + TD_PAUSE_QUIET_MS)
-/* A drain waits at most this long for its pauses, and requests none of them later. */
+/* A drain waits at most this long for its pauses, and requests none of them later. An election
+ * waits until they have closed. */
 #define TD_PAUSE_WAIT_MS 30000
 /* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
 #define TD_PAUSE_CLOSING_MS 150000
@@ -104,6 +107,10 @@ enum td_pause_request td_pause_step_to_pause(struct td_pause *pause,
 /* Takes a step from an open pause towards Ended. */
 enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
 					      const struct td_pause_view *view);
+
+/* Takes a step for an open pause whose resume is not due. It only cures a lost checkpoint. */
+enum td_pause_request td_pause_step_to_keep(struct td_pause *pause,
+					    const struct td_pause_view *view);
 
 /* Leaves an open pause to a user. Returns false, and changes nothing, while a daemon may be sending
  * a request for it. */

@@ -49,6 +49,19 @@ static inline bool td_changefeed_runs(const struct td_changefeed_info *changefee
 	return changefeed->state == TD_CHANGEFEED_RUNNING;
 }
 
+/* True for the checkpoint that an election gives a changefeed whose pause is closing. */
+static inline bool td_checkpoint_is_lost(uint64_t tso)
+{
+	return tso <= 1;
+}
+
+/* True if TiCDC has stored such a checkpoint, so that only a replay starts the changefeed again. */
+static inline bool td_changefeed_needs_replay(const struct td_changefeed_info *changefeed)
+{
+	return changefeed->state == TD_CHANGEFEED_FAILED &&
+	       td_checkpoint_is_lost(changefeed->checkpoint_tso);
+}
+
 typedef void (*td_ticdc_changefeed_fn)(const struct td_changefeed_info *info,
 				       const struct td_error *err, void *userdata);
 

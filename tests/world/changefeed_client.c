@@ -32,10 +32,12 @@ bool refuse_while_starting(struct td_ticdc_call *call)
 
 /* ---- reading ---- */
 
-/* The real function shares its file with the requests that this file replaces. This world has only three states. */
+/* The real function shares its file with the requests that this file replaces. This world has only four states. */
 bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret)
 {
 	*ret = is_equal(text, "stopped") ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
+	if (is_equal(text, "failed"))
+		*ret = TD_CHANGEFEED_FAILED;
 	return true;
 }
 
@@ -66,7 +68,9 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 		call->wait_ms = TIMEOUT_MS;
 	info->state = changefeed->is_shown_stopped ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
 	info->is_assigned = is_shown_assigned(call->feed);
-	info->checkpoint_tso = changefeed->has_lost_checkpoint ? 1 : to_tso(world.checkpoint_ms[call->feed]);
+	info->checkpoint_tso = shown_checkpoint_tso(call->feed);
+	if (changefeed->has_failed)
+		info->state = TD_CHANGEFEED_FAILED;
 	info->has_consumers = writes_to_kafka(call->feed);
 	info->is_bidirectional = changefeed->is_bidirectional;
 	info->has_error = starts[call->feed].has_warning && !changefeed->is_shown_stopped;
@@ -220,7 +224,7 @@ static void serve_resume(struct td_ticdc_call *call, int capture)
 		call->err.cause = TD_ERROR_CAUSE_CHANGEFEED_NOT_PAUSED;
 	} else if (is_sink_unreachable(call->feed) && !hangs) {
 		refuse(call, 500, "CDC:ErrMySQLConnectionError");
-	} else if (changefeed->has_lost_checkpoint) {
+	} else if (changefeed->has_lost_checkpoint && !(changefeed->has_failed && call->from_tso)) {
 		refuse(call, 400, "CDC:ErrStartTsBeforeGC");
 	} else if (call->from_tso && call->from_tso < replay_faults.safe_point_tso) {
 		refuse(call, 400, "CDC:ErrStartTsBeforeGC");

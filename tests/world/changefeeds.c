@@ -1,6 +1,8 @@
 /* Implements changefeeds.h. The names in parentheses are functions of TiCDC. */
 #include "changefeeds.h"
+#include "judges/pauses.h"
 #include "replays.h"
+#include "ticdc_call.h"
 
 #include <string.h>
 
@@ -9,6 +11,7 @@
 #define RESIGNATION_MS SECONDS(2)
 /* The maintainer that a repeated stop message creates can outlast the pause by this much (NewMaintainerForRemove). */
 #define REMOVER_MS 2500
+#define GC_TICK_MS SECONDS(60)
 
 struct changefeed changefeeds[FEEDS];
 struct pause_faults pause_faults;
@@ -42,6 +45,11 @@ bool is_coordinator_starting(void)
 bool is_listed_as_running(int feed)
 {
 	return !changefeeds[feed].is_removed && !changefeeds[feed].is_shown_stopped;
+}
+
+uint64_t shown_checkpoint_tso(int feed)
+{
+	return changefeeds[feed].has_lost_checkpoint ? 1 : to_tso(world.checkpoint_ms[feed]);
 }
 
 bool has_running_maintainer(int feed)
@@ -181,7 +189,7 @@ void changefeed_resume(int feed)
 	changefeed->is_stored_stopped = changefeed->is_shown_stopped = false;
 	changefeed->is_paused_by_user = false;
 	/* The API refuses the resume of a lost checkpoint, so a simulated user has cured that first. */
-	changefeed->has_lost_checkpoint = false;
+	changefeed->has_lost_checkpoint = changefeed->has_failed = false;
 	record_intervention(feed, sim_now_ms());
 	replays_note_resume(feed);
 	sim_trace("TiCDC", "* %s is resumed", changefeed_names[feed]);
@@ -232,6 +240,8 @@ void changefeeds_note_election(void)
 		bool is_finishing = !has_hung_table(feed) && sim_now_ms() - REMOVER_MS < changefeed->finished_ms;
 		bool meets_remover = changefeed->has_remover && has_running_maintainer(feed);
 
+		if (changefeed->has_failed)
+			continue;
 		changefeed->is_shown_stopped = changefeed->is_stored_stopped;
 		changefeed->is_paused_by_user &= changefeed->is_stored_stopped;
 		changefeed->has_lost_checkpoint = false;
@@ -295,12 +305,27 @@ static void go_on_closing(int feed)
 		sim_count(SLOW_PAUSE);
 }
 
+/* Each coordinator has its own ticker (coordinator.run). */
+static void check_against_garbage_collection(int feed)
+{
+	struct changefeed *changefeed = &changefeeds[feed];
+
+	if (!changefeed->has_lost_checkpoint || changefeed->has_failed || !cluster_has_coordinator())
+		return;
+	if (release_of(world.capture_pods[world.ticdc.coordinator]) <= 8 || sim_now_ms() < world.elected_ms + GC_TICK_MS)
+		return;
+	changefeed->has_failed = true;
+	note_fault(feed, STORED_LOSS);
+	judge_stored_loss(feed);
+}
+
 /* A resume starts nothing before the pause has finished (AddOperator). */
 void changefeeds_tick(void)
 {
 	for (int feed = 0; feed < FEEDS; feed++) {
 		struct changefeed *changefeed = &changefeeds[feed];
 
+		check_against_garbage_collection(feed);
 		if (changefeed->finished_ms == NEVER) {
 			go_on_closing(feed);
 		} else if (is_paused(feed) && is_listed_as_running(feed)) {

@@ -13,7 +13,10 @@
  * event_dispatcher_manager_count shows it. After a resume, the next maintainer on that capture never starts. But it
  * takes the manager over, so a further pause and resume cure that.
  *
- * Not simulated: failed changefeeds, garbage collection, a table that does not start after a resume (also beside a closed dispatcher manager), and the limit of six
+ * A coordinator after v8.5.8 checks the paused changefeeds against garbage collection each minute (checkStaleCheckpoints).
+ * It fails a changefeed whose checkpoint it has lost, and stores that checkpoint. Only a replay then starts it.
+ *
+ * Not simulated: other failures of changefeeds, garbage collection, a table that does not start after a resume (also beside a closed dispatcher manager), and the limit of six
  * unfinished pauses. */
 #ifndef TD_WORLD_CHANGEFEEDS_H
 #define TD_WORLD_CHANGEFEEDS_H
@@ -23,6 +26,7 @@
 #define SLOW_PAUSE "ticdc: a pause took over 30 s"
 #define MISSED_PAUSE "ticdc: a pause during a resignation stopped nothing"
 #define LOST_CHECKPOINT "ticdc: an election after a pause set the checkpoint to 1"
+#define STORED_LOSS "ticdc: a lost checkpoint was stored"
 #define CUT_OFF_RESUME "ticdc: a resume was cut off"
 #define STRAY_MANAGER "ticdc: a dispatcher manager never closed"
 
@@ -44,6 +48,7 @@ struct changefeed {
 
 	bool has_remover; /* its maintainer only closes it, and has the checkpoint 1 (NewMaintainerForRemove) */
 	bool has_lost_checkpoint;
+	bool has_failed; /* that checkpoint is stored */
 	bool has_second_maintainer;
 	bool has_stray_manager[CAPTURES_MAX];
 
@@ -77,6 +82,7 @@ void changefeeds_note_election(void);
 bool is_coordinator_resigning(void);
 bool is_coordinator_starting(void); /* true if it refuses all requests about changefeeds */
 bool is_listed_as_running(int feed);
+uint64_t shown_checkpoint_tso(int feed);
 bool has_running_maintainer(int feed);
 bool is_shown_assigned(int feed);
 bool has_manager_on(int feed, int capture);

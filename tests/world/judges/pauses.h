@@ -59,6 +59,7 @@ void judge_pauses_step(void); /* every SLOW_TICK_MS */
 /* ---- pause_ends.c ---- */
 
 void judge_pause_ends(void);
+void judge_stored_loss(int feed); /* when TiCDC makes a lost checkpoint permanent */
 bool are_pauses_pending(void);
 
 /* ---- jumps.c ---- */
