@@ -39,6 +39,11 @@ void td_lost_checkpoints_find(struct td_lost_checkpoints *search, struct td_paus
 
 	search->record = record;
 	search->count = 0;
+	/* This daemon may have read no metrics, and few name a changefeed that is paused. */
+	for (size_t i = 0; i < record->count; i++)
+		if (td_pause_is_open(&record->at[i]))
+			td_keyspaces_add(td_ticdc_keyspaces(context->ticdc),
+					 record->at[i].changefeed);
 	(void)td_ticdc_list_all_changefeeds(context->ticdc, td_relay_pick(&search->relay, context),
 					    on_list, search);
 }

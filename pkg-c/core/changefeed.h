@@ -135,6 +135,14 @@ struct td_known_changefeed {
 	/* True if the last list shows that it is paused, removed or failed. Its metrics stay until
 	 * its sink has closed, but it has no maintainer that could restart. */
 	bool is_stopped;
+	/* Whether the lists cover its keyspace. */
+	enum td_coverage {
+		TD_COVERED,
+		/* The metrics have named the keyspace since the last list. */
+		TD_COVERAGE_AWAITED,
+		/* A list has ended since without it. */
+		TD_COVERAGE_LACKING,
+	} coverage;
 	/* The checkpoint in the first list since the drain's moment, or 0. */
 	int64_t at_moment_wall_ms;
 

@@ -15,6 +15,7 @@
 #include "core/hand_off.h"
 #include "core/marks.h"
 #include "core/missing_metrics.h"
+#include "core/needs.h"
 #include "core/peer_loss.h"
 #include "core/polling.h"
 #include "core/proof.h"
@@ -392,6 +393,11 @@ static bool stays_unconfirmed(const struct td_core *core)
 	return keeps_maintainers(core) || td_missing_metrics_lack_progress(core, true);
 }
 
+static bool has_uncovered_changefeed(const struct td_core *core)
+{
+	return td_core_uncovered_changefeed(core);
+}
+
 static bool is_handed_off_alone(const struct td_core *core)
 {
 	return td_hand_off_is_over(core) && core->peer_loss.since_ms;
@@ -470,6 +476,9 @@ static const struct ending {
 	[TD_ENDING_NO_DESTINATION] =
 		{"no_destination", UNTIL_MOVED, lacks_destination,
 		 TD_STATE_NOWHERE_TO_GO, watch_other_pods},
+	[TD_ENDING_NO_KEYSPACE] =
+		{"no_keyspace", IN(MOVING_OWNERSHIP) | IN(ASKING) | IN(HANDING_OFF),
+		 has_uncovered_changefeed, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_NEW_TABLES] =
 		{"new_tables", IN(ASKING), td_tables_first_forbids_drain,
 		 TD_STATE_UNDRAINABLE, NULL},

@@ -99,6 +99,14 @@ static void request_reads(struct td_core *core)
 		watch_sinks(core);
 }
 
+static void watch_keyspaces(struct td_core *core)
+{
+	bool is_under_way = core->state != TD_STATE_IDLE && !td_state_is_terminal(core->state);
+
+	if (is_under_way && td_core_subject(core, TD_RULE_NEW_KEYSPACE))
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+}
+
 static bool awaits_reads(const struct td_core *core)
 {
 	if (needs_metrics(core) && !is_unreadable(core, TD_REQUEST_COUNTS))
@@ -124,6 +132,8 @@ static void wake_when_hanging(struct td_core *core, enum td_request_kind kind)
 static bool waits_for_changefeeds(const struct td_core *core)
 {
 	if (awaits_reads(core) || awaits_pauses(core) || td_core_waits_for_tikv(core))
+		return true;
+	if (td_core_awaits_keyspace(core) || td_core_uncovered_changefeed(core))
 		return true;
 	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK) || td_core_waits_for_lag(core) ||
 	       td_core_guarding_checkpoint(core).changefeed;
@@ -257,6 +267,8 @@ bool td_guard_forbids_resignation(const struct td_core *core)
 {
 	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_NONE || td_core_waits_for_tikv(core))
 		return true;
+	if (td_core_awaits_keyspace(core))
+		return true;
 	return td_core_can_lose_rows(core) && core->peers.has_unfinished_drain &&
 	       !td_core_is_marked(core);
 }
@@ -282,6 +294,8 @@ static bool keeps_pod_for_pauses(const struct td_core *core)
 
 bool td_guard_keeps_pod(const struct td_core *core)
 {
+	if (core->desired.pod_terminating && td_core_awaits_keyspace(core))
+		return true;
 	return keeps_pod_for_pauses(core) || td_core_waits_for_tikv(core);
 }
 
@@ -405,6 +419,7 @@ void td_guard_run(struct td_core *core)
 		guard_request(core, TD_REQUEST_MOVE);
 	else
 		guard_request(core, TD_REQUEST_RESIGN);
+	watch_keyspaces(core);
 	watch_order(core);
 	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
 		watch_sinks(core);

@@ -18,6 +18,20 @@ static bool is_running(struct td_changefeed_facts facts)
 	return facts.changefeed->is_listed && !facts.changefeed->is_stopped;
 }
 
+static bool awaits_coverage(struct td_changefeed_facts facts)
+{
+	return facts.changefeed->coverage == TD_COVERAGE_AWAITED;
+}
+
+static bool runs_uncovered(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	bool is_here = changefeed->has_maintainer_here || changefeed->has_tables_here;
+
+	return changefeed->coverage == TD_COVERAGE_LACKING &&
+	       (is_here || changefeed->has_any_maintainer);
+}
+
 /* Without the capture's metric of tables, any changefeed may have tables there. */
 bool td_changefeed_may_run_here(struct td_changefeed_facts facts)
 {
@@ -214,8 +228,8 @@ static bool runs_ddl(struct td_changefeed_facts facts)
 	return facts.changefeed->ddl_ms && !facts.changefeed->is_stopped;
 }
 
-/* True if a move could leave a table unable to close, or make the checkpoint jump. The lists lack
- * the changefeeds of other keyspaces. */
+/* True if a move could leave a table unable to close, or make the checkpoint jump. The lists may be
+ * refused. */
 static bool may_be_sick(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
@@ -262,7 +276,6 @@ static bool creates_tables(struct td_changefeed_facts facts)
 	return facts.changefeed->created_ms && !facts.changefeed->is_stopped;
 }
 
-/* The lists lack the changefeeds of other keyspaces, for which no pause could follow. */
 bool td_changefeed_is_fit_for_hand_off(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
@@ -551,6 +564,12 @@ static const struct need_rule rules[] = {
 	/* The restart that follows a request would have to pause the changefeed. The request waits
 	 * without a bound. */
 	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_SAFETY},
+	/* No wait and no pause protects a changefeed that the lists lack, so nothing moves. If the
+	 * next list does not cover its keyspace, the drain ends, and the pod stops plainly. */
+	[TD_RULE_NO_KEYSPACE] = {runs_uncovered, td_core_may_withhold_drain,
+				 TD_NEEDS_WAIT_FOR_SAFETY},
+	[TD_RULE_NEW_KEYSPACE] = {awaits_coverage, td_core_may_withhold_drain,
+				  TD_NEEDS_WAIT_FOR_SAFETY},
 	/* Unless the pause is off, a drain or a stop begins only when each changefeed has
 	 * replicated past its moment, with a sink that is under 10 s behind. A lag that TiKV or a
 	 * clock explains does not count (sinks.h). */
@@ -640,6 +659,24 @@ struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *cor
 bool td_core_waits_for_lag(const struct td_core *core)
 {
 	return td_core_subject(core, TD_RULE_LAG) != NULL;
+}
+
+/* A request can wait until the lists work again. */
+bool td_core_awaits_keyspace(const struct td_core *core)
+{
+	bool is_in_vain = core->desired.pod_terminating &&
+			  td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, TD_ELECTION_MS);
+
+	return td_core_subject(core, TD_RULE_NEW_KEYSPACE) && !is_in_vain;
+}
+
+const char *td_core_uncovered_changefeed(const struct td_core *core)
+{
+	const char *changefeed = td_core_subject(core, TD_RULE_NO_KEYSPACE);
+
+	if (changefeed || td_core_awaits_keyspace(core))
+		return changefeed;
+	return td_core_subject(core, TD_RULE_NEW_KEYSPACE);
 }
 
 bool td_core_waits_for_tikv(const struct td_core *core)

@@ -63,6 +63,12 @@ struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *cor
 /* True if the drain must not begin because a sink lags. */
 bool td_core_waits_for_lag(const struct td_core *core);
 
+/* True if the metrics have named a keyspace, and a list may yet cover it. */
+bool td_core_awaits_keyspace(const struct td_core *core);
+
+/* Returns a changefeed that runs, and that no list has covered in its time, or NULL. */
+const char *td_core_uncovered_changefeed(const struct td_core *core);
+
 /* True if the pod waits for TiKV. */
 bool td_core_waits_for_tikv(const struct td_core *core);
 

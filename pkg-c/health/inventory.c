@@ -144,9 +144,15 @@ static void on_probed(struct td_probed_capture *probed, size_t count,
 		      const struct td_strv *maintained, const struct td_error *err, void *userdata)
 {
 	struct td_inventory *inventory = userdata;
+	unsigned additions = td_ticdc_keyspaces(inventory->context->ticdc)->additions;
 
 	(void)maintained;
 	inventory->probe = NULL;
+	if (additions != inventory->keyspace_additions && !inventory->is_repeated) {
+		td_inventory_start_within(inventory, inventory->timeout_ms);
+		inventory->is_repeated = true;
+		return;
+	}
 	inventory->ended_ms = td_loop_now_ms(inventory->context->loop);
 	inventory->err = *err;
 	td_relay_observe(&inventory->relay, err);
@@ -190,6 +196,8 @@ static void on_list(const struct td_changefeed *changefeeds, size_t count,
 	inventory->resolved = json_object();
 	inventory->interventions = json_object();
 	inventory->has_list = err->code == TD_OK;
+	inventory->keyspaces = *td_ticdc_listed_keyspaces(inventory->context->ticdc);
+	inventory->keyspace_additions = td_ticdc_keyspaces(inventory->context->ticdc)->additions;
 	td_relay_observe(&inventory->relay, err);
 	for (size_t i = 0; i < count && inventory->has_list; i++)
 		(void)json_object_set_new(inventory->listed, changefeeds[i].name,
@@ -203,6 +211,7 @@ void td_inventory_start_within(struct td_inventory *inventory, int64_t timeout_m
 
 	td_inventory_done(inventory);
 	inventory->timeout_ms = timeout_ms;
+	inventory->is_repeated = false;
 	inventory->began_ms = td_loop_now_ms(context->loop);
 	inventory->began_wall_ms = td_loop_wall_ms(context->loop);
 	td_jump_reports_collect(&inventory->reports, context);
@@ -362,14 +371,14 @@ bool td_inventory_has_tables(const struct td_inventory *inventory, const char *c
 	return false;
 }
 
-/* The list leaves out a changefeed that is stopped, but it covers only one keyspace. */
+/* The list leaves out a changefeed that is stopped, and those of a keyspace that it lacks. */
 static bool has_closing_maintainer(const struct td_inventory *inventory,
 				   const struct td_inventory_capture *capture)
 {
 	for (size_t i = 0; i < capture->maintainers.count; i++) {
 		const char *name = capture->maintainers.at[i];
 
-		if (td_ticdc_is_in_default_keyspace(name) &&
+		if (td_keyspaces_cover(&inventory->keyspaces, name) &&
 		    !json_object_get(inventory->listed, name))
 			return true;
 	}

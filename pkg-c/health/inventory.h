@@ -2,8 +2,8 @@
  * TiCDC shows the state "stopped" when a pause begins, so only an inventory shows that it has
  * finished. And only an inventory shows that a changefeed's checkpoint has jumped past a table.
  *
- * Three jumps go unseen: a jump after the inventory, a jump outside the keyspace "default", and a
- * jump of a changefeed that TiCDC already shows as "stopped". */
+ * Three jumps go unseen: a jump after the inventory, a jump in a keyspace that cannot be listed,
+ * and a jump of a changefeed that TiCDC already shows as "stopped". */
 #ifndef TD_HEALTH_INVENTORY_H
 #define TD_HEALTH_INVENTORY_H
 
@@ -49,6 +49,10 @@ struct td_inventory {
 	struct td_ticdc_call *list_call;
 	struct td_captures_probe *probe;
 	int64_t timeout_ms;
+	/* How many keyspaces the client had been told of when the list ended. If the metrics name a
+	 * further one, the inventory begins again, but only once. */
+	unsigned keyspace_additions;
+	bool is_repeated;
 
 	/* When the last inventory began and ended. The members below are its result. */
 	int64_t began_ms;
@@ -60,6 +64,8 @@ struct td_inventory {
 	 * metrics, so only a jump can put a capture's own checkpoint below it. */
 	json_t *listed;
 	bool has_list;
+	/* The keyspaces that the list covers. */
+	struct td_keyspaces keyspaces;
 	/* The resolved time of each changefeed (health/tikv_holds.h), by its name. */
 	json_t *resolved;
 	/* Likewise, the time of its last intervention (struct td_capture_load). */

@@ -52,10 +52,10 @@ struct td_known_changefeed *td_known_find(const struct td_known_changefeeds *kno
 	return find_among(known, known->count, name);
 }
 
-/* TiCDC's list leaves out a changefeed that is paused, but it covers only one keyspace. */
+/* TiCDC's list leaves out a changefeed that is paused, and any of a keyspace that it lacks. */
 static bool is_stopped_if_unlisted(const struct td_known_changefeeds *known, const char *name)
 {
-	return known->listed_ms && td_ticdc_is_in_default_keyspace(name);
+	return known->listed_ms && td_keyspaces_cover(&known->keyspaces, name);
 }
 
 bool td_known_is_stopped(const struct td_known_changefeeds *known, const char *name)
@@ -65,13 +65,26 @@ bool td_known_is_stopped(const struct td_known_changefeeds *known, const char *n
 	return changefeed ? changefeed->is_stopped : is_stopped_if_unlisted(known, name);
 }
 
+/* The lists so far have said nothing of that keyspace's sinks. */
+static void note_new_keyspace(struct td_known_changefeeds *known)
+{
+	if (!known->drain.history.has_begun)
+		known->drain.has_judged_lags = false;
+}
+
 void td_known_append(struct td_known_changefeeds *known, size_t sorted_count, const char *name)
 {
+	bool is_awaited = !td_keyspaces_cover(&known->keyspaces, name) && !known->is_classic;
+
 	if (find_among(known, sorted_count, name))
 		return;
+	if (is_awaited)
+		note_new_keyspace(known);
 	known->at = td_realloc(known->at, (known->count + 1) * sizeof(*known->at));
 	known->at[known->count++] = (struct td_known_changefeed){
-		.name = td_strdup(name), .is_stopped = is_stopped_if_unlisted(known, name)};
+		.name = td_strdup(name),
+		.is_stopped = is_stopped_if_unlisted(known, name),
+		.coverage = is_awaited ? TD_COVERAGE_AWAITED : TD_COVERED};
 }
 
 void td_known_sort(struct td_known_changefeeds *known, size_t sorted_count)
@@ -192,6 +205,18 @@ static void add_names(struct td_known_changefeeds *known, const char *const *nam
 	td_known_sort(known, sorted_count);
 }
 
+/* Each running changefeed has a dispatcher manager here, so those name all keyspaces in use. */
+static void add_uncovered_names(struct td_known_changefeeds *known,
+				const struct td_capture_load *load)
+{
+	size_t sorted_count = known->count;
+
+	for (size_t i = 0; i < load->manager_count && !load->is_classic; i++)
+		if (!td_keyspaces_cover(&known->keyspaces, load->manager_changefeeds[i]))
+			td_known_append(known, sorted_count, load->manager_changefeeds[i]);
+	td_known_sort(known, sorted_count);
+}
+
 static void observe_maintainer(struct td_known_changefeed *changefeed,
 			       const struct td_capture_load *load,
 			       const struct td_operator_counts *operators, int64_t now_ms)
@@ -290,6 +315,7 @@ void td_known_add_load(struct td_known_changefeeds *known, const struct td_captu
 	observe_capture(known, load, now_ms, wall_ms);
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		add_names(known, load->changefeeds[work], load->changefeed_counts[work]);
+	add_uncovered_names(known, load);
 	td_operators_init(&operators, load);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
@@ -370,6 +396,25 @@ static void observe_list(struct td_known_changefeeds *known, const struct td_cha
 	}
 }
 
+void td_known_add_keyspaces(struct td_known_changefeeds *known,
+			    const struct td_keyspaces *keyspaces)
+{
+	for (size_t i = 0; i < keyspaces->count; i++)
+		if (!td_keyspaces_cover(&known->keyspaces, keyspaces->at[i].name))
+			note_new_keyspace(known);
+	known->keyspaces = *keyspaces;
+}
+
+static void observe_coverage(struct td_known_changefeeds *known)
+{
+	for (size_t i = 0; i < known->count; i++) {
+		bool is_covered = td_keyspaces_cover(&known->keyspaces, known->at[i].name);
+
+		known->at[i].coverage =
+			is_covered || known->is_classic ? TD_COVERED : TD_COVERAGE_LACKING;
+	}
+}
+
 bool td_known_add_list(struct td_known_changefeeds *known, const char *capture,
 		       const struct td_changefeed *changefeeds, size_t count,
 		       const struct td_error *err, int64_t now_ms, int64_t wall_ms)
@@ -380,10 +425,13 @@ bool td_known_add_list(struct td_known_changefeeds *known, const char *capture,
 		known->listed_ms = now_ms;
 		known->listed_wall_ms = wall_ms;
 		observe_list(known, changefeeds, count);
+		observe_coverage(known);
 		return true;
 	}
 	if (!td_checkpoints_are_refused(err))
 		return false;
+	known->keyspaces = (struct td_keyspaces){0};
+	observe_coverage(known);
 	outdate_lists(known);
 	return true;
 }
@@ -395,7 +443,8 @@ void td_known_copy_list(const struct td_known_changefeeds *known, struct td_chec
 				       .listed_wall_ms = known->listed_wall_ms,
 				       .empty_lists = known->empty_lists,
 				       .first_empty_ms = known->first_empty_ms,
-				       .last_empty_ms = known->listed_ms};
+				       .last_empty_ms = known->listed_ms,
+				       .keyspaces = &known->keyspaces};
 	for (size_t i = 0; i < known->count; i++) {
 		if (!known->at[i].is_listed)
 			continue;

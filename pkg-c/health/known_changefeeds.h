@@ -24,6 +24,8 @@ struct td_known_changefeeds {
 	int64_t listed_ms;
 	int64_t listed_wall_ms;
 	int64_t tried_ms;
+	/* The keyspaces that the last list covers. */
+	struct td_keyspaces keyspaces;
 	/* How many of the last lists were empty, and when the first of them arrived. */
 	unsigned empty_lists;
 	int64_t first_empty_ms;
@@ -53,6 +55,10 @@ void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool i
 
 void td_known_add_load(struct td_known_changefeeds *known, const struct td_capture_load *load,
 		       int64_t now_ms, int64_t wall_ms);
+
+/* Records the keyspaces that a successful list covers. Call it before td_known_add_list(). */
+void td_known_add_keyspaces(struct td_known_changefeeds *known,
+			    const struct td_keyspaces *keyspaces);
 
 /* Records the result of td_ticdc_list_checkpoints() in the drain of this capture. Returns false if
  * the list has failed in a way that may come from a stall. A TiCDC that lacks the list, or

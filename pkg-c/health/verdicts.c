@@ -86,6 +86,15 @@ bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struc
 	return false;
 }
 
+bool td_verdicts_await_coverage(const struct td_known_changefeeds *known)
+{
+	for (size_t i = 0; i < known->count; i++)
+		if (known->at[i].coverage == TD_COVERAGE_AWAITED)
+			return true;
+	return known->keyspaces.is_default_empty && !known->keyspaces.count &&
+	       !known->drain.has_load;
+}
+
 bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 				   const struct td_checkpoints *tables)
 {

@@ -26,4 +26,7 @@ bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 void td_verdicts_list_risks(const struct td_known_changefeeds *known, const struct td_core *core,
 			    struct td_lagging_list *ret);
 
+/* True if the metrics have named a keyspace since the last list, or if they may yet do so. */
+bool td_verdicts_await_coverage(const struct td_known_changefeeds *known);
+
 #endif

@@ -181,7 +181,35 @@ struct td_changefeed_list td_invocation_list_changefeeds(struct td_invocation *r
 		(void)td_ticdc_list_all_changefeeds(run->context.ticdc, td_invocation_relay(run),
 						    on_list, &read);
 	} while (!await_read(&read));
+	read.list.wall_ms = td_invocation_wall_ms(run);
+	read.list.keyspace_additions = td_ticdc_keyspaces(run->context.ticdc)->additions;
 	return read.list;
+}
+
+static const char *find_uncovered_changefeed(const struct td_inventory *inventory)
+{
+	for (size_t i = 0; i < inventory->count && inventory->has_list; i++) {
+		const struct td_strv *names = &inventory->captures[i].maintainers;
+
+		for (size_t j = 0; j < names->count; j++)
+			if (!td_keyspaces_cover(&inventory->keyspaces, names->at[j]))
+				return names->at[j];
+	}
+	return NULL;
+}
+
+void td_invocation_complete_list(struct td_invocation *run, struct td_changefeed_list *list)
+{
+	const char *uncovered = find_uncovered_changefeed(&run->inventory);
+
+	if (uncovered)
+		td_complain("%s runs, but its keyspace cannot be listed, so it is left out here. "
+			    "See docs/reference/limits.md#keyspaces",
+			    uncovered);
+	if (list->keyspace_additions == td_ticdc_keyspaces(run->context.ticdc)->additions)
+		return;
+	td_changefeed_list_done(list);
+	*list = td_invocation_list_changefeeds(run);
 }
 
 void td_changefeed_list_done(struct td_changefeed_list *list)

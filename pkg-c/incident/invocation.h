@@ -68,15 +68,23 @@ const struct td_ticdc_endpoint *td_invocation_relay(struct td_invocation *run);
 bool td_invocation_read_changefeed(struct td_invocation *run, const char *changefeed,
 				   struct td_changefeed_info *ret, struct td_error *err);
 
-/* The changefeeds of the keyspace "default", sorted by name. */
+/* The changefeeds, sorted by name. */
 struct td_changefeed_list {
 	struct td_changefeed *at;
 	size_t count;
 	/* The storage of their names. */
 	struct td_strv names;
+	/* When the list arrived, and how many keyspaces the client had been told of by then. */
+	int64_t wall_ms;
+	unsigned keyspace_additions;
 };
 
 struct td_changefeed_list td_invocation_list_changefeeds(struct td_invocation *run);
+
+/* Repeats the list if an inventory has named further keyspaces since. Complains of a changefeed in
+ * that inventory whose keyspace cannot be listed. */
+void td_invocation_complete_list(struct td_invocation *run, struct td_changefeed_list *list);
+
 void td_changefeed_list_done(struct td_changefeed_list *list);
 
 /* True if the changefeed runs, and lags by so much that a restart could lose its rows. */

@@ -279,8 +279,9 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 			   const struct td_error *err, void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
+	bool is_partial = td_ticdc_listed_keyspaces(rebalance->context->ticdc)->is_partial;
 
-	if (err->code == TD_OK) {
+	if (err->code == TD_OK && !is_partial) {
 		td_checkpoints_add_list(&rebalance->checkpoints, changefeeds, count, now(rebalance),
 					td_loop_wall_ms(rebalance->context->loop));
 		begin_turns(rebalance);

@@ -1,5 +1,5 @@
-/* Lists the changefeeds and their checkpoints. TiCDC lists one keyspace (tenant) at a time. Only
- * "default" is listed here, which is the only keyspace of an ordinary TiDB cluster. */
+/* Lists the changefeeds and their checkpoints. TiCDC lists one keyspace at a time, so a call asks
+ * for "default", and then for each of the client's keyspaces (keyspaces.h). */
 #include "base/buf.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -10,8 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEYSPACE "default"
-#define LIST_PATH "/api/v2/changefeeds?keyspace=" KEYSPACE "&namespace=" KEYSPACE
+#define LIST_PATH "/api/v2/changefeeds?keyspace=$K&namespace=$K"
 #define TSO_KEY "checkpoint_tso"
 #define NAMES_MAX ((size_t)4 * 1024 * 1024)
 
@@ -28,15 +27,34 @@ struct changefeeds_call {
 	struct td_buf names;
 	struct td_changefeed *changefeeds;
 	size_t count;
+	/* The keyspace of the request in flight, and the next one's place among the client's. */
+	char keyspace[TD_KEYSPACE_MAX];
+	size_t next;
+	struct td_keyspaces covered;
 };
+
+struct td_keyspaces *td_ticdc_keyspaces(struct td_ticdc_client *client)
+{
+	return &client->keyspaces;
+}
+
+const struct td_keyspaces *td_ticdc_listed_keyspaces(const struct td_ticdc_client *client)
+{
+	return &client->listed_keyspaces;
+}
+
+static bool is_default(const struct changefeeds_call *op)
+{
+	return strcmp(op->keyspace, TD_DEFAULT_KEYSPACE) == 0;
+}
 
 static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct changefeeds_call *op = (struct changefeeds_call *)call;
+	bool are_all_paused = op->has_paused && !op->count && !op->covered.is_partial;
 
 	if (op->checked)
-		op->checked(err->code == TD_OK && op->has_paused && !op->count, err,
-			    call->userdata);
+		op->checked(err->code == TD_OK && are_all_paused, err, call->userdata);
 	else if (err->code == TD_OK)
 		op->done(op->changefeeds, op->count, err, call->userdata);
 	else
@@ -88,12 +106,14 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 				     const char *text)
 {
 	const json_t *item;
-	const char *name;
 	size_t i;
 
 	if (!json_is_array(items))
 		return "the response has no list of changefeeds";
-	op->changefeeds = td_alloc(json_array_size(items) * sizeof(*op->changefeeds));
+	if (!json_array_size(items))
+		return NULL;
+	op->changefeeds = td_realloc(op->changefeeds, (op->count + json_array_size(items)) *
+							      sizeof(*op->changefeeds));
 	json_array_foreach (items, i, item) {
 		const char *id = td_ticdc_text(item, "id");
 		const char *state = td_ticdc_text(item, "state");
@@ -107,7 +127,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 			continue;
 		if (tso == 0 && (op->is_wanted || is_running(item)))
 			return "the response has a changefeed without a valid checkpoint_tso";
-		if (!td_buf_append_format(&op->names, KEYSPACE "/%s%c", id, '\0'))
+		if (!td_buf_append_format(&op->names, "%s/%s%c", op->keyspace, id, '\0'))
 			return "the changefeeds' names are larger than the limit of 4 MiB";
 		changefeed = &op->changefeeds[op->count++];
 		*changefeed = (struct td_changefeed){.checkpoint_wall_ms =
@@ -116,25 +136,104 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 						     .lacks_sink = !is_running(item)};
 		(void)td_strlcpy_utf8(changefeed->state, sizeof(changefeed->state), state);
 	}
-	name = td_buf_str(&op->names);
-	for (i = 0; i < op->count; i++, name += strlen(name) + 1)
+	return NULL;
+}
+
+/* An ordinary build of TiCDC ignores the keyspace, and lists "default" instead. */
+static bool is_of_other_keyspace(const struct changefeeds_call *op, const json_t *items)
+{
+	const char *keyspace = td_ticdc_text(json_array_get(items, 0), "keyspace");
+
+	if (is_default(op) || !json_array_size(items))
+		return false;
+	return !keyspace || strcmp(keyspace, op->keyspace) != 0;
+}
+
+static void note_coverage(struct changefeeds_call *op, bool is_covered, bool is_empty)
+{
+	td_keyspaces_note_list(&op->call.client->keyspaces, op->keyspace, is_empty || !is_covered);
+	if (is_default(op))
+		op->covered.is_default_empty = is_empty;
+	else if (is_covered)
+		td_keyspaces_add(&op->covered, op->keyspace);
+	else
+		op->covered.is_partial = true;
+}
+
+static void read_response(struct changefeeds_call *op, const struct td_http_response *response,
+			  struct td_error *err)
+{
+	const char *error = NULL;
+	const json_t *items;
+	json_t *root;
+
+	/* Up to v8.5.8, the next-generation kernel refuses a keyspace that does not exist, such as
+	 * "default". Later versions respond with an empty list. */
+	if (td_ticdc_response_has_error_code(response, 400, "CDC:ErrAPIInvalidParam")) {
+		note_coverage(op, false, true);
+		return;
+	}
+	/* Integers are decoded as reals, because upstream_id can exceed int64. */
+	root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err);
+	if (!root)
+		return;
+	items = json_object_get(root, "items");
+	if (is_of_other_keyspace(op, items)) {
+		note_coverage(op, false, true);
+	} else {
+		error = parse_changefeeds(op, items, response->body);
+		note_coverage(op, true, !error && !json_array_size(items));
+	}
+	if (error)
+		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
+	json_decref(root);
+}
+
+static void finish(struct changefeeds_call *op)
+{
+	struct td_ticdc_client *client = op->call.client;
+	const char *name = td_buf_str(&op->names);
+
+	for (size_t i = 0; i < op->count; i++, name += strlen(name) + 1)
 		op->changefeeds[i].name = name;
 	qsort(op->changefeeds, op->count, sizeof(*op->changefeeds), compare_names);
-	return NULL;
+	op->covered.is_partial |= client->keyspaces.is_partial;
+	client->listed_keyspaces = op->covered;
+}
+
+static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err);
+
+static struct td_ticdc_call *request_keyspace(struct changefeeds_call *op, const char *keyspace)
+{
+	char scope[TD_KEYSPACE_MAX + 1];
+	const struct td_ticdc_request request = {.method = "GET",
+						 .path = op->is_wanted ? LIST_PATH
+								       : LIST_PATH "&state=all",
+						 .changefeed = scope};
+
+	(void)td_strlcpy_utf8(op->keyspace, sizeof(op->keyspace), keyspace);
+	td_snprintf_utf8(scope, sizeof(scope), "%s/", keyspace);
+	return td_ticdc_send(&op->call, &request, handle_list);
 }
 
 static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err)
 {
-	/* Integers are decoded as reals, because upstream_id can exceed int64. */
-	json_t *root = td_ticdc_response_json(response, 200, JSON_DECODE_INT_AS_REAL, err);
-	const char *error = root ? parse_changefeeds((struct changefeeds_call *)call,
-						     json_object_get(root, "items"), response->body)
-				 : NULL;
+	struct changefeeds_call *op = (struct changefeeds_call *)call;
+	const struct td_keyspaces *keyspaces = &call->client->keyspaces;
 
-	if (error)
-		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
-	json_decref(root);
+	read_response(op, response, err);
+	if (err->code != TD_OK)
+		return;
+	/* A keyspace can move to a later place while a full set changes. */
+	while (op->next < keyspaces->count &&
+	       td_keyspaces_cover(&op->covered, keyspaces->at[op->next].name))
+		op->next++;
+	if (op->next < keyspaces->count)
+		(void)request_keyspace(op, keyspaces->at[op->next++].name);
+	else
+		finish(op);
 }
 
 static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
@@ -143,16 +242,15 @@ static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 					td_ticdc_changefeeds_fn done, td_ticdc_check_fn checked,
 					void *userdata)
 {
-	const struct td_ticdc_request request = {
-		.method = "GET", .path = is_wanted ? LIST_PATH : LIST_PATH "&state=all"};
 	struct changefeeds_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
 
 	op->done = done;
 	op->checked = checked;
 	op->is_wanted = is_wanted;
+	op->changefeeds = td_alloc(sizeof(*op->changefeeds));
 	td_buf_init(&op->names, NAMES_MAX);
-	return td_ticdc_send(&op->call, &request, handle_list);
+	return request_keyspace(op, TD_DEFAULT_KEYSPACE);
 }
 
 struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *client,

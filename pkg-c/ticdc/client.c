@@ -208,9 +208,14 @@ struct td_ticdc_call *td_ticdc_post_resign(struct td_ticdc_client *client,
 					   const struct td_ticdc_endpoint *endpoint,
 					   td_ticdc_response_fn done, void *userdata)
 {
-	static const struct td_ticdc_request request = {.method = "POST",
-							.path = "/api/v1/owner/resign"};
+	/* The next-generation kernel checks a password in the TiDB of the keyspace that the request
+	 * names, and refuses a request without one (AuthenticateNodeMiddleware). */
+	const char *keyspace = td_keyspaces_find_used(&client->keyspaces);
+	char path[64 + TD_KEYSPACE_MAX];
+	const struct td_ticdc_request request = {.method = "POST", .path = path};
 
+	td_snprintf_utf8(path, sizeof(path), "/api/v1/owner/resign%s%s",
+			 keyspace ? "?keyspace=" : "", keyspace ? keyspace : "");
 	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_RESIGN, &request, expect_accepted,
 				    done, userdata);
 }

@@ -84,9 +84,9 @@ class Incidents(Stops):
         self.assertRegex(said, "900 more.* AT RISK")
         self.assertEqual(replays(said)[-1], ("NAME", tso(101)))
 
-    def test_only_a_valid_name_of_the_default_keyspace_gets_a_command(self):
+    def test_only_a_valid_name_gets_a_command_in_any_keyspace(self):
         self.stop(60, entry(100, True, "other/orders"), entry(100, True, "default/$(touch x)"))
-        self.assertNotIn("--from", self.both_ways("explain"))
+        self.assertEqual(replays(self.both_ways("explain")), [("other/orders", tso(100))])
 
     def test_the_command_names_its_cluster(self):
         self.stop(60, entry(100, True))

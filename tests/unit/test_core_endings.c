@@ -27,6 +27,9 @@ static void arrange(struct script *s, enum td_ending ending)
 		s->status.liveness = TD_DRAINING;
 		s->stuck_changefeed = "default/orders";
 		break;
+	case TD_ENDING_NO_KEYSPACE:
+		set_subject(&s->health, TD_RULE_NO_KEYSPACE, "shop/orders");
+		break;
 	case TD_ENDING_NEW_TABLES:
 		set_subject(&s->health, TD_RULE_FOLLOWERS, "default/orders");
 		set_subject(&s->health, TD_RULE_NEW_TABLES, "default/orders");

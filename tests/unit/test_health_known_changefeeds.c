@@ -519,9 +519,36 @@ static void a_fall_of_the_checkpoint_is_no_advance_since_the_moment(void **state
 	assert_int_equal(orders->at_moment_wall_ms, orders->listed.value_wall_ms);
 }
 
+static void a_new_keyspace_awaits_a_list_and_has_its_lags_judged(void **state)
+{
+	struct td_keyspaces keyspaces = {0};
+
+	(void)state;
+	begin(0);
+	assert_true(list(0, &no_error));
+	test.known.drain.has_judged_lags = true;
+	read_metrics("shop/orders");
+	assert_true(shows(TD_RULE_NEW_KEYSPACE) && !shows(TD_RULE_NO_KEYSPACE));
+	assert_false(test.known.drain.has_judged_lags);
+	assert_true(list(0, &no_error));
+	assert_true(shows(TD_RULE_NO_KEYSPACE) && !shows(TD_RULE_NEW_KEYSPACE));
+	assert_false(td_known_is_stopped(&test.known, "shop/orders"));
+
+	test.known.drain.has_judged_lags = true;
+	td_keyspaces_add(&keyspaces, "shop");
+	td_known_add_keyspaces(&test.known, &keyspaces);
+	assert_true(list(0, &no_error));
+	assert_false(test.known.drain.has_judged_lags || shows(TD_RULE_NO_KEYSPACE));
+	assert_true(td_known_is_stopped(&test.known, "shop/orders"));
+
+	assert_true(list(0, &(struct td_error){.code = TD_ERR_HTTP, .http_status = 401}));
+	assert_true(shows(TD_RULE_NO_KEYSPACE));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_new_keyspace_awaits_a_list_and_has_its_lags_judged),
 		cmocka_unit_test(a_hold_may_hide_until_the_checkpoint_passes_the_last_move_or_lags),
 		cmocka_unit_test(a_checkpoint_in_the_future_must_advance_after_the_last_table_has_started),
 		cmocka_unit_test(the_last_move_of_a_request_counts_for_the_deletion),

@@ -368,6 +368,50 @@ static void a_lost_checkpoint_is_cured_by_at_most_five_elections(void **state)
 	assert_int_equal(pause.attempts, 1);
 }
 
+static void before_the_resume_only_a_lost_checkpoint_gets_a_request(void **state)
+{
+	const struct td_changefeed_info *const others[] = {&running, &missed, &stopped, &failed, &gone, NULL};
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(others); i++) {
+		assert_int_equal(td_pause_step_to_keep(&pause, VIEW(200, .changefeed = others[i], .may_resign = true)),
+				 TD_SEND_NOTHING);
+		assert_true(pause.state == TD_PAUSE_PAUSED && pause.reason == TD_PAUSE_NO_REASON);
+	}
+	assert_int_equal(td_pause_step_to_keep(&pause, VIEW(9, .changefeed = &without_checkpoint)), TD_SEND_NOTHING);
+	assert_int_equal(td_pause_step_to_keep(
+				 &pause, VIEW(9, .changefeed = &without_checkpoint, .may_resign = true, .must_wait = true)),
+			 TD_SEND_NOTHING);
+	assert_int_equal(td_pause_step_to_keep(&pause, VIEW(10, .changefeed = &without_checkpoint, .may_resign = true)),
+			 TD_SEND_RESIGN);
+}
+
+static void a_dispatcher_manager_does_not_put_the_election_off(void **state)
+{
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
+	const struct td_pause_view *view =
+		VIEW(10, .changefeed = &without_checkpoint, .may_resign = true, .manager_pod = "a");
+
+	(void)state;
+	assert_int_equal(td_pause_step_to_resume(&pause, view), TD_SEND_RESIGN);
+}
+
+static void a_stored_loss_ends_the_pause_with_the_recorded_checkpoint(void **state)
+{
+	static const struct td_changefeed_info lost_for_good = INFO(TD_CHANGEFEED_FAILED, 1, "monday", false);
+
+	(void)state;
+	for (int is_due = 0; is_due <= 1; is_due++) {
+		struct td_pause pause = {"shop/orders", "monday", TSO, .state = TD_PAUSE_PAUSED};
+
+		(void)(is_due ? td_pause_step_to_resume : td_pause_step_to_keep)(&pause,
+										 VIEW(9, .changefeed = &lost_for_good));
+		assert_int_equal(pause.state, TD_PAUSE_ENDED);
+		assert_non_null(strstr(pause.message, "replay shop/orders --from 471546789012345678"));
+	}
+}
+
 static void a_resumer_repeats_a_pause_that_has_missed(void **state)
 {
 	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
@@ -505,6 +549,9 @@ int main(void)
 		cmocka_unit_test(a_late_pause_stays_open_only_if_it_was_requested),
 		cmocka_unit_test(a_resume_makes_its_checks),
 		cmocka_unit_test(a_lost_checkpoint_is_cured_by_at_most_five_elections),
+		cmocka_unit_test(before_the_resume_only_a_lost_checkpoint_gets_a_request),
+		cmocka_unit_test(a_dispatcher_manager_does_not_put_the_election_off),
+		cmocka_unit_test(a_stored_loss_ends_the_pause_with_the_recorded_checkpoint),
 		cmocka_unit_test(a_resumer_repeats_a_pause_that_has_missed),
 		cmocka_unit_test(a_request_of_a_dead_sidecar_gets_its_time),
 		cmocka_unit_test(the_requests_of_a_cure_do_not_inherit_a_backoff),

@@ -30,6 +30,45 @@ bool refuse_while_starting(struct td_ticdc_call *call)
 	return true;
 }
 
+/* ---- keyspaces ---- */
+
+struct td_keyspaces *td_ticdc_keyspaces(struct td_ticdc_client *client)
+{
+	return &((struct daemon *)client)->keyspaces;
+}
+
+const struct td_keyspaces *td_ticdc_listed_keyspaces(const struct td_ticdc_client *client)
+{
+	return &((const struct daemon *)client)->listed_keyspaces;
+}
+
+/* The coordinator's metrics also name the changefeeds that are paused. */
+void learn_keyspaces(const struct td_ticdc_call *call)
+{
+	if (call->err.code != TD_OK)
+		return;
+	td_keyspaces_add_load(&call->daemon->keyspaces, &call->load);
+	for (int feed = 0; feed < FEEDS && call->load.status.is_coordinator; feed++)
+		td_keyspaces_add(&call->daemon->keyspaces, changefeed_names[feed]);
+}
+
+void keep_listed_keyspaces(struct td_ticdc_call *call)
+{
+	struct td_keyspaces *listed = &call->daemon->listed_keyspaces;
+	size_t count = 0;
+
+	if (call->err.code != TD_OK)
+		return;
+	*listed = call->daemon->keyspaces;
+	if (pause_faults.refuses_keyspaces)
+		*listed = (struct td_keyspaces){.is_partial = listed->count > 0};
+	listed->is_default_empty = !td_keyspaces_cover(NULL, changefeed_names[0]);
+	for (size_t i = 0; i < call->count; i++)
+		if (td_keyspaces_cover(listed, call->items.running[i].name))
+			call->items.running[count++] = call->items.running[i];
+	call->count = count;
+}
+
 /* ---- reading ---- */
 
 /* The real function shares its file with the requests that this file replaces. This world has only four states. */

@@ -68,6 +68,7 @@ struct pause_faults {
 	int64_t denial_ms;
 	int64_t pause_delay_ms;	      /* TiCDC takes so long to store a pause */
 	bool hangs_reads_of[FEEDS];   /* TiCDC does not respond to a read of this one changefeed */
+	bool refuses_keyspaces;	      /* TiCDC lists only the keyspace "default" */
 	bool hides_captures;	      /* TiCDC fails to list its captures */
 	bool lacks_checkpoint_metric; /* no capture exports its own checkpoints */
 };

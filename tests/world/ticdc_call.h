@@ -77,6 +77,8 @@ __attribute__((format(printf, 3, 4))) void record_request(const struct td_ticdc_
 void refuse(struct td_ticdc_call *call, int http_status, const char *text);
 bool refuse_read_of_changefeeds(struct td_ticdc_call *call); /* true if it has refused the request */
 bool refuse_while_starting(struct td_ticdc_call *call);	     /* true if it has refused the request */
+void learn_keyspaces(const struct td_ticdc_call *call);	     /* from a read of the metrics */
+void keep_listed_keyspaces(struct td_ticdc_call *call);	     /* drops the rest from a list of changefeeds */
 int parse_changefeed(const char *name);
 int64_t to_wall_ms(int64_t at_ms);
 uint64_t to_tso(int64_t at_ms);

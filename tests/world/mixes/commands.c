@@ -229,8 +229,8 @@ static const struct story *story;
 /* Returns NULL past the last story. */
 static const struct story *story_at(size_t index)
 {
-	static const struct story *const lists[] = {pause_stories, replay_stories, automatic_stories, hold_stories,
-						    jump_stories};
+	static const struct story *const lists[] = {pause_stories, replay_stories, automatic_stories,
+						    hold_stories,  jump_stories,   keyspace_stories};
 
 	for (size_t i = 0; i < LENGTH(lists); i++)
 		for (const struct story *each = lists[i]; each->name; each++)
@@ -293,6 +293,8 @@ static void live(void)
 	if (story) {
 		sim_follow_script(story->name);
 		world.traits.has_pause_off = !story->pauses_automatically;
+		if (story->has_tenants)
+			give_changefeeds_to_tenants();
 	} else {
 		draw_traits();
 	}

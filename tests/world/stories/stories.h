@@ -6,7 +6,8 @@
  *	replays.c	the stories of replay
  *	automatic.c	the stories of the automatic pause
  *	holds.c		the stories of pods that wait for TiKV
- *	jumps.c		the stories of jumps that a report has recorded */
+ *	jumps.c		the stories of jumps that a report has recorded
+ *	keyspaces.c	the stories of changefeeds outside the keyspace "default" */
 #ifndef TD_WORLD_STORIES_STORIES_H
 #define TD_WORLD_STORIES_STORIES_H
 
@@ -29,6 +30,7 @@ struct story {
 	const char *name;
 	void (*play)(void);
 	bool pauses_automatically; /* otherwise the sidecars have the pause off */
+	bool has_tenants;	   /* no changefeed is in the keyspace "default" */
 };
 
 /* Each list ends with an entry without a name. */
@@ -37,6 +39,9 @@ extern const struct story replay_stories[];
 extern const struct story automatic_stories[];
 extern const struct story hold_stories[];
 extern const struct story jump_stories[];
+extern const struct story keyspace_stories[];
+
+void give_changefeeds_to_tenants(void); /* before the life begins */
 
 /* Lets time pass, and keeps the life from ending meanwhile. */
 void wait_for_span(int64_t span_ms);
