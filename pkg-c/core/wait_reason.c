@@ -101,6 +101,16 @@ static bool waits_to_begin(const struct td_core *core)
 	return core->state == TD_STATE_ASKING;
 }
 
+/* A request that the guard also withholds names that cause, which needs a person. */
+static bool is_blocked_by_closing(const struct td_core *core)
+{
+	if (!core->desired.pod_terminating && td_core_is_guarded(core))
+		return false;
+	if (core->state == TD_STATE_HANDING_OFF)
+		return td_guard_keeps_pod(core);
+	return core->state == TD_STATE_MOVING_OWNERSHIP;
+}
+
 /* The waits for the first list and for healthy sinks are part of every drain's preparation, so they
  * do not count. */
 static bool is_blocked_by_pause(const struct td_core *core)
@@ -110,7 +120,7 @@ static bool is_blocked_by_pause(const struct td_core *core)
 	if (core->state == TD_STATE_MOVING_OWNERSHIP && td_core_is_resigning(core))
 		return false;
 	if (wait == TD_PAUSE_WAIT_BEFORE_ELECTION)
-		return core->state == TD_STATE_MOVING_OWNERSHIP;
+		return is_blocked_by_closing(core);
 	if (wait == TD_PAUSE_WAIT_FOR_RESUMES)
 		return !td_core_awaited_pod(core);
 	if (wait == TD_PAUSE_WAIT_FOR_SINKS)
