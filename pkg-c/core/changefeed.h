@@ -198,6 +198,12 @@ struct td_known_changefeed {
 	uint64_t unchecked_pause_tso;
 };
 
+static inline bool td_changefeed_closes_here(const struct td_known_changefeed *changefeed)
+{
+	return changefeed->is_stopped &&
+	       (changefeed->has_maintainer_here || changefeed->has_tables_here);
+}
+
 /* What has happened in the present drain, beside the changefeeds' histories. */
 struct td_drain_history {
 	/* When the drain was requested. */

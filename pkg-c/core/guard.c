@@ -10,6 +10,9 @@
 #include "core/tables_first.h"
 #include "core/timing.h"
 
+/* The core's input follows a response within this time. */
+#define DESIRED_DELAY_MS 50
+
 /* ---- rule 1: no drain begins beside a risk ---- */
 
 bool td_core_is_guarded(const struct td_core *core)
@@ -263,11 +266,22 @@ static void watch_order(struct td_core *core)
 
 /* ---- rule 3: no election beside an unfinished drain ---- */
 
+/* True if a read has just shown a changefeed that closes. desired.pause_wait follows a read only
+ * after the core's next run. */
+static bool may_miss_closing(const struct td_core *core)
+{
+	int64_t read_ms = td_max_ms(core->polls[TD_REQUEST_CHECKPOINTS].received_ms,
+				    core->polls[TD_REQUEST_COUNTS].received_ms);
+
+	return core->health.has_closing_work && td_core_can_lose_rows(core) &&
+	       core->clock.now_ms - read_ms < DESIRED_DELAY_MS;
+}
+
 bool td_guard_forbids_resignation(const struct td_core *core)
 {
 	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_NONE || td_core_waits_for_tikv(core))
 		return true;
-	if (td_core_awaits_keyspace(core))
+	if (td_core_awaits_keyspace(core) || may_miss_closing(core))
 		return true;
 	return td_core_can_lose_rows(core) && core->peers.has_unfinished_drain &&
 	       !td_core_is_marked(core);

@@ -290,6 +290,8 @@ struct td_capture_health {
 	bool has_still_tables;
 	/* True if any running changefeed may be still, wherever its tables are. */
 	bool may_any_be_still;
+	/* True if a changefeed that is stopped still has work here. */
+	bool has_closing_work;
 	struct td_worst_lag worst_lag;
 	/* How many tables of TD_RULE_FOLLOWERS are left, and whether any of their changefeeds has
 	 * yet to show that its sink works. */

@@ -71,6 +71,7 @@ void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_c
 
 		td_changefeed_add_to_subjects(td_known_facts(known, changefeed), ret);
 		add_followers(td_known_facts(known, changefeed), ret);
+		ret->has_closing_work |= td_changefeed_closes_here(changefeed);
 		if (changefeed->is_listed && !changefeed->is_stopped)
 			add_figures(td_known_facts(known, changefeed), since_wall_ms, ret);
 	}
