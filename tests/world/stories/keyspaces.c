@@ -83,6 +83,10 @@ static void cure_lost_checkpoint(void)
 	stopping = pod_of(2);
 	pause_for_third_pod();
 	wait_until(has_pod_stopped, "the pod stops");
+	/* A daemon that has restarted since it became Ready has read no metrics. */
+	FOR_EACH_POD (pod)
+		if (pod->daemon)
+			pod->daemon->keyspaces = (struct td_keyspaces){0};
 	changefeeds[SICK_FEED].has_lost_checkpoint = true;
 	wait_for_span(SECONDS(50));
 	expect(!changefeeds[SICK_FEED].has_lost_checkpoint, "a daemon has caused an election");
