@@ -91,13 +91,13 @@ def _add_reports(run: Run, seen: Observations, losses: dict[str, float]) -> None
 
 
 def _judge(run: Run, seen: Observations) -> tuple[str, str]:
-    drained = [stop for stop in seen.stops if stop.report.get("phase") == "Drained"]
+    emptied = [stop for stop in seen.stops if stop.report.get("phase") in ("Drained", "HandedOff")]
     if run.side in WITH_SIDECARS and run.lost:
         return FAILED, f"lost rows: {run.lost}, in {run.damaged} of the changefeeds"
-    if any(stop.work for stop in drained):
-        return FAILED, "a pod that was reported as Drained had work at SIGTERM"
-    if any(stop.work is None for stop in drained):
-        return UNDECIDED, "the metrics of a Drained pod could not be read at SIGTERM"
+    if any(stop.work for stop in emptied):
+        return FAILED, "a pod that was reported as Drained or HandedOff had work at SIGTERM"
+    if any(stop.work is None for stop in emptied):
+        return UNDECIDED, "the metrics of an emptied pod could not be read at SIGTERM"
     if seen.late:
         late = seen.late | dict.fromkeys(seen.hung or (), "hung")
         states = ", ".join(f"{name} ({state})" for name, state in late.items())

@@ -13,6 +13,7 @@
 - Hangs. In a case without a sick sink, a running changefeed is hung if its checkpoint stands still for 30 s after the
   last write. The run then ends undecided, and that changefeed's rows are not compared.
 - The reports. The hook saves TiCDC's metrics right before SIGTERM, and a Drained pod must have no work in them.
+  A HandedOff pod must have no table.
 """
 
 import contextlib

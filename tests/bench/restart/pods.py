@@ -38,7 +38,7 @@ class Stop:
     sigterm_s: float
     exit_s: float
     report: Json  # the status of its report, which is empty without a sidecar
-    work: int | None  # its tables and maintainers at SIGTERM, if they were read
+    work: int | None  # its tables at SIGTERM and, unless it was handed off, its maintainers, if they were read
 
 
 class Pods(Rollout):
@@ -159,7 +159,8 @@ class Pods(Rollout):
                  if entry["uid"] == uid and entry["container"] in ("", "ticdc")}
         # A TiCDC that ends by itself during the drain gets no SIGTERM.
         sigterm_s = times.get("sigterm", times["exited"])
-        return Stop(times["delete-requested"], sigterm_s, times["exited"], self._report(pod, uid), self._work(uid))
+        report = self._report(pod, uid)
+        return Stop(times["delete-requested"], sigterm_s, times["exited"], report, self._work(uid, report))
 
     def _report(self, pod: str, uid: str) -> Json:
         if not self._has_sidecars:
@@ -168,8 +169,9 @@ class Pods(Rollout):
         until(f"the report {name} is final", lambda: self.status(name).get("phase") in FINAL, _REPORT_S)
         return dict(self.status(name))
 
-    def _work(self, uid: str) -> int | None:
+    def _work(self, uid: str, report: Json) -> int | None:
+        gauges = TABLE_GAUGES if report.get("phase") == "HandedOff" else TABLE_GAUGES + MAINTAINER_GAUGES
         try:
-            return int(total((self._ticdc.folder / f"{uid}.metrics").read_text(), TABLE_GAUGES + MAINTAINER_GAUGES))
+            return int(total((self._ticdc.folder / f"{uid}.metrics").read_text(), gauges))
         except (OSError, BadResponse):
             return None

@@ -102,6 +102,11 @@ def test_a_drained_pod_with_work_fails():
     assert run.verdict == FAILED and "had work" in run.problem, run
 
 
+def test_a_handed_off_pod_with_a_table_fails():
+    run = figures(stops=stops({"phase": "HandedOff", "reason": "NoTables"}, work=1))
+    assert run.verdict == FAILED and "had work" in run.problem, run
+
+
 def test_an_undrained_pod_may_have_work_or_no_metrics():
     expect("the verdicts", [figures(stops=stops(UNDRAINED, work)).verdict for work in (5, None)], [PASSED] * 2)
 
