@@ -81,7 +81,7 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
  * 30 s although it was asked, unless it says that it has no coordinator. */
 const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_probe *probe);
 
-/* Returns the same checkpoints, or NULL unless the last survey has listed them. */
+/* Returns the same checkpoints, or NULL unless the last survey has listed all of them. */
 const struct td_checkpoints *td_ticdc_probe_current_checkpoints(const struct td_ticdc_probe *probe);
 
 /* True if a survey that ended at since_ms or later has found a new coordinator. The first

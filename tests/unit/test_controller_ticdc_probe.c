@@ -3,6 +3,7 @@
 #include "controller_caches.h"
 
 #include "controller/ticdc_probe.h"
+#include "ticdc/keyspaces.h"
 
 #define POD(name, ip) "{'metadata': {'name': '" name "', 'uid': '" name "'}, 'status': {'podIP': '" ip "'}}"
 #define SUBJECT_IP "127.0.0.2"
@@ -39,6 +40,14 @@ struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, 
 	list.done = done;
 	list.userdata = userdata;
 	return NULL;
+}
+
+static struct td_keyspaces listed_keyspaces;
+
+const struct td_keyspaces *td_ticdc_listed_keyspaces(const struct td_ticdc_client *client)
+{
+	(void)client;
+	return &listed_keyspaces;
 }
 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
@@ -95,8 +104,11 @@ static void stop_probe(struct td_ticdc_probe *probe, struct caches *caches, stru
 	caches_stop(caches);
 }
 
-/* True if the checkpoints are still known after a minute of these responses to the list. */
-static bool knows_checkpoints(const struct td_error *of_subject, const struct td_error *of_peer, const char *peers_cluster)
+typedef const struct td_checkpoints *(*checkpoints_fn)(const struct td_ticdc_probe *probe);
+
+/* True if `get` still has the checkpoints after a minute of these responses to the list. */
+static bool has_checkpoints(checkpoints_fn get, const struct td_error *of_subject, const struct td_error *of_peer,
+			    const char *peers_cluster)
 {
 	struct caches caches = {.pod_items = POD("a", SUBJECT_IP) "," POD("b", "127.0.0.3")};
 	struct td_pod_info own = {0}, other = {0};
@@ -119,9 +131,14 @@ static bool knows_checkpoints(const struct td_error *of_subject, const struct td
 		list.done(NULL, 0, list.is_to_subject ? of_subject : of_peer, list.userdata);
 		peer_run_for(&caches.peer, 10000);
 	}
-	is_known = td_ticdc_probe_checkpoints(probe) != NULL;
+	is_known = get(probe) != NULL;
 	stop_probe(probe, &caches, &queue);
 	return is_known;
+}
+
+static bool knows_checkpoints(const struct td_error *of_subject, const struct td_error *of_peer, const char *peers_cluster)
+{
+	return has_checkpoints(td_ticdc_probe_checkpoints, of_subject, of_peer, peers_cluster);
 }
 
 static const struct td_error success = {.code = TD_OK};
@@ -140,6 +157,15 @@ static void ticdc_without_a_coordinator_is_not_out_of_reach(void **state)
 {
 	(void)state;
 	assert_true(knows_checkpoints(&no_leader, &no_leader, ""));
+}
+
+static void a_list_that_lacks_a_keyspace_cannot_show_that_all_keep_up(void **state)
+{
+	(void)state;
+	listed_keyspaces.is_partial = true;
+	assert_false(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
+	listed_keyspaces.is_partial = false;
+	assert_true(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
 }
 
 static void ticdc_that_refuses_the_list_is_out_of_reach(void **state)
@@ -386,6 +412,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(another_pod_of_the_same_cluster_is_asked_after_a_failure),
 		cmocka_unit_test(ticdc_without_a_coordinator_is_not_out_of_reach),
+		cmocka_unit_test(a_list_that_lacks_a_keyspace_cannot_show_that_all_keep_up),
 		cmocka_unit_test(ticdc_that_refuses_the_list_is_out_of_reach),
 		cmocka_unit_test(a_long_gap_between_surveys_may_hide_another_election),
 		cmocka_unit_test(a_repeated_list_that_fails_hides_no_election),
