@@ -42,6 +42,7 @@ PLUMBING = (
     "first_rollout_over_mutual_tls", "tables_leave_first_in_a_request_with_tls",
     "rebalance_works_with_tls", "few_tables_with_tls_are_handed_off", "peers_freeze_classic",
     "certificate_comes_while_a_hook_waits", "dry_run_finds_expired_certificates", "login_fails_once_for_each_sidecar",
+    "later_login_in_a_pause", "later_login_drains_a_classic_owner",
     # Names and ports.
     "tables_leave_first_when_the_name_of_their_pod_is_gone", "port_and_tls_name_come_from_the_pod",
     "host_network_without_a_port_holds_no_pod",
