@@ -179,12 +179,13 @@ static void only_a_changefeed_that_advances_without_a_lag_keeps_up(void **state)
 		int64_t first_s, second_s;
 		bool has_failed, is_pause_off;
 	} examples[] = {
-		{"it replicates", true, 98, 103},
-		{"it advances, but lags", false, 80, 90},
-		{"it has just stopped", false, 99, 99},
-		{"it stands still, and its clock is ahead", false, 500, 500},
-		{"it has failed, and so has no sink", true, 10, 10, .has_failed = true},
-		{"without the pause, only a lag as long as a stall counts", true, 80, 90, .is_pause_off = true},
+		{"it replicates", .keeps_up = true, .first_s = 98, .second_s = 103},
+		{"it advances, but lags", .keeps_up = false, .first_s = 80, .second_s = 90},
+		{"it has just stopped", .keeps_up = false, .first_s = 99, .second_s = 99},
+		{"it stands still, and its clock is ahead", .keeps_up = false, .first_s = 500, .second_s = 500},
+		{"it has failed, and so has no sink", .keeps_up = true, .first_s = 10, .second_s = 10, .has_failed = true},
+		{"without the pause, only a lag as long as a stall counts", .keeps_up = true, .first_s = 80, .second_s = 90,
+		 .is_pause_off = true},
 	};
 
 	(void)state;
