@@ -521,6 +521,8 @@ static void a_fall_of_the_checkpoint_is_no_advance_since_the_moment(void **state
 
 static void a_new_keyspace_awaits_a_list_and_has_its_lags_judged(void **state)
 {
+	const struct td_error tidb_is_down = {
+		.code = TD_ERR_HTTP, .cause = TD_ERROR_CAUSE_LOGIN_UNCHECKED, .http_status = 401};
 	struct td_keyspaces keyspaces = {0};
 
 	(void)state;
@@ -541,6 +543,8 @@ static void a_new_keyspace_awaits_a_list_and_has_its_lags_judged(void **state)
 	assert_false(test.known.drain.has_judged_lags || shows(TD_RULE_NO_KEYSPACE));
 	assert_true(td_known_is_stopped(&test.known, "shop/orders"));
 
+	assert_false(list(0, &tidb_is_down));
+	assert_false(shows(TD_RULE_NO_KEYSPACE));
 	assert_true(list(0, &(struct td_error){.code = TD_ERR_HTTP, .http_status = 401}));
 	assert_true(shows(TD_RULE_NO_KEYSPACE));
 }
