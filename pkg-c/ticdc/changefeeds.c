@@ -178,6 +178,8 @@ static void read_response(struct changefeeds_call *op, const struct td_http_resp
 	if (!root)
 		return;
 	items = json_object_get(root, "items");
+	if (json_array_size(items))
+		td_ticdc_call_note_login(&op->call);
 	if (is_of_other_keyspace(op, items)) {
 		note_coverage(op, false, true);
 	} else {
@@ -203,6 +205,7 @@ static void finish(struct changefeeds_call *op)
 
 static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
 			struct td_error *err);
+static void handle_refusal(struct td_ticdc_call *call, struct td_error *err);
 
 static struct td_ticdc_call *request_keyspace(struct changefeeds_call *op, const char *keyspace)
 {
@@ -210,22 +213,18 @@ static struct td_ticdc_call *request_keyspace(struct changefeeds_call *op, const
 	const struct td_ticdc_request request = {.method = "GET",
 						 .path = op->is_wanted ? LIST_PATH
 								       : LIST_PATH "&state=all",
-						 .changefeed = scope};
+						 .changefeed = scope,
+						 .on_refusal = handle_refusal};
 
 	(void)td_strlcpy_utf8(op->keyspace, sizeof(op->keyspace), keyspace);
 	td_snprintf_utf8(scope, sizeof(scope), "%s/", keyspace);
 	return td_ticdc_send(&op->call, &request, handle_list);
 }
 
-static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
-			struct td_error *err)
+static void request_next_keyspace(struct changefeeds_call *op)
 {
-	struct changefeeds_call *op = (struct changefeeds_call *)call;
-	const struct td_keyspaces *keyspaces = &call->client->keyspaces;
+	const struct td_keyspaces *keyspaces = &op->call.client->keyspaces;
 
-	read_response(op, response, err);
-	if (err->code != TD_OK)
-		return;
 	/* A keyspace can move to a later place while a full set changes. */
 	while (op->next < keyspaces->count &&
 	       td_keyspaces_cover(&op->covered, keyspaces->at[op->next].name))
@@ -234,6 +233,30 @@ static void handle_list(struct td_ticdc_call *call, const struct td_http_respons
 		(void)request_keyspace(op, keyspaces->at[op->next++].name);
 	else
 		finish(op);
+}
+
+static void handle_list(struct td_ticdc_call *call, const struct td_http_response *response,
+			struct td_error *err)
+{
+	struct changefeeds_call *op = (struct changefeeds_call *)call;
+
+	read_response(op, response, err);
+	if (err->code == TD_OK)
+		request_next_keyspace(op);
+}
+
+/* Leaves out a tenant whose TiDB refuses the user, so that it hides no other tenant. If the list
+ * would end without any changefeed, the refusal is the more useful result. */
+static void handle_refusal(struct td_ticdc_call *call, struct td_error *err)
+{
+	struct changefeeds_call *op = (struct changefeeds_call *)call;
+	bool has_others = op->count || op->next < call->client->keyspaces.count;
+
+	if (is_default(op) || td_login_is_unchecked(err->cause) || !has_others)
+		return;
+	*err = (struct td_error){0};
+	note_coverage(op, false, false);
+	request_next_keyspace(op);
 }
 
 static struct td_ticdc_call *start_list(struct td_ticdc_client *client,

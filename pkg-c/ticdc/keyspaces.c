@@ -47,10 +47,22 @@ void td_keyspaces_add(struct td_keyspaces *keyspaces, const char *name)
 	keyspaces->additions++;
 }
 
+static bool has_room(const struct td_keyspaces *keyspaces)
+{
+	for (size_t i = 0; i < keyspaces->count; i++)
+		if (keyspaces->at[i].is_empty)
+			return true;
+	return keyspaces->count < TD_KEYSPACES_MAX;
+}
+
 void td_keyspaces_add_load(struct td_keyspaces *keyspaces, const struct td_capture_load *load)
 {
 	if (load->is_classic)
 		return;
+	/* A keyspace that was left out enters now, if it still has work. A new process names no
+	 * keyspace at all, so the metrics alone do not show that a full set is complete. */
+	if (has_room(keyspaces))
+		keyspaces->is_partial = false;
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		for (size_t i = 0; i < load->changefeed_counts[work]; i++)
 			td_keyspaces_add(keyspaces, load->changefeeds[work][i]);

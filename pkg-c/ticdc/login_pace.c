@@ -88,14 +88,15 @@ void td_login_pace_sent(struct td_login_pace *pace, struct td_paced_request *req
 		pace->test_until_ms = now_ms + WAIT_MAX_MS;
 }
 
-void td_login_pace_ended(struct td_login_pace *pace, struct td_paced_request *request,
-			 uint64_t accepted, int64_t now_ms)
+void td_login_pace_ended(struct td_login_pace *pace, struct td_paced_request *request)
 {
 	if (request->is_test)
 		pace->test_until_ms = 0;
 	request->is_test = false;
-	if (accepted) {
-		pace->accepted = accepted;
-		pace->accepted_until_ms = now_ms + ACCEPTED_MS;
-	}
+}
+
+void td_login_pace_accepted(struct td_login_pace *pace, uint64_t credentials, int64_t now_ms)
+{
+	pace->accepted = credentials;
+	pace->accepted_until_ms = now_ms + ACCEPTED_MS;
 }

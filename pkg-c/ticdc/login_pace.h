@@ -76,8 +76,10 @@ void td_login_pace_sent(struct td_login_pace *pace, struct td_paced_request *req
 			uint64_t credentials, int64_t now_ms);
 
 /* Records the end of any request. A cancelled test just runs out, because its login may still be
- * under way. `accepted` is the hash of the credentials with which it has succeeded, or 0. */
-void td_login_pace_ended(struct td_login_pace *pace, struct td_paced_request *request,
-			 uint64_t accepted, int64_t now_ms);
+ * under way. */
+void td_login_pace_ended(struct td_login_pace *pace, struct td_paced_request *request);
+
+/* Records that TiCDC has checked and accepted these credentials. */
+void td_login_pace_accepted(struct td_login_pace *pace, uint64_t credentials, int64_t now_ms);
 
 #endif

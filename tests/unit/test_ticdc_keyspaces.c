@@ -1,6 +1,8 @@
 /* The lists cover the keyspaces that the metrics have named, and say which those are. */
 #include "ticdc_peer.h"
 
+#include "ticdc/call.h"
+
 #define LIST(keyspace) "GET /api/v2/changefeeds?keyspace=" keyspace "&namespace=" keyspace
 #define ITEM(keyspace, id, state)                                                                                           \
 	"{'items':[{'id':'" id "','keyspace':'" keyspace "','state':'" state "','checkpoint_tso':9}]}"
@@ -106,6 +108,122 @@ static void one_failed_keyspace_fails_the_list(void **state)
 	assert_string_equal(list(peer, rules), "ERR");
 }
 
+#define DENIED FAULT("CDC:ErrUnauthorized", "Error 1045 (28000): Access denied")
+#define NO_TIDB FAULT("", "tidb instance not found in topology")
+
+/* The rules for the requests with a user, and how many of those requests TiDB has refused. */
+static const struct rule *rules_after_login;
+static unsigned failed_logins;
+
+/* TiCDC lists a keyspace without changefeeds before it asks for a user. */
+static void on_guarded_request(struct evhttp_request *request, void *userdata)
+{
+	static const struct rule before_login[] = {
+		{LIST("default"), 200, JSON, NO_ITEMS}, {"*", 401, JSON, FAULT("CDC:ErrCredentialNotFound", "x")}, {0}};
+	struct peer *peer = userdata;
+	bool has_user = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
+	char line[256];
+
+	(void)snprintf(line, sizeof(line), "GET %s", evhttp_request_get_uri(request));
+	peer->rules = has_user ? rules_after_login : before_login;
+	failed_logins += has_user && find_rule(peer, line)->status == 401;
+	on_request(request, peer);
+}
+
+static void require_user(struct peer *peer, const struct rule *rules)
+{
+	KEEP_UNTIL_EXIT(peer->client);
+	peer->client = td_ticdc_client_new(peer->http, &(struct td_ticdc_options){.user = "cdc"});
+	td_keyspaces_add(td_ticdc_keyspaces(peer->client), "mall/a");
+	td_keyspaces_add(td_ticdc_keyspaces(peer->client), "shop/a");
+	evhttp_set_timeout(peer->server, 3600);
+	evhttp_set_gencb(peer->server, on_guarded_request, peer);
+	rules_after_login = rules;
+	failed_logins = 0;
+}
+
+static void a_tenant_that_refuses_the_user_hides_no_other(void **state)
+{
+	static const struct rule rules[] = {{LIST("default"), 200, JSON, NO_ITEMS},
+					    {LIST("shop"), 200, JSON, ITEM("shop", "orders", "normal")},
+					    {"*", 401, JSON, DENIED},
+					    {0}};
+	struct peer *peer = *state;
+
+	require_user(peer, rules);
+	for (int i = 0; i < 3; i++) {
+		assert_string_equal(list(peer, NULL), " shop/orders");
+		assert_false(was_listed(peer, "mall/a"));
+		assert_true(td_ticdc_listed_keyspaces(peer->client)->is_partial);
+		assert_int_equal(failed_logins, 1);
+		skipped_ms += 10000;
+	}
+}
+
+/* The drain's route names no keyspace, so TiCDC checks its user in no tenant's TiDB. */
+static void a_refused_probe_hides_no_tenant(void **state)
+{
+	static const struct rule rules[] = {{LIST("shop"), 200, JSON, ITEM("shop", "orders", "normal")},
+					    {"GET /api/v2/*", 200, JSON, NO_ITEMS},
+					    {"*", 401, JSON, DENIED},
+					    {0}};
+	struct peer *peer = *state;
+
+	require_user(peer, rules);
+	assert_string_equal(ask(peer, DRAIN, NULL), "ERR");
+	assert_string_equal(list(peer, NULL), " shop/orders");
+}
+
+static void a_list_fails_if_all_tenants_refuse_the_user_or_one_cannot_check_it(void **state)
+{
+	static const struct rule all_refuse[] = {{LIST("default"), 200, JSON, NO_ITEMS}, {"*", 401, JSON, DENIED}, {0}};
+	static const struct rule one_is_down[] = {{LIST("default"), 200, JSON, NO_ITEMS},
+						  {LIST("shop"), 200, JSON, ITEM("shop", "orders", "normal")},
+						  {"*", 401, JSON, NO_TIDB},
+						  {0}};
+	struct peer *peer = *state;
+
+	require_user(peer, all_refuse);
+	assert_string_equal(list(peer, NULL), "ERR");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_REFUSED);
+	require_user(peer, one_is_down);
+	assert_string_equal(list(peer, NULL), "ERR");
+	assert_int_equal(peer->err.cause, TD_ERROR_CAUSE_LOGIN_UNCHECKED);
+}
+
+static void only_a_list_with_a_changefeed_shows_that_the_password_is_right(void **state)
+{
+	static const struct rule empty[] = {{"*", 200, JSON, NO_ITEMS}, {0}};
+	static const struct rule used[] = {{"*", 200, JSON, ITEM("shop", "orders", "normal")}, {0}};
+	struct peer *peer = *state;
+
+	require_user(peer, empty);
+	assert_string_equal(list(peer, NULL), "");
+	assert_int_equal(peer->client->pace.accepted, 0);
+	rules_after_login = used;
+	skipped_ms += 1000;
+	(void)list(peer, NULL);
+	assert_int_not_equal(peer->client->pace.accepted, 0);
+}
+
+static void the_set_is_whole_again_once_it_has_room(void **state)
+{
+	const struct td_capture_load idle = {0};
+	struct td_keyspaces keyspaces = {0};
+	char name[16];
+
+	(void)state;
+	for (int i = 0; i <= TD_KEYSPACES_MAX; i++) {
+		(void)snprintf(name, sizeof(name), "k%d/a", i);
+		td_keyspaces_add(&keyspaces, name);
+	}
+	td_keyspaces_add_load(&keyspaces, &idle);
+	assert_true(keyspaces.is_partial);
+	td_keyspaces_note_list(&keyspaces, "k3", true);
+	td_keyspaces_add_load(&keyspaces, &idle);
+	assert_false(keyspaces.is_partial);
+}
+
 static void a_resignation_names_a_keyspace_in_use(void **state)
 {
 	static const struct rule rules[] = {{"POST *", 202, JSON, "{}"}, {0}};
@@ -153,6 +271,11 @@ int main(void)
 		peer_test(classic_namespaces_cost_no_request),
 		peer_test(a_refused_or_ignored_keyspace_is_not_covered),
 		peer_test(one_failed_keyspace_fails_the_list),
+		peer_test(a_tenant_that_refuses_the_user_hides_no_other),
+		peer_test(a_refused_probe_hides_no_tenant),
+		peer_test(a_list_fails_if_all_tenants_refuse_the_user_or_one_cannot_check_it),
+		peer_test(only_a_list_with_a_changefeed_shows_that_the_password_is_right),
+		cmocka_unit_test(the_set_is_whole_again_once_it_has_room),
 		peer_test(a_resignation_names_a_keyspace_in_use),
 		cmocka_unit_test(the_set_has_a_bound_and_only_plain_names),
 	};

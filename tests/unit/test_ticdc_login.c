@@ -332,7 +332,8 @@ static void a_request_waits_only_beside_reads_with_a_password_and_for_a_second(v
 	assert_true(td_login_pace_delay_ms(&pace, &details, 1, 600) > 0);
 	assert_int_equal(td_login_pace_delay_ms(&pace, &details, 1, 1100), 0);
 
-	td_login_pace_ended(&pace, &first, 1, 600);
+	td_login_pace_ended(&pace, &first);
+	td_login_pace_accepted(&pace, 1, 600);
 	assert_int_equal(td_login_pace_delay_ms(&pace, &details, 1, 600), 0);
 	assert_int_equal(td_login_pace_delay_ms(&pace, &next_list, 1, 600), 0);
 	assert_int_equal(td_login_pace_delay_ms(&pace, &next_poll, 1, 600), 900);
