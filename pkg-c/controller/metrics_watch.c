@@ -11,13 +11,17 @@
 /* A read is repeated sooner if it has failed, or may have come just before TiCDC created a series.
  */
 #define DOUBT_PERIOD_MS 60000
+/* A tenant can get its first changefeed at any time, so a pod that is to stop undrained is read
+ * this often. A read counts for twice as long, which leaves time for the next. */
+#define KEYSPACES_PERIOD_MS 15000
 
 struct td_watched_metrics {
 	char capture[TD_ID_MAX];
 	/* When the last read ended, and whether it has left a doubt. */
 	int64_t read_ms;
 	bool is_in_doubt;
-	/* The result of the last successful read. */
+	/* The end and the result of the last successful read. */
+	int64_t succeeded_ms;
 	unsigned missing;
 	bool is_classic;
 	bool has_resolved_times;
@@ -47,6 +51,7 @@ static void on_load(const struct td_capture_load *load, const struct td_error *e
 	entry->is_in_doubt = is_in_doubt;
 	if (err->code != TD_OK)
 		return;
+	entry->succeeded_ms = now_ms;
 	entry->missing = load->gaps.missing;
 	entry->is_classic = load->is_classic;
 	entry->has_resolved_times = load->resolved_count > 0;
@@ -64,11 +69,11 @@ static int64_t due_ms(const struct td_metrics_watch *watch, const struct td_watc
 	       (entry->is_in_doubt || seeks_log_coordinator ? DOUBT_PERIOD_MS : PERIOD_MS);
 }
 
-/* Returns the ID of the capture in a Ready pod, or "". */
+/* Returns the ID of the capture in a Ready pod, or in one that may stop undrained, or "". */
 static const char *capture_of(const struct td_metrics_watch *watch,
 			      const struct td_pod_snapshot *pod)
 {
-	if (!pod->ready || pod->terminating)
+	if (pod->terminating || !(pod->ready || pod->drain.is_refused_for_version))
 		return "";
 	return td_ticdc_probe_process(watch->probe, pod->uid).id;
 }
@@ -76,6 +81,8 @@ static const char *capture_of(const struct td_metrics_watch *watch,
 /* Adds the captures that are new, and forgets those that have gone. */
 static void follow_captures(struct td_metrics_watch *watch, const struct td_snapshot *snapshot)
 {
+	static const struct td_watched_metrics unread = {.read_ms = TD_NEVER_MS,
+							 .succeeded_ms = TD_NEVER_MS};
 	struct td_watched_metrics *captures = td_alloc(snapshot->count * sizeof(*captures));
 	size_t count = 0;
 
@@ -85,8 +92,7 @@ static void follow_captures(struct td_metrics_watch *watch, const struct td_snap
 
 		if (!capture[0])
 			continue;
-		captures[count] =
-			known ? *known : (struct td_watched_metrics){.read_ms = TD_NEVER_MS};
+		captures[count] = known ? *known : unread;
 		(void)td_strlcpy_utf8(captures[count].capture, TD_ID_MAX, capture);
 		count++;
 	}
@@ -106,13 +112,26 @@ static void start_read(struct td_metrics_watch *watch, const char *pod, const ch
 	watch->call = td_ticdc_get_load(context->ticdc, &endpoint, capture, on_load, watch);
 }
 
-void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_snapshot *snapshot,
+static void read_keyspaces(struct td_metrics_watch *watch, const struct td_pod_snapshot *pod,
+			   struct td_clock *clock)
+{
+	const struct td_watched_metrics *entry = find(watch, capture_of(watch, pod));
+
+	if (entry && td_clock_reached_or_wake(clock, entry->read_ms + KEYSPACES_PERIOD_MS))
+		start_read(watch, pod->name, entry->capture);
+}
+
+void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_probe_scope *scope,
 			  struct td_clock *clock)
 {
+	const struct td_snapshot *snapshot = scope->snapshot;
+
 	follow_captures(watch, snapshot);
 	/* A read of a process that hangs must not delay the others once its pod has gone. */
 	if (!find(watch, watch->capture))
 		watch->call = td_ticdc_cancel(watch->call);
+	if (scope->undrained && !watch->call)
+		read_keyspaces(watch, scope->undrained, clock);
 	for (size_t i = 0; i < snapshot->count && !watch->call; i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 		const struct td_watched_metrics *entry = find(watch, capture_of(watch, pod));
@@ -120,6 +139,20 @@ void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_snapsh
 		if (entry && td_clock_reached_or_wake(clock, due_ms(watch, entry)))
 			start_read(watch, pod->name, entry->capture);
 	}
+}
+
+bool td_metrics_watch_knows_keyspaces(const struct td_metrics_watch *watch,
+				      const struct td_pod_snapshot *pod, int64_t now_ms)
+{
+	const char *capture = capture_of(watch, pod);
+	const struct td_watched_metrics *own = find(watch, capture);
+
+	if (capture[0])
+		return own && now_ms - own->succeeded_ms <= 2 * KEYSPACES_PERIOD_MS;
+	for (size_t i = 0; i < watch->count; i++)
+		if (watch->captures[i].succeeded_ms != TD_NEVER_MS)
+			return true;
+	return false;
 }
 
 void td_metrics_watch_report(const struct td_metrics_watch *watch,

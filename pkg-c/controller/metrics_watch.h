@@ -1,6 +1,6 @@
 /* Reads the metrics of each TiCDC process when it is new, and every ten minutes, so that the status
  * warns of a missing metric from the first upgraded pod on. An idle sidecar reads no metrics, and
- * the controller's dry run tests a single pod. */
+ * the controller's dry run tests a single pod. The reads also tell the client of the keyspaces. */
 #ifndef TD_CONTROLLER_METRICS_WATCH_H
 #define TD_CONTROLLER_METRICS_WATCH_H
 
@@ -19,8 +19,13 @@ struct td_metrics_watch {
 };
 
 /* Starts the next read that is due. There is one read at a time, because it is costly for TiCDC. */
-void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_snapshot *snapshot,
+void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_probe_scope *scope,
 			  struct td_clock *clock);
+
+/* True if a recent read has named the keyspaces whose changefeeds run in the pod. If its TiCDC does
+ * not respond, any read of another pod counts. */
+bool td_metrics_watch_knows_keyspaces(const struct td_metrics_watch *watch,
+				      const struct td_pod_snapshot *pod, int64_t now_ms);
 
 /* Finds the first pod whose process was missing a metric. Zeroes *ret if there is none. */
 void td_metrics_watch_report(const struct td_metrics_watch *watch,

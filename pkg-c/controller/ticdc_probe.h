@@ -57,6 +57,8 @@ struct td_probe_scope {
 	/* A pod that may have to be restarted, or NULL. The surveys are then frequent, because no
 	 * watch shows when TiCDC marks its capture, or loses all other captures. */
 	const struct td_pod_snapshot *kept;
+	/* The pod that is to stop next although its version rules out a drain, or NULL. */
+	const struct td_pod_snapshot *undrained;
 };
 
 /* Returns a version from the last survey in which no drain is safe, or NULL. The text may be

@@ -93,7 +93,7 @@ static void make_world(const struct row *row, struct world *world)
 		.may_act = true,
 		.heeds_lag = true,
 		.checks = {.complete = true, .watch_matches = true, .error = ""},
-		.ticdc = {.surveyed = true, .is_leaderless = row->is_leaderless},
+		.ticdc = {.surveyed = true, .has_complete_list = true, .is_leaderless = row->is_leaderless},
 	};
 	world->pods[0] = row->pod;
 	world->pods[1] = (struct td_pod_snapshot){

@@ -42,7 +42,13 @@ struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, 
 	return NULL;
 }
 
-static struct td_keyspaces listed_keyspaces;
+static struct td_keyspaces named_keyspaces, listed_keyspaces;
+
+struct td_keyspaces *td_ticdc_keyspaces(struct td_ticdc_client *client)
+{
+	(void)client;
+	return &named_keyspaces;
+}
 
 const struct td_keyspaces *td_ticdc_listed_keyspaces(const struct td_ticdc_client *client)
 {
@@ -165,6 +171,19 @@ static void a_list_that_lacks_a_keyspace_cannot_show_that_all_keep_up(void **sta
 	listed_keyspaces.is_partial = true;
 	assert_false(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
 	listed_keyspaces.is_partial = false;
+	assert_true(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
+}
+
+static const struct td_checkpoints *get_after_new_keyspace(const struct td_ticdc_probe *probe)
+{
+	td_keyspaces_add(&named_keyspaces, "shop/orders");
+	return td_ticdc_probe_current_checkpoints(probe);
+}
+
+static void a_new_keyspace_outdates_the_last_list(void **state)
+{
+	(void)state;
+	assert_false(has_checkpoints(get_after_new_keyspace, &success, &success, ""));
 	assert_true(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
 }
 
@@ -413,6 +432,7 @@ int main(void)
 		cmocka_unit_test(another_pod_of_the_same_cluster_is_asked_after_a_failure),
 		cmocka_unit_test(ticdc_without_a_coordinator_is_not_out_of_reach),
 		cmocka_unit_test(a_list_that_lacks_a_keyspace_cannot_show_that_all_keep_up),
+		cmocka_unit_test(a_new_keyspace_outdates_the_last_list),
 		cmocka_unit_test(ticdc_that_refuses_the_list_is_out_of_reach),
 		cmocka_unit_test(a_long_gap_between_surveys_may_hide_another_election),
 		cmocka_unit_test(a_repeated_list_that_fails_hides_no_election),

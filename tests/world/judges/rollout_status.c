@@ -189,6 +189,14 @@ static bool may_need_plain_stop(void)
 	return false;
 }
 
+static bool names_any_changefeed(const char *message)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (strstr(message, changefeed_names[feed]))
+			return true;
+	return false;
+}
+
 static void judge_new_reason(const json_t *template, const struct api_request *request)
 {
 	const char *reason = judge.claim.reason;
@@ -197,7 +205,7 @@ static void judge_new_reason(const json_t *template, const struct api_request *r
 		judge_first_look(template);
 	if (is_equal(reason, "Complete"))
 		judge_completion(request);
-	if (is_equal(reason, "NoProgress") && !strstr(text_at(template, "status.message"), "default/"))
+	if (is_equal(reason, "NoProgress") && !names_any_changefeed(text_at(template, "status.message")))
 		sim_object("rule 6: NoProgress names no changefeed");
 	if (is_equal(reason, "NoProgress") && world.traits.has_stuck_changefeed && !may_need_plain_stop() &&
 	    strstr(text_at(template, "status.message"), "default/users"))

@@ -51,6 +51,32 @@ static void hide_changefeeds(void *)
 	sim_after(SECONDS(180), show_changefeeds, NULL);
 }
 
+static void expect_no_eviction(void *)
+{
+	if (judge.evicted_ms > 0)
+		sim_fail("a pod was evicted although nobody could see its changefeeds");
+}
+
+static void hide_changefeeds_from_hooks(void *)
+{
+	hide_changefeeds(NULL);
+	note_mishap(MISHAP_POD, SECONDS(180));
+	sim_after(SECONDS(179), expect_no_eviction, NULL);
+}
+
+/* Only the metrics name a tenant's keyspace, and the list of "default" is empty. */
+static void hide_tenants(void *)
+{
+	static const char *const names[FEEDS] = {"mall/items", "mall/orders", "mall/stock", "mall/users"};
+
+	memcpy(changefeed_names, names, sizeof(names));
+	FOR_EACH_REPLICA (pod)
+		add_trouble(pod, TROUBLE_METRICS_FAIL, SECONDS(240));
+	note_mishap(MISHAP_POD, SECONDS(240));
+	for (int at_s = 5; at_s < 240; at_s += 5)
+		sim_after(SECONDS(at_s), expect_no_eviction, NULL);
+}
+
 static void expect_timeout(void *)
 {
 	const json_t *request = api_get("drainrequests", "maintenance");
@@ -136,6 +162,26 @@ const struct life scripts_undrainable_uses[] = {
 		.incidents = {{INCIDENT_SINK_BLOCKED, 0, AT(65), .span_ms = SECONDS(150)}},
 		.check = hide_changefeeds,
 		.check_ms = SECONDS(60),
+	},
+	{
+		.name = "a plain stop waits until the metrics have named the tenants",
+		.shows = PLAIN_STOP,
+		.traits = {.later_pods = LATER_ALL, .has_no_slow_joins = true},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.all_pods_ms = SECONDS(60),
+		.check = hide_tenants,
+		.check_ms = 1,
+	},
+	{
+		.name = "a rollout trusts no hook while TiCDC does not list its changefeeds",
+		.shows = LEFT_TO_HOOK,
+		.traits = {.later_pods = LATER_ALL, .has_no_slow_joins = true, OLD_SIDECARS},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.all_pods_ms = SECONDS(60),
+		.check = hide_changefeeds_from_hooks,
+		.check_ms = SECONDS(50),
 	},
 	{
 		.name = "the first look at a version without a drain warns of a lag",

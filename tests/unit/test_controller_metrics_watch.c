@@ -1,0 +1,81 @@
+/* When the controller knows the keyspaces of a pod that is to stop undrained. This file takes the place of TiCDC's client. */
+#include "base_test.h"
+#include "controller_caches.h"
+
+#include "controller/metrics_watch.h"
+
+/* The read that is in flight. */
+static struct {
+	td_ticdc_load_fn done;
+	void *userdata;
+} request;
+
+struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
+					const char *id, td_ticdc_load_fn done, void *userdata)
+{
+	(void)client, (void)endpoint, (void)id;
+	request.done = done;
+	request.userdata = userdata;
+	return (struct td_ticdc_call *)&request;
+}
+
+struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *)
+{
+	return NULL;
+}
+
+struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *, const char *pod_uid)
+{
+	return (struct td_process){.id = pod_uid};
+}
+
+static void reconcile(struct td_clock *, void *)
+{
+}
+
+/* Expects a read, and ends it with this result. Returns whether the keyspaces are then known. */
+static bool read_metrics(struct td_metrics_watch *watch, const struct td_probe_scope *scope, enum td_error_code code)
+{
+	struct td_clock clock = td_loop_clock(watch->queue->context->loop);
+
+	request.done = NULL;
+	td_metrics_watch_run(watch, scope, &clock);
+	assert_non_null(request.done);
+	request.done(&(struct td_capture_load){.resolved_count = 1}, &(struct td_error){.code = code}, request.userdata);
+	return td_metrics_watch_knows_keyspaces(watch, scope->undrained, clock.now_ms);
+}
+
+static void only_a_recent_read_names_the_keyspaces_even_of_a_pod_that_is_not_ready(void **)
+{
+	static const struct td_config config = {
+		.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
+	struct caches caches = {.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}, 'status': {'podIP': '127.0.0.2'}}"};
+	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .drain.is_refused_for_version = true};
+	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
+	const struct td_probe_scope scope = {.snapshot = &snapshot, .undrained = &pod};
+	struct td_queue queue;
+	struct td_metrics_watch watch = {.queue = &queue};
+
+	caches_start(&caches);
+	caches.context.config = &config;
+	td_queue_init(&queue, &caches.context, reconcile, NULL);
+	assert_false(read_metrics(&watch, &scope, TD_ERR_TIMEOUT));
+	peer_run_for(&caches.peer, 16000);
+	assert_true(read_metrics(&watch, &scope, TD_OK));
+	peer_run_for(&caches.peer, 16000);
+	assert_true(read_metrics(&watch, &scope, TD_ERR_TIMEOUT));
+	peer_run_for(&caches.peer, 16000);
+	assert_false(read_metrics(&watch, &scope, TD_ERR_TIMEOUT));
+	KEEP_UNTIL_EXIT(watch);
+	KEEP_UNTIL_EXIT(queue);
+	caches_stop(&caches);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_a_recent_read_names_the_keyspaces_even_of_a_pod_that_is_not_ready),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
