@@ -231,13 +231,15 @@ bool td_hand_off_is_over(const struct td_core *core)
 	bool has_no_tables = td_core_is_fresh(core, TD_REQUEST_COUNTS) && !core->counts.dispatchers;
 	bool is_spent = is_last_round(core) && has_bottomed_out(core);
 	int64_t progress_ms = td_max_ms(core->last.progress_ms, core->hand_off.waited_ms);
+	bool may_pause = td_desired_allows_pause(&core->desired, core->clock.now_ms);
 
 	if (!core->desired.hook_waits)
 		return !td_hand_off_awaits_hook(core);
+	/* The pause of a stuck move can be due after the hand-off's time. */
+	if (td_core_needs(core, TD_NEEDS_TABLES_TO_CLOSE))
+		return td_hand_off_is_out_of_time(core) && !may_pause;
 	if (td_hand_off_is_out_of_time(core))
 		return true;
-	if (td_core_needs(core, TD_NEEDS_TABLES_TO_CLOSE))
-		return false;
 	if (!resigns_first(core) && (has_no_tables || is_spent || is_left_out(core)))
 		return true;
 	return td_observed_for(core, TD_REQUEST_COUNTS, progress_ms, STUCK_MS);

@@ -195,7 +195,7 @@ static_assert(DRY_RUN_STALL_WATCH_MS > TD_STILL_MS + POLL_SLOW_MS, "the lists sh
 #define LAST_RESIGN_MS (15 * SECOND)
 /* HandingOff: how long the moves wait for the local capture's resignation. */
 #define HAND_OFF_RESIGN_MS (5 * SECOND)
-/* HandingOff: the longest time in this state. */
+/* HandingOff: the longest time in this state, unless a stuck move awaits its pause. */
 #define HAND_OFF_MS (60 * SECOND)
 
 static_assert(TD_INVENTORY_MS + RETRY_MS < RESOLVED_TIMES_MS, "a slow read ends no wait");

@@ -343,6 +343,22 @@ static void no_drain_is_requested_once_a_later_version_has_joined(void **state)
 	}
 }
 
+static void a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	s.goal.lag_limit_ms = 90000;
+	s.goal.deadline_ms = s.now_ms + 570000;
+	script_delete(&s);
+	set_subject(&s.health, TD_RULE_UNCLOSED, "default/orders");
+	hold_tables(&s, 1, 90000);
+	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
+	set_subject(&s.health, TD_RULE_UNCLOSED, "");
+	script_until(&s, TD_STATE_UNDRAINABLE, 1500);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -365,6 +381,7 @@ int main(void)
 		cmocka_unit_test(a_hand_off_does_not_end_beside_a_table_that_may_not_close),
 		cmocka_unit_test(a_later_version_that_refuses_the_login_stops_at_once),
 		cmocka_unit_test(no_drain_is_requested_once_a_later_version_has_joined),
+		cmocka_unit_test(a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
