@@ -283,8 +283,11 @@ static void pursue_without_tables(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 	if (td_missing_metrics_cast_doubt(core) || td_core_awaits_checkpoints(core))
 		return;
-	if (td_elapsed(core, read_ms, POLL_MEDIUM_MS))
+	/* Tables can return at any moment, so a read from before one of these waits is repeated. */
+	if (td_elapsed(core, read_ms, DRAIN_TICK_MS)) {
+		td_poll_every(core, TD_REQUEST_COUNTS, 0);
 		return;
+	}
 	core->proof.proven_ms = read_ms;
 	core->proof.is_of_tables = true;
 	td_core_become(core, TD_STATE_EMPTY);

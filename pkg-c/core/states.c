@@ -491,6 +491,9 @@ static void drained(struct td_core *core)
 	/* Keep reading the status: a new capture ID in it shows that TiCDC has restarted. */
 	td_poll_every(core, TD_REQUEST_STATUS, REMIND_MS);
 	td_poll_every(core, TD_REQUEST_COUNTS, may_stop_soon ? TD_TERMINATING_POLL_MS : REMIND_MS);
+	/* TiCDC's balancer can return tables between the hook's release and the SIGTERM. */
+	if (core->proof.is_of_tables && !td_elapsed(core, core->entered_ms, TD_TERMINATING_POLL_MS))
+		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 	td_poll_every(core, TD_REQUEST_DRAIN, may_be_electing ? RETRY_MS : REMIND_MS);
 	if (td_core_wants_drain(core)) {
 		if (td_core_is_fresh(core, TD_REQUEST_COUNTS) && td_proof_is_refuted(core))

@@ -359,6 +359,42 @@ static void a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow(void **s
 	script_until(&s, TD_STATE_UNDRAINABLE, 1500);
 }
 
+static void a_hand_off_rests_on_a_read_that_follows_each_wait(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_SINKS;
+	script_delete(&s);
+	hold_tables(&s, 0, 5000);
+	while (s.now_ms != s.asked_ms[TD_REQUEST_COUNTS] + 300)
+		script_pass(&s, 10);
+	s.counts.dispatchers = 14;
+	s.goal.pause_wait = TD_PAUSE_WAIT_NONE;
+	script_want(&s);
+	script_pass(&s, 50);
+	assert_int_equal(s.core.proof.proven_ms, 0);
+	assert_int_equal(s.core.counts.dispatchers, 14);
+}
+
+static void tables_that_return_after_the_release_are_seen_at_once(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_later(&s);
+	s.counts.dispatchers = 0;
+	script_delete(&s);
+	script_until(&s, TD_STATE_EMPTY, 1000);
+	s.goal.hook_waits = false;
+	script_want(&s);
+	hold_tables(&s, 0, 600);
+	assert_true(td_core_is_handed_off(&s.core));
+	hold_tables(&s, 14, 300);
+	assert_false(td_core_is_handed_off(&s.core));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -382,6 +418,8 @@ int main(void)
 		cmocka_unit_test(a_later_version_that_refuses_the_login_stops_at_once),
 		cmocka_unit_test(no_drain_is_requested_once_a_later_version_has_joined),
 		cmocka_unit_test(a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow),
+		cmocka_unit_test(a_hand_off_rests_on_a_read_that_follows_each_wait),
+		cmocka_unit_test(tables_that_return_after_the_release_are_seen_at_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
