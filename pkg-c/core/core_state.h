@@ -127,6 +127,8 @@ struct td_conditions {
 	int64_t pods_confirmed_ms;
 	/* The captures have conflicting versions. */
 	int64_t conflict_ms;
+	/* A capture that may run has never told its version. */
+	int64_t unknown_version_ms;
 	/* TiCDC has no coordinator. */
 	int64_t no_coordinator_ms;
 	/* The local capture is TiCDC's coordinator, and each request for the captures times out. */

@@ -362,15 +362,24 @@ static void watch_holds(struct td_core *core)
 
 /* ---- rules 6 and 7: tables leave first, and the versions allow the drain ---- */
 
+/* True while a drain waits to begin for a capture that has never told its version. That capture may
+ * hang for good, so the wait is short. */
+static bool awaits_version(const struct td_core *core)
+{
+	return !td_core_has_begun_drain(core) &&
+	       !td_elapsed(core, core->since.unknown_version_ms, OPTIONAL_RESPONSE_MS);
+}
+
 /* True if a capture of another version may have joined unseen. While work moves, the list of the
  * captures has a timer of its own, and the polls must not wait for it. */
 static bool may_miss_version(const struct td_core *core)
 {
 	int64_t valid_ms = td_core_has_begun_drain(core) ? REMIND_MS / 2 : RETRY_MS;
-	bool is_polling = core->state == TD_STATE_MOVING || core->state == TD_STATE_PROVING;
 
-	if (core->family != TD_FAMILY_NATIVE || is_polling)
+	if (core->family != TD_FAMILY_NATIVE || core->state == TD_STATE_MOVING)
 		return false;
+	if (awaits_version(core))
+		return true;
 	return td_elapsed(core, core->polls[TD_REQUEST_CAPTURES].received_ms, valid_ms);
 }
 

@@ -4,6 +4,7 @@
 #include "core/core.h"
 #include "core/endings.h"
 #include "core/facts.h"
+#include "core/proof.h"
 
 #define REQUIRE(relation) require(broken, relation, #relation)
 
@@ -50,6 +51,7 @@ static void check_conditions(const struct td_core *core, const char **broken)
 	REQUIRE(implies(core->since.unregistered_ms, !core->peers.registered));
 	REQUIRE(implies(core->since.no_destination_ms, !core->peers.available));
 	REQUIRE(implies(core->since.conflict_ms, core->peers.conflicting_versions[0]));
+	REQUIRE(implies(core->since.unknown_version_ms, core->peers.has_unknown_version));
 	REQUIRE(implies(core->since.no_replacement_ms, core->desired.replacement_is_due));
 	REQUIRE(implies(core->since.stuck_ms, core->polls[TD_REQUEST_CAPTURES].failing_ms));
 	REQUIRE(implies(core->since.unmovable_ms, core->polls[TD_REQUEST_MOVE].fresh_ms));
@@ -98,8 +100,7 @@ static void check_progress(const struct td_core *core, const char **broken)
 /* No evidence of an empty capture outlasts a response that contradicts it. */
 static void check_proof(const struct td_core *core, const char **broken)
 {
-	bool has_work = core->proof.is_of_tables ? td_work_counts_may_have_tables(&core->counts)
-						 : td_work_counts_nonzero(&core->counts);
+	bool has_work = td_proof_is_refuted(core);
 
 	REQUIRE(implies(core->proof.empty_ms, td_core_looks_empty(core)));
 	REQUIRE(implies(core->proof.settled_event, core->proof.empty_ms));

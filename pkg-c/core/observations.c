@@ -151,6 +151,8 @@ static void store_peers(struct td_core *core, const struct td_peers *listed)
 		    !peers->coordinator[0]);
 	track_since(core, TD_REQUEST_CAPTURES, &core->since.conflict_ms,
 		    peers->conflicting_versions[0]);
+	track_since(core, TD_REQUEST_CAPTURES, &core->since.unknown_version_ms,
+		    peers->has_unknown_version);
 	if (td_core_awaits_new_pod(core))
 		core->last.new_pod_awaited_ms = core->clock.now_ms;
 }

@@ -147,6 +147,8 @@ struct td_peers {
 	char racy_version[TD_VERSION_MAX];
 	/* True if a capture that may run has a version in which no drain is safe. */
 	bool has_unsafe_drain;
+	/* True if a capture that may run has never told its version. */
+	bool has_unknown_version;
 };
 
 /* The result of contacting all other captures directly. */

@@ -343,6 +343,42 @@ static void no_drain_is_requested_once_a_later_version_has_joined(void **state)
 	}
 }
 
+static void a_drain_waits_a_while_for_the_version_of_a_silent_capture(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int is_later = 0; is_later <= 1; is_later++) {
+		script_begin(&s, TD_FAMILY_NATIVE);
+		s.others.has_unknown_version = true;
+		script_delete(&s);
+		script_pass(&s, 6000);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+		s.others.has_unknown_version = !is_later;
+		s.others.has_unsafe_drain = is_later;
+		script_pass(&s, 4500);
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN] == 0, is_later);
+	}
+}
+
+static void a_proof_repeats_no_drain_once_a_later_version_has_joined(void **state)
+{
+	struct script s;
+	unsigned requests;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	s.counts = (struct td_work_counts){0};
+	s.left = 1;
+	script_until(&s, TD_STATE_PROVING, 5000);
+	s.others.has_unsafe_drain = true;
+	script_pass(&s, 5100);
+	requests = s.asked[TD_REQUEST_DRAIN];
+	script_pass(&s, 5000);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], requests);
+}
+
 static void a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow(void **state)
 {
 	struct script s;
@@ -417,6 +453,8 @@ int main(void)
 		cmocka_unit_test(a_hand_off_does_not_end_beside_a_table_that_may_not_close),
 		cmocka_unit_test(a_later_version_that_refuses_the_login_stops_at_once),
 		cmocka_unit_test(no_drain_is_requested_once_a_later_version_has_joined),
+		cmocka_unit_test(a_drain_waits_a_while_for_the_version_of_a_silent_capture),
+		cmocka_unit_test(a_proof_repeats_no_drain_once_a_later_version_has_joined),
 		cmocka_unit_test(a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow),
 		cmocka_unit_test(a_hand_off_rests_on_a_read_that_follows_each_wait),
 		cmocka_unit_test(tables_that_return_after_the_release_are_seen_at_once),

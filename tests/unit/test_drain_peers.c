@@ -299,6 +299,29 @@ static void the_end_of_a_drain_stays_known_after_its_pod_has_gone(void **state)
 					 cases[i].is_broken);
 }
 
+static bool lacks_version(struct td_probed_capture peer)
+{
+	struct td_node node;
+	struct td_nodes nodes = {.at = &node};
+	struct cluster cluster;
+	struct td_peers peers;
+
+	cluster_start(&cluster, "", "", on_changed, NULL);
+	assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, TD_POD_CACHE_CURRENT,
+				       &nodes, &peers));
+	cluster_stop(&cluster);
+	return peers.has_unknown_version;
+}
+
+static void only_a_silent_capture_that_has_never_responded_has_an_unknown_version(void **state)
+{
+	(void)state;
+	assert_true(lacks_version((struct td_probed_capture){.reachability = TD_PROBED_SILENT}));
+	assert_false(
+		lacks_version((struct td_probed_capture){.reachability = TD_PROBED_SILENT, .status.version = "v8.5.8"}));
+	assert_false(lacks_version((struct td_probed_capture){.reachability = TD_PROBED_DOWN}));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -311,6 +334,7 @@ int main(void)
 		cmocka_unit_test(another_pods_drain_dates_from_its_deletion),
 		cmocka_unit_test(a_drain_is_broken_if_its_capture_is_down_or_no_longer_listed),
 		cmocka_unit_test(the_end_of_a_drain_stays_known_after_its_pod_has_gone),
+		cmocka_unit_test(only_a_silent_capture_that_has_never_responded_has_an_unknown_version),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
