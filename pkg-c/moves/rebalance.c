@@ -289,7 +289,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	schedule_look(rebalance);
 }
 
-/* True if the capture has responded, takes work, and has a version that is drained by default. */
+/* True if the capture has responded, takes work, and has a version that is drained. */
 static bool is_in_order(const struct td_probed_capture *capture)
 {
 	if (capture->reachability != TD_PROBED_ALIVE || capture->status.liveness != TD_ALIVE)
