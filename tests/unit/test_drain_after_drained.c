@@ -330,6 +330,7 @@ static void a_hand_off_is_no_alarm_until_a_table_returns(void **state)
 	(void)run(&test, 5000);
 	assert_string_equal(report_field(&test, "status.phase"), "Undrained");
 	assert_string_equal(report_field(&test, "status.reason"), "Refilled");
+	assert_non_null(strstr(report_field(&test, "status.message"), "TiCDC's balancer returned tables"));
 	stop(&test);
 }
 
