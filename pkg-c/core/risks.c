@@ -241,6 +241,19 @@ static bool stops_amid_work(struct risk_facts facts)
 	return are_tables_leaving || (may_have_work_here && is_still(facts));
 }
 
+/* True if a hand-off has moved all of the changefeed's tables away, and it keeps up again. Its
+ * maintainer usually has moves left, but only a table that cannot close makes those a risk. */
+static bool keeps_up_after_hand_off(struct risk_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+
+	if (!facts.history->handed_off_wall_ms || changefeed->has_tables_here)
+		return false;
+	if (!changefeed->is_listed || is_still(facts))
+		return false;
+	return td_checkpoint_lag_ms(&changefeed->listed) <= TD_LAG_MS;
+}
+
 static bool always(struct risk_facts facts)
 {
 	(void)facts;
@@ -304,6 +317,8 @@ static const struct risk_rule rules[] = {
 	{has_missed_pause,         REPORTED,   TD_RISK_MISSED_PAUSE,    may_be_cleared},
 	/* A missing metric could hide a hang, or unfinished work. */
 	{lacks_metrics,            REPORTED,   TD_RISK_MISSING_METRICS, always},
+	/* The hand-off's own scans can have caused the lag. */
+	{keeps_up_after_hand_off,  REPORTED,   TD_RISK_NONE,            never},
 	{stops_amid_work,          REPORTED,   TD_RISK_STOP_AMID_WORK,  always},
 
 	/* The lag is steady, or has a harmless cause. */

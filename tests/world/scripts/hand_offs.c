@@ -85,6 +85,14 @@ const struct life scripts_hand_offs[] = {
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(80)}},
 	},
 	{
+		.name = "the scans of a hand-off raise no alarm",
+		.shows = HANDED_OFF,
+		.forbids = ROWS_AT_RISK,
+		.traits = {LATER, .scan_ms = SECONDS(8), .expected_warnings = "NotReady"},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(120)}},
+	},
+	{
 		.name = "split tables stay in a later pod",
 		.shows = UNDRAINED_STOP,
 		.traits = {LATER, ALL_SPLIT},
