@@ -99,8 +99,8 @@ const struct td_option td_options[] = {
 	LIMIT(DAEMON, "pause-lagging-seconds", pause_lagging_seconds, 0, 604800,
 	      "before a pod of TiCDC's new architecture stops, pause each changefeed whose sink "
 	      "lags by more than this, or does not catch up within 30 s, and resume it after the "
-	      "restart; DrainRequests and rollouts wait instead; 30 if not set, at least 10, and 0 "
-	      "switches this off"),
+	      "restart; DrainRequests and rollouts wait instead; at least 10, and 0 switches this "
+	      "off; 30 if it is not set or higher"),
 	LIMIT(DAEMON, "max-batch-size", max_batch_size, 0, TD_OPTION_BATCH_SIZE_MAX,
 	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "
 	      "off, and tables that TiCDC will not move still go ten at a time"),
@@ -124,9 +124,6 @@ const struct td_option td_options[] = {
 	NUMBER(SIDECAR, "node-shutdown-seconds", node_shutdown_seconds, 0, "0", 0, 604800,
 	       "seconds that the kubelet gives this pod in a node shutdown (shutdownGracePeriod); "
 	       "0 means its whole grace period"),
-	NUMBER(SIDECAR, "replication-lag-seconds", replication_lag_seconds, 0, "10", 1, 300,
-	       "a changefeed counts as caught up if its checkpoint is at most this many seconds "
-	       "old"),
 };
 
 const size_t td_option_count = sizeof(td_options) / sizeof(td_options[0]);

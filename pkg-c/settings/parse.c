@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/text.h"
 
 #include <string.h>
 #include <yaml.h>
@@ -68,6 +69,15 @@ static const char *name_of(const yaml_node_t *key)
 	return name ? name : "";
 }
 
+/* True if the key was a setting of an earlier version. Stored files still have such keys, so they
+ * are skipped without a warning, whatever their value is. */
+static bool is_removed_key(const char *name)
+{
+	static const char *const removed[] = {"replication-lag-seconds"};
+
+	return td_strv_contains(removed, sizeof(removed) / sizeof(removed[0]), name);
+}
+
 static enum td_error_code describe_line(size_t line, const struct td_error *cause,
 					struct td_error *err)
 {
@@ -102,6 +112,8 @@ static enum td_error_code apply_pair(struct result *result, yaml_document_t *doc
 	size_t line = key->start_mark.line + 1;
 	struct td_error cause;
 
+	if (is_removed_key(name))
+		return TD_OK;
 	if (td_config_check_key(name, &cause) != TD_OK) {
 		if (result->keys.unknown.code == TD_OK)
 			(void)describe_line(line, &cause, &result->keys.unknown);

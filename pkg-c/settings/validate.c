@@ -175,14 +175,14 @@ static enum td_error_code check_pairs(const struct td_config *config, struct td_
 
 static enum td_error_code check_lag_limit(const struct td_config *config, struct td_error *err)
 {
-	int64_t limit_ms = td_config_lag_limit_ms(config);
+	const struct td_limit *limit = &config->pause_lagging_seconds;
 
-	if (!limit_ms || limit_ms >= (int64_t)LAG_LIMIT_MIN_S * 1000)
+	if (!limit->is_set || !limit->value || limit->value >= LAG_LIMIT_MIN_S)
 		return TD_OK;
 	return td_error_set(err, TD_ERR_INVALID,
 			    "--pause-lagging-seconds must be at least %d, or 0 to switch the pause "
 			    "off, not %lld",
-			    LAG_LIMIT_MIN_S, (long long)limit_ms / 1000);
+			    LAG_LIMIT_MIN_S, (long long)limit->value);
 }
 
 enum td_error_code td_config_validate(const struct td_config *config, struct td_error *err)

@@ -1,4 +1,5 @@
-/* Validates a configuration before the program starts with it. */
+/* Validates a configuration before the program starts with it. This module only reads the
+ * members of the configuration, and calls nothing in config.c. */
 #ifndef TD_SETTINGS_VALIDATE_H
 #define TD_SETTINGS_VALIDATE_H
 

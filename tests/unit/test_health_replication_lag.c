@@ -16,10 +16,8 @@ static struct test {
 static void begin(void)
 {
 	td_replication_lag_done(&test.catch_up);
-	test = (struct test){.catch_up = {.predecessor_wall_ms = (WALL_S - 20) * 1000LL,
-					  .lag_ms = 10000,
-					  .until_ms = 300000,
-					  .last_lap_ms = INT64_MAX}};
+	test = (struct test){
+		.catch_up = {.predecessor_wall_ms = (WALL_S - 20) * 1000LL, .until_ms = 300000, .last_lap_ms = INT64_MAX}};
 }
 
 /* The checkpoints are seconds, too. */

@@ -36,7 +36,8 @@ static void the_limit_is_30_s_unless_it_is_set_and_0_switches_the_pause_off(void
 	assert_int_equal(limit_ms(NULL, "pause-lagging-seconds: 10\n", &err), 10000);
 	assert_int_equal(limit_ms("--pause-lagging-seconds=0", "log-level: info\n", &err), 0);
 	assert_int_equal(limit_ms("--pause-lagging-seconds=0", "pause-lagging-seconds: null\n", &err), 0);
-	assert_int_equal(limit_ms("--pause-lagging-seconds=0", "pause-lagging-seconds: 604800\n", &err), 604800000);
+	assert_int_equal(limit_ms("--pause-lagging-seconds=0", "pause-lagging-seconds: 604800\n", &err), 30000);
+	assert_int_equal(limit_ms("--pause-lagging-seconds=31", "log-level: info\n", &err), 30000);
 }
 
 static void a_limit_of_1_to_9_s_is_refused(void **state)

@@ -27,7 +27,7 @@ static void what_people_write_means_what_they_mean(void **state)
 		const char *text;
 		size_t len;
 		const char *log_level, *selector;
-		int64_t lag_s;
+		int64_t shutdown_s;
 	} cases[] = {
 		/* none: the options */
 		{TEXT(""), "warn", "app=ticdc", 20},
@@ -36,20 +36,23 @@ static void what_people_write_means_what_they_mean(void **state)
 		{TEXT("# log-level: debug\n"), "warn", "app=ticdc", 20},
 		{TEXT("---\n"), "warn", "app=ticdc", 20},
 		{TEXT("{}"), "warn", "app=ticdc", 20},
-		{TEXT("log-level:\nreplication-lag-seconds: ~\npod-selector: null\n"), "warn", "app=ticdc", 20},
+		{TEXT("log-level:\nnode-shutdown-seconds: ~\npod-selector: null\n"), "warn", "app=ticdc", 20},
+		/* a key that has been removed */
+		{TEXT("replication-lag-seconds: 15\n"), "warn", "app=ticdc", 20},
+		{TEXT("replication-lag-seconds: [any]\nlog-level: debug\n"), "debug", "app=ticdc", 20},
 		/* all of them */
-		{TEXT("log-level: debug\npod-selector: a=b,c=d\nreplication-lag-seconds: 10\n"), "debug", "a=b,c=d", 10},
-		{TEXT("log-level: \"debug\"\npod-selector: 'a=b,c=d'\nreplication-lag-seconds: \"10\""), "debug", "a=b,c=d",
+		{TEXT("log-level: debug\npod-selector: a=b,c=d\nnode-shutdown-seconds: 10\n"), "debug", "a=b,c=d", 10},
+		{TEXT("log-level: \"debug\"\npod-selector: 'a=b,c=d'\nnode-shutdown-seconds: \"10\""), "debug", "a=b,c=d",
 		 10},
-		{TEXT("{log-level: debug, pod-selector: \"a=b,c=d\", replication-lag-seconds: 10}"), "debug", "a=b,c=d", 10},
-		{TEXT("{\"log-level\":\"debug\",\"pod-selector\":\"a=b,c=d\",\"replication-lag-seconds\":10}"), "debug",
+		{TEXT("{log-level: debug, pod-selector: \"a=b,c=d\", node-shutdown-seconds: 10}"), "debug", "a=b,c=d", 10},
+		{TEXT("{\"log-level\":\"debug\",\"pod-selector\":\"a=b,c=d\",\"node-shutdown-seconds\":10}"), "debug",
 		 "a=b,c=d", 10},
-		{TEXT("  log-level:   debug  # why\n\n  pod-selector: >-\n    a=b,c=d\n  replication-lag-seconds:\n    "
+		{TEXT("  log-level:   debug  # why\n\n  pod-selector: >-\n    a=b,c=d\n  node-shutdown-seconds:\n    "
 		      "10\n"),
 		 "debug", "a=b,c=d", 10},
-		{TEXT("log-level:\tdebug\npod-selector: a=b,c=d\t\nreplication-lag-seconds: 010\n...\n"), "debug", "a=b,c=d",
+		{TEXT("log-level:\tdebug\npod-selector: a=b,c=d\t\nnode-shutdown-seconds: 010\n...\n"), "debug", "a=b,c=d",
 		 10},
-		{TEXT("\xEF\xBB\xBFlog-level: debug\r\npod-selector: a=b,c=d\r\nreplication-lag-seconds: 10\r\n"), "debug",
+		{TEXT("\xEF\xBB\xBFlog-level: debug\r\npod-selector: a=b,c=d\r\nnode-shutdown-seconds: 10\r\n"), "debug",
 		 "a=b,c=d", 10},
 		{TEXT("\xFF\xFE{\0l\0o\0g\0-\0l\0e\0v\0e\0l\0:\0 \0d\0e\0b\0u\0g\0}\0"), "debug", "app=ticdc", 20},
 		{TEXT("\xFE\xFF\0{\0l\0o\0g\0-\0l\0e\0v\0e\0l\0:\0 \0d\0e\0b\0u\0g\0}"), "debug", "app=ticdc", 20},
@@ -68,7 +71,7 @@ static void what_people_write_means_what_they_mean(void **state)
 			fail_msg("%zu %s: %s", i, cases[i].text, err.text);
 		assert_string_equal(config.log_level, cases[i].log_level);
 		assert_string_equal(config.pod_selector, cases[i].selector);
-		assert_int_equal(config.replication_lag_seconds, cases[i].lag_s);
+		assert_int_equal(config.node_shutdown_seconds, cases[i].shutdown_s);
 		td_config_done(&config);
 	}
 }
@@ -175,7 +178,7 @@ static int load(void **state)
 			"--log-level=warn",
 			"--ticdc-address=127.0.0.1:8301",
 			"--pod-selector=app=ticdc",
-			"--replication-lag-seconds=20"};
+			"--node-shutdown-seconds=20"};
 	struct td_error err;
 	bool help, version;
 

@@ -675,7 +675,6 @@ static void assert_has_keys_of_first_format(const struct td_config *config)
 	assert_int_equal(config->node_shutdown_seconds, 120);
 	assert_true(td_config_holds_on_timeout(config));
 	assert_int_equal(config->replication_wait_seconds, 200);
-	assert_int_equal(config->replication_lag_seconds, 15);
 	assert_string_equal(config->log_level, "debug");
 }
 
