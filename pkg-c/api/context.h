@@ -16,6 +16,8 @@ struct td_context {
 	struct td_kube_client *kube;
 	struct td_event_sender *events;
 	struct td_ticdc_client *ticdc;
+	/* All reads of TiCDC's captures, changefeeds and metrics go through it (view/view.h). */
+	struct td_view *view;
 	/* The caches. Their values are struct td_pod and struct td_drainrequest. */
 	struct td_informer *pods, *drains;
 	const char *namespace_;

@@ -3,7 +3,7 @@
 #ifndef TD_AUTOPAUSE_LOST_CHECKPOINTS_H
 #define TD_AUTOPAUSE_LOST_CHECKPOINTS_H
 
-#include "health/relay.h"
+#include "view/relay.h"
 #include "pause/record.h"
 
 /* To initialize the struct, set the first three members, and zero the rest. */

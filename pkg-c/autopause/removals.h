@@ -13,7 +13,7 @@
 #define TD_AUTOPAUSE_REMOVALS_H
 
 #include "base/text.h"
-#include "health/relay.h"
+#include "view/relay.h"
 
 #define TD_REMOVAL_MS 30000
 

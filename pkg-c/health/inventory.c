@@ -3,7 +3,6 @@
 
 #include "base/memory.h"
 #include "health/checkpoints.h"
-#include "ticdc/captures.h"
 
 #include <stdlib.h>
 
@@ -12,8 +11,8 @@
 
 void td_inventory_done(struct td_inventory *inventory)
 {
-	inventory->list_call = td_ticdc_cancel(inventory->list_call);
-	inventory->probe = td_captures_probe_cancel(inventory->probe);
+	td_reader_done(&inventory->list);
+	td_survey_done(&inventory->survey);
 	json_decref(inventory->listed);
 	inventory->listed = NULL;
 	json_decref(inventory->resolved);
@@ -83,9 +82,10 @@ static json_t *new_slowest_tables(const struct td_capture_load *load)
 	return tables;
 }
 
-static void on_load(const struct td_capture_load *load, void *userdata)
+static void on_load(const struct td_probed_capture *probed, void *userdata)
 {
 	struct td_inventory *inventory = userdata;
+	const struct td_capture_load *load = probed->load;
 	struct td_inventory_capture capture = {0};
 	bool lacks_tables = load->gaps.missing & TD_METRIC_TABLES;
 
@@ -140,25 +140,22 @@ static int compare_pods(const void *a, const void *b)
 		      ((const struct td_inventory_capture *)b)->pod);
 }
 
-static void on_probed(struct td_probed_capture *probed, size_t count,
-		      const struct td_strv *maintained, const struct td_error *err, void *userdata)
+static void on_surveyed(struct td_survey *survey, void *userdata)
 {
 	struct td_inventory *inventory = userdata;
-	unsigned additions = td_ticdc_keyspaces(inventory->context->ticdc)->additions;
+	const struct td_error *err = &survey->err;
+	bool lacks_keyspace = td_reading_lacks_new_keyspace(inventory->list.last, survey->context);
 
-	(void)maintained;
-	inventory->probe = NULL;
-	if (additions != inventory->keyspace_additions && !inventory->is_repeated) {
+	if (lacks_keyspace && !inventory->is_repeated) {
 		td_inventory_start_within(inventory, inventory->timeout_ms);
 		inventory->is_repeated = true;
 		return;
 	}
 	inventory->ended_ms = td_loop_now_ms(inventory->context->loop);
 	inventory->err = *err;
-	td_relay_observe(&inventory->relay, err);
 	inventory->has_all_checkpoints = err->code == TD_OK;
-	for (size_t i = 0; i < count; i++)
-		add_pod(inventory, &probed[i]);
+	for (size_t i = 0; i < survey->count; i++)
+		add_pod(inventory, &survey->captures[i]);
 	for (size_t i = 0; i < inventory->count; i++)
 		inventory->has_all_checkpoints &= !inventory->captures[i].lacks_checkpoints;
 	/* Another sidecar may have reported a jump while this read has waited for a capture. */
@@ -168,46 +165,37 @@ static void on_probed(struct td_probed_capture *probed, size_t count,
 	if (inventory->count)
 		qsort(inventory->captures, inventory->count, sizeof(*inventory->captures),
 		      compare_pods);
+	td_survey_done(survey);
 	inventory->done(inventory->userdata);
 }
 
-static void probe_captures(struct td_inventory *inventory)
-{
-	const struct td_captures_probe_options options = {
-		.ticdc = inventory->context->ticdc,
-		.loop = inventory->context->loop,
-		.through = td_relay_pick(&inventory->relay, inventory->context),
-		.except = "",
-		.loads = true,
-		.observed = on_load,
-		.timeout_ms = inventory->timeout_ms};
-
-	inventory->probe = td_captures_probe_start(&options, on_probed, inventory);
-}
-
 /* Without the list, the inventory still shows all but the jumps. */
-static void on_list(const struct td_changefeed *changefeeds, size_t count,
-		    const struct td_error *err, void *userdata)
+static void on_list(const struct td_reading *list, void *userdata)
 {
 	struct td_inventory *inventory = userdata;
+	const struct td_survey_demand demand = {.relay = &inventory->relay,
+						.reads_metrics = true,
+						.timeout_ms = inventory->timeout_ms};
 
-	inventory->list_call = NULL;
 	inventory->listed = json_object();
 	inventory->resolved = json_object();
 	inventory->interventions = json_object();
-	inventory->has_list = err->code == TD_OK;
-	inventory->keyspaces = *td_ticdc_listed_keyspaces(inventory->context->ticdc);
-	inventory->keyspace_additions = td_ticdc_keyspaces(inventory->context->ticdc)->additions;
-	td_relay_observe(&inventory->relay, err);
-	for (size_t i = 0; i < count && inventory->has_list; i++)
-		(void)json_object_set_new(inventory->listed, changefeeds[i].name,
-					  json_integer(changefeeds[i].checkpoint_wall_ms));
-	probe_captures(inventory);
+	inventory->has_list = list->err.code == TD_OK;
+	inventory->keyspaces = list->keyspaces;
+	for (size_t i = 0; i < list->changefeed_count; i++)
+		(void)json_object_set_new(inventory->listed, list->changefeeds[i].name,
+					  json_integer(list->changefeeds[i].checkpoint_wall_ms));
+	inventory->survey = (struct td_survey){.context = inventory->context,
+					       .done = on_surveyed,
+					       .arrived = on_load,
+					       .userdata = inventory};
+	td_survey_start(&inventory->survey, &demand);
 }
 
 void td_inventory_start_within(struct td_inventory *inventory, int64_t timeout_ms)
 {
 	const struct td_context *context = inventory->context;
+	const struct td_demand demand = {.part = TD_VIEW_CHANGEFEEDS, .relay = &inventory->relay};
 
 	td_inventory_done(inventory);
 	inventory->timeout_ms = timeout_ms;
@@ -215,8 +203,9 @@ void td_inventory_start_within(struct td_inventory *inventory, int64_t timeout_m
 	inventory->began_ms = td_loop_now_ms(context->loop);
 	inventory->began_wall_ms = td_loop_wall_ms(context->loop);
 	td_jump_reports_collect(&inventory->reports, context);
-	inventory->list_call = td_ticdc_list_checkpoints(
-		context->ticdc, td_relay_pick(&inventory->relay, context), on_list, inventory);
+	inventory->list =
+		(struct td_reader){.context = context, .done = on_list, .userdata = inventory};
+	td_view_demand(&inventory->list, &demand);
 }
 
 void td_inventory_start(struct td_inventory *inventory)
@@ -226,14 +215,16 @@ void td_inventory_start(struct td_inventory *inventory)
 
 bool td_inventory_is_under_way(const struct td_inventory *inventory)
 {
-	return inventory->list_call || inventory->probe;
+	return td_reader_waits(&inventory->list) || td_survey_is_under_way(&inventory->survey);
 }
 
 /* ---- questions ---- */
 
 bool td_inventory_may_yet_show_jumps(const struct td_inventory *inventory)
 {
-	return inventory->list_call || (inventory->probe && inventory->has_list);
+	if (td_reader_waits(&inventory->list))
+		return true;
+	return td_survey_is_under_way(&inventory->survey) && inventory->has_list;
 }
 
 bool td_inventory_is_fresh(const struct td_inventory *inventory)

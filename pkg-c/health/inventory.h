@@ -9,8 +9,8 @@
 
 #include "health/jump_reports.h"
 #include "health/operators.h"
-#include "health/relay.h"
 #include "pause/steps.h"
+#include "view/survey.h"
 
 /* A checkpoint can jump at any moment, so an inventory is fresh only for this long. */
 #define TD_INVENTORY_FRESH_MS 2000
@@ -45,13 +45,10 @@ struct td_inventory {
 	void (*done)(void *userdata);
 	void *userdata;
 	struct td_relay relay;
-	/* While an inventory is under way, either of its two reads is not NULL. */
-	struct td_ticdc_call *list_call;
-	struct td_captures_probe *probe;
+	struct td_reader list;
+	struct td_survey survey;
 	int64_t timeout_ms;
-	/* How many keyspaces the client had been told of when the list ended. If the metrics name a
-	 * further one, the inventory begins again, but only once. */
-	unsigned keyspace_additions;
+	/* If the metrics name a keyspace that the list lacks, the inventory begins again once. */
 	bool is_repeated;
 
 	/* When the last inventory began and ended. The members below are its result. */

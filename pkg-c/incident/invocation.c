@@ -374,6 +374,7 @@ void td_invocation_init(struct td_invocation *run, const struct td_config *confi
 	context->kube = td_kube_client_new(context->http, &run->kube_config,
 					   "User-Agent: ticdc-drain-command");
 	context->ticdc = td_ticdc_client_new(context->http, &ticdc);
+	context->view = td_view_new();
 	fill_caches(run);
 	locate_ticdc(run);
 }

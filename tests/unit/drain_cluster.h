@@ -8,6 +8,7 @@
 #include "kube_peer.h"
 
 #include "base/json.h"
+#include "view/view.h"
 
 struct cluster {
 	struct peer peer;
@@ -198,6 +199,7 @@ static inline void cluster_start(struct cluster *cluster, const char *pods, cons
 				       .pod_uid = "u-0",
 				       .process.name = cluster->config.ticdc_address};
 	context->ticdc = td_ticdc_client_new(cluster->peer.http, &(struct td_ticdc_options){0});
+	context->view = td_view_new();
 	context->process.connect_to = context->process.name;
 	informers_start(&cluster->informers, context,
 			(struct td_informer_options){.changed = changed, .userdata = userdata});
@@ -216,6 +218,7 @@ static inline void cluster_stop(struct cluster *cluster)
 {
 	informers_stop(&cluster->informers);
 	KEEP_UNTIL_EXIT(cluster->context.ticdc);
+	KEEP_UNTIL_EXIT(cluster->context.view);
 	peer_stop(&cluster->peer);
 	td_buf_done(&cluster->writes);
 	json_decref(cluster->pods);

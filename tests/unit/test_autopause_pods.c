@@ -4,7 +4,7 @@
 #include "kube_peer.h"
 
 #include "autopause/overview.h"
-#include "health/relay.h"
+#include "view/relay.h"
 #include "autopause/removals.h"
 #include "base/date.h"
 

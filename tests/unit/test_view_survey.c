@@ -1,7 +1,7 @@
-/* A look at all captures: one that nobody reaches holds up nobody. */
+/* A survey of all captures, which a capture that is out of reach does not hold up. */
 #include "ticdc_peer.h"
 
-#include "ticdc/captures.h"
+#include "view/survey.h"
 
 #define GONE "1f0b7c66-3b0e-4b39-9d29-0c5d5bb4b301"  /* nobody listens at its port */
 #define OTHER "8a20c4f7-15de-4be2-8f3c-6e71b2d40b02" /* another process does */
@@ -11,18 +11,33 @@
 	"ticdc_dispatchermanager_table_dispatcher_count{changefeed='orders',namespace='default'} 2\n"                       \
 	"ticdc_owner_ownership_counter 0\n"
 
-static void on_seen(struct td_probed_capture *seen, size_t count, const struct td_strv *maintained,
-		    const struct td_error *err, void *userdata)
+static void on_seen(struct td_survey *survey, void *userdata)
 {
 	static const char *const how[] = {"silent", "down", "alive"};
+	const struct td_probed_capture *seen = survey->captures;
 	struct peer *peer = userdata;
 	size_t used = 0;
 
-	for (size_t i = 0; i < count; i++)
+	assert_false(td_survey_is_under_way(survey));
+	for (size_t i = 0; i < survey->count; i++)
 		ADD("%.4s %s %d %u, ", seen[i].capture.id, how[seen[i].reachability], seen[i].status.liveness,
-		    seen[i].counts.dispatchers);
-	ADD("%s", maintained && maintained->count ? maintained->at[0] : "");
-	ended(peer, err);
+		    seen[i].load ? seen[i].load->counts.dispatchers : 0);
+	ended(peer, &survey->err);
+}
+
+static void run_survey(struct peer *peer, const struct rule *rules, const char *but, bool loads)
+{
+	const struct td_context context = {
+		.loop = peer->loop, .ticdc = peer->client, .view = td_view_new(), .process.name = peer->address};
+	struct td_survey survey = {.context = &context, .done = on_seen, .userdata = peer};
+
+	peer->rules = rules;
+	peer->got[0] = '\0';
+	td_survey_start(&survey, &(struct td_survey_demand){.except = but, .reads_metrics = loads, .timeout_ms = 200});
+	assert_true(td_survey_is_under_way(&survey));
+	peer_run(peer);
+	td_survey_done(&survey);
+	free(context.view);
 }
 
 static const char *look_at(struct peer *peer, const char *captures, const char *but, bool loads, const char *status)
@@ -31,18 +46,8 @@ static const char *look_at(struct peer *peer, const char *captures, const char *
 				     {"GET /metrics", 200, METRICS, METRICS_OF_ONE},
 				     {"GET /*", status ? 200 : 0, JSON, status},
 				     {0}};
-	const struct td_ticdc_endpoint through = {.name = peer->address};
 
-	peer->rules = rules;
-	peer->got[0] = '\0';
-	assert_non_null(td_captures_probe_start(&(struct td_captures_probe_options){.ticdc = peer->client,
-										    .loop = peer->loop,
-										    .through = &through,
-										    .except = but,
-										    .loads = loads,
-										    .timeout_ms = 200},
-						on_seen, peer));
-	peer_run(peer);
+	run_survey(peer, rules, but, loads);
 	assert_int_equal(peer->err.code, TD_OK);
 	return peer->got;
 }
@@ -69,31 +74,12 @@ static void all_are_asked_at_once(void **state)
 	assert_string_equal(look(*state, "", false, NULL), "1f0b down 0 0, 6bbc silent 0 0, 8a20 silent 0 0, ");
 }
 
-/* One that is silent may have any of them. */
-static void maintainers_are_known_when_all_have_said_theirs(void **state)
-{
-	static const char status[] = "{'id':'" ID "','is_owner':false,'liveness':0}";
-	struct peer *peer = *state;
-	char captures[256];
-
-	(void)snprintf(captures, sizeof(captures), "[{'id':'" ID "','is_owner':true,'address':'%s','cluster_id':'x'}]",
-		       peer->address);
-	assert_string_equal(look_at(peer, captures, "", true, status), "6bbc alive 0 2, default/orders");
-	assert_string_equal(look_at(peer, captures, "", false, status), "6bbc alive 0 0, ");
-}
-
 static void without_a_list_nobody_is_asked(void **state)
 {
 	struct peer *peer = *state;
 	const struct rule rules[] = {{"*", 500, JSON, FAULT("", "election: no leader")}, {0}};
-	const struct td_ticdc_endpoint through = {.name = peer->address};
 
-	peer->rules = rules;
-	(void)td_captures_probe_start(
-		&(struct td_captures_probe_options){
-			.ticdc = peer->client, .loop = peer->loop, .through = &through, .except = ""},
-		on_seen, peer);
-	peer_run(peer);
+	run_survey(peer, rules, NULL, false);
 	assert_int_equal(peer->err.code, TD_ERR_HTTP);
 	assert_string_equal(peer->got, "");
 }
@@ -102,7 +88,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(all_are_asked_at_once),
-		peer_test(maintainers_are_known_when_all_have_said_theirs),
 		peer_test(without_a_list_nobody_is_asked),
 	};
 

@@ -1,7 +1,7 @@
 /* Chooses the TiCDC that forwards requests to the coordinator: first the context's own, and after
  * each failure that of the next other pod. */
-#ifndef TD_HEALTH_RELAY_H
-#define TD_HEALTH_RELAY_H
+#ifndef TD_VIEW_RELAY_H
+#define TD_VIEW_RELAY_H
 
 #include "api/context.h"
 #include "api/pod_endpoint.h"

@@ -1,5 +1,5 @@
 /* Implements relay.h. */
-#include "health/relay.h"
+#include "view/relay.h"
 
 #include <string.h>
 
