@@ -217,7 +217,7 @@ struct td_capture_load {
 	/* The sorted list of the changefeeds for which this process is executing a DDL. */
 	const char *const *ddl_changefeeds;
 	size_t ddl_count;
-	/* Each line of those metrics has an entry, and health/operators.h adds them up. */
+	/* One entry for each changefeed that has such metrics, sorted by name. */
 	const struct td_operator_counts *operators;
 	size_t operator_count;
 	/* The sorted list of the changefeeds with a dispatcher manager in this process. A manager

@@ -3,135 +3,88 @@
 
 #include "base/memory.h"
 #include "health/checkpoints.h"
+#include "view/lookups.h"
 
 #include <stdlib.h>
 
 /* With many tables, the first byte of the metrics can take 11 s. */
-#define METRICS_MS 30000
+static constexpr int64_t METRICS_MS = 30000;
 
 void td_inventory_done(struct td_inventory *inventory)
 {
 	td_reader_done(&inventory->list);
 	td_survey_done(&inventory->survey);
-	json_decref(inventory->listed);
-	inventory->listed = NULL;
 	json_decref(inventory->resolved);
 	inventory->resolved = NULL;
-	json_decref(inventory->interventions);
-	inventory->interventions = NULL;
 	inventory->has_list = false;
 	inventory->has_all_checkpoints = false;
 	td_jump_reports_done(&inventory->reports);
-	for (size_t i = 0; i < inventory->count; i++) {
-		td_strv_done(&inventory->captures[i].maintainers);
-		td_strv_done(&inventory->captures[i].managers);
-		td_strv_done(&inventory->captures[i].ddls);
-		td_operators_done(&inventory->captures[i].operators);
-		json_decref(inventory->captures[i].checkpoints);
-		json_decref(inventory->captures[i].lags);
-	}
 	free(inventory->captures);
 	inventory->captures = NULL;
 	inventory->count = 0;
 	inventory->silent_pod[0] = '\0';
 	inventory->joined_pods = 0;
 	inventory->is_classic = false;
+	inventory->coordinator = NULL;
 	inventory->coordinator_id[0] = '\0';
-	json_decref(inventory->slowest_tables);
-	inventory->slowest_tables = NULL;
 }
 
-static void add_checkpoints(struct td_inventory_capture *capture,
-			    const struct td_capture_load *load)
+/* A former log coordinator keeps its last values, so the latest time counts. */
+static void add_resolved_times(struct td_inventory *inventory, const struct td_capture_load *load)
 {
-	capture->checkpoints = json_object();
-	capture->lags = json_object();
-	capture->lacks_checkpoints = load->gaps.missing & TD_METRIC_CHECKPOINTS;
-	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_DISPATCHERS]; i++) {
-		const char *name = load->changefeeds[TD_WORK_DISPATCHERS][i];
+	for (size_t i = 0; i < load->resolved_count; i++) {
+		const struct td_changefeed_time *time = &load->resolved_times[i];
 
-		(void)json_object_set_new(capture->checkpoints, name,
-					  json_integer(load->dispatchers[i].checkpoint_wall_ms));
-		(void)json_object_set_new(capture->lags, name,
-					  json_integer(load->dispatchers[i].lag_ms));
+		if (time->wall_ms > td_inventory_resolved_wall_ms(inventory, time->changefeed))
+			(void)json_object_set_new(inventory->resolved, time->changefeed,
+						  json_integer(time->wall_ms));
 	}
 }
 
-/* Returns 0 if the changefeed has no such time. */
-static int64_t time_in(const json_t *times, const char *changefeed)
+static const struct td_kube_object *find_pod(const struct td_inventory *inventory,
+					     const struct td_probed_capture *probed)
 {
-	return json_integer_value(json_object_get(times, changefeed));
+	return td_pod_for_address(inventory->context->pods, probed->capture.address, "");
 }
 
-/* A former coordinator or log coordinator keeps its last values, so the latest time counts. */
-static void add_latest_times(json_t *latest, const struct td_changefeed_time *times, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (times[i].wall_ms > time_in(latest, times[i].changefeed))
-			(void)json_object_set_new(latest, times[i].changefeed,
-						  json_integer(times[i].wall_ms));
-}
-
-static json_t *new_slowest_tables(const struct td_capture_load *load)
-{
-	json_t *tables = json_object();
-
-	for (size_t i = 0; i < load->slowest_table_count; i++)
-		(void)json_object_set_new(tables, load->slowest_tables[i].changefeed,
-					  json_integer(load->slowest_tables[i].id));
-	return tables;
-}
-
-static void on_load(const struct td_probed_capture *probed, void *userdata)
+static void on_arrived(const struct td_probed_capture *probed, void *userdata)
 {
 	struct td_inventory *inventory = userdata;
+	const struct td_kube_object *pod = find_pod(inventory, probed);
 	const struct td_capture_load *load = probed->load;
-	struct td_inventory_capture capture = {0};
-	bool lacks_tables = load->gaps.missing & TD_METRIC_TABLES;
+	struct td_inventory_capture capture = {.load = load};
 
-	memcpy(capture.id, load->status.id, sizeof(capture.id));
-	(void)td_strlcpy_utf8(capture.pod, sizeof(capture.pod), capture.id);
-	capture.is_marked = load->status.liveness != TD_ALIVE;
-	add_checkpoints(&capture, load);
-	add_latest_times(inventory->resolved, load->resolved_times, load->resolved_count);
-	add_latest_times(inventory->interventions, load->interventions, load->intervention_count);
-	td_strv_add(&capture.ddls, load->ddl_changefeeds, load->ddl_count);
-	td_operators_init(&capture.operators, load);
-	td_strv_add(&capture.maintainers, load->changefeeds[TD_WORK_MAINTAINERS],
-		    load->changefeed_counts[TD_WORK_MAINTAINERS]);
-	if (load->is_classic && !lacks_tables)
-		td_strv_add(&capture.managers, load->changefeeds[TD_WORK_DISPATCHERS],
-			    load->changefeed_counts[TD_WORK_DISPATCHERS]);
-	else
-		td_strv_add(&capture.managers, load->manager_changefeeds, load->manager_count);
+	(void)td_strlcpy_utf8(capture.pod, sizeof(capture.pod),
+			      pod ? pod->name : probed->capture.address);
+	add_resolved_times(inventory, load);
 	inventory->is_classic |= load->is_classic;
-	if (load->status.is_coordinator && !inventory->slowest_tables) {
-		memcpy(inventory->coordinator_id, capture.id, sizeof(capture.id));
-		inventory->slowest_tables = new_slowest_tables(load);
+	if (load->status.is_coordinator && !inventory->coordinator) {
+		inventory->coordinator = load;
+		memcpy(inventory->coordinator_id, load->status.id, sizeof(load->status.id));
 	}
 	inventory->captures =
 		td_realloc(inventory->captures, (inventory->count + 1) * sizeof(capture));
 	inventory->captures[inventory->count++] = capture;
 }
 
-static void add_pod(struct td_inventory *inventory, const struct td_probed_capture *probed)
+static void count_capture(struct td_inventory *inventory, const struct td_probed_capture *probed)
 {
-	const struct td_kube_object *pod =
-		td_pod_for_address(inventory->context->pods, probed->capture.address, "");
-	const char *name = pod ? pod->name : probed->capture.address;
+	const struct td_kube_object *pod = find_pod(inventory, probed);
 	bool is_replaced = pod && probed->has_no_connection &&
 			   !td_pod_has_outlasted_predecessor(pod, inventory->began_wall_ms);
+	bool lacks_checkpoints =
+		probed->load && (probed->load->gaps.missing & TD_METRIC_CHECKPOINTS);
 
 	/* A capture that is down, or whose replacement is starting, has lost its rows already. */
 	if (probed->reachability == TD_PROBED_SILENT && !is_replaced)
 		inventory->has_all_checkpoints = false;
+	if (lacks_checkpoints)
+		inventory->has_all_checkpoints = false;
 	if (probed->reachability != TD_PROBED_ALIVE)
-		(void)td_strlcpy_utf8(inventory->silent_pod, TD_ADDRESS_MAX, name);
+		(void)td_strlcpy_utf8(inventory->silent_pod, TD_ADDRESS_MAX,
+				      pod ? pod->name : probed->capture.address);
 	else if (pod && probed->status.liveness == TD_ALIVE)
 		inventory->joined_pods++;
-	for (size_t i = 0; i < inventory->count; i++)
-		if (strcmp(inventory->captures[i].id, probed->capture.id) == 0)
-			(void)td_strlcpy_utf8(inventory->captures[i].pod, TD_ADDRESS_MAX, name);
 }
 
 static int compare_pods(const void *a, const void *b)
@@ -155,9 +108,7 @@ static void on_surveyed(struct td_survey *survey, void *userdata)
 	inventory->err = *err;
 	inventory->has_all_checkpoints = err->code == TD_OK;
 	for (size_t i = 0; i < survey->count; i++)
-		add_pod(inventory, &survey->captures[i]);
-	for (size_t i = 0; i < inventory->count; i++)
-		inventory->has_all_checkpoints &= !inventory->captures[i].lacks_checkpoints;
+		count_capture(inventory, &survey->captures[i]);
 	/* Another sidecar may have reported a jump while this read has waited for a capture. */
 	if (!inventory->has_list || !inventory->has_all_checkpoints)
 		td_jump_reports_collect(&inventory->reports, inventory->context);
@@ -165,7 +116,6 @@ static void on_surveyed(struct td_survey *survey, void *userdata)
 	if (inventory->count)
 		qsort(inventory->captures, inventory->count, sizeof(*inventory->captures),
 		      compare_pods);
-	td_survey_done(survey);
 	inventory->done(inventory->userdata);
 }
 
@@ -177,17 +127,11 @@ static void on_list(const struct td_reading *list, void *userdata)
 						.reads_metrics = true,
 						.timeout_ms = inventory->timeout_ms};
 
-	inventory->listed = json_object();
 	inventory->resolved = json_object();
-	inventory->interventions = json_object();
 	inventory->has_list = list->err.code == TD_OK;
-	inventory->keyspaces = list->keyspaces;
-	for (size_t i = 0; i < list->changefeed_count; i++)
-		(void)json_object_set_new(inventory->listed, list->changefeeds[i].name,
-					  json_integer(list->changefeeds[i].checkpoint_wall_ms));
 	inventory->survey = (struct td_survey){.context = inventory->context,
 					       .done = on_surveyed,
-					       .arrived = on_load,
+					       .arrived = on_arrived,
 					       .userdata = inventory};
 	td_survey_start(&inventory->survey, &demand);
 }
@@ -236,21 +180,39 @@ bool td_inventory_is_fresh(const struct td_inventory *inventory)
 	       TD_INVENTORY_FRESH_MS;
 }
 
-static bool contains(const struct td_strv *names, const char *name)
+/* Returns 0 if the list lacks the changefeed, or has failed. */
+static int64_t listed_wall_ms_of(const struct td_inventory *inventory, const char *changefeed)
 {
-	return td_strv_contains((const char *const *)names->at, names->count, name);
+	const struct td_reading *list = inventory->list.last;
+	const struct td_changefeed *entry =
+		list ? td_changefeed_find(list->changefeeds, list->changefeed_count, changefeed)
+		     : NULL;
+
+	return entry ? entry->checkpoint_wall_ms : 0;
+}
+
+static bool executes_ddl(const struct td_capture_load *load, const char *changefeed)
+{
+	return td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed);
+}
+
+/* In the classic architecture, tables take the place of the dispatcher manager. If their metric is
+ * missing, the load lists the processors as managers. */
+static bool has_manager(const struct td_capture_load *load, const char *changefeed)
+{
+	if (load->is_classic && !(load->gaps.missing & TD_METRIC_TABLES))
+		return td_load_has(load, TD_WORK_DISPATCHERS, changefeed);
+	return td_strv_contains(load->manager_changefeeds, load->manager_count, changefeed);
 }
 
 /* True if the capture last updated its checkpoint well before the time that the changefeed has
  * reached. A dispatcher manager that hangs while it closes keeps its metrics in that way, with its
  * count of tables (stopWritePath in TiCDC's dispatcher_manager.go). */
-static bool is_leftover(const struct td_inventory_capture *capture, const char *changefeed,
-			int64_t listed_wall_ms)
+static bool is_leftover(const struct td_dispatcher_counts *tables, int64_t listed_wall_ms)
 {
-	int64_t lag_ms = time_in(capture->lags, changefeed);
-	int64_t updated_wall_ms = time_in(capture->checkpoints, changefeed) + lag_ms;
+	int64_t updated_wall_ms = tables->checkpoint_wall_ms + tables->lag_ms;
 
-	return lag_ms && listed_wall_ms - updated_wall_ms > TD_LAG_MS;
+	return tables->lag_ms && listed_wall_ms - updated_wall_ms > TD_LAG_MS;
 }
 
 static void add_reported_jump(const struct td_inventory *inventory, const char *changefeed,
@@ -265,7 +227,7 @@ static void add_reported_jump(const struct td_inventory *inventory, const char *
 struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
 						  const char *changefeed)
 {
-	int64_t listed_wall_ms = time_in(inventory->listed, changefeed);
+	int64_t listed_wall_ms = listed_wall_ms_of(inventory, changefeed);
 	/* A checkpoint in the future shows that this node's clock is behind. */
 	int64_t wall_ms = td_max_ms(inventory->began_wall_ms, listed_wall_ms);
 	/* A false jump would withhold the pause, so only a table that clearly lags counts. */
@@ -276,12 +238,14 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 
 	for (size_t i = 0; i < inventory->count; i++) {
 		const struct td_inventory_capture *capture = &inventory->captures[i];
-		int64_t own_wall_ms = time_in(capture->checkpoints, changefeed);
+		const struct td_dispatcher_counts *tables =
+			td_load_find_tables(capture->load, changefeed);
+		int64_t own_wall_ms = tables ? tables->checkpoint_wall_ms : 0;
 
-		hazards.has_ddl |= contains(&capture->ddls, changefeed);
+		hazards.has_ddl |= executes_ddl(capture->load, changefeed);
 		if (!own_wall_ms || own_wall_ms >= jump_wall_ms)
 			continue;
-		if (is_leftover(capture, changefeed, listed_wall_ms))
+		if (is_leftover(tables, listed_wall_ms))
 			continue;
 		jump_wall_ms = own_wall_ms;
 		hazards.jump_pod = capture->pod;
@@ -294,19 +258,29 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed)
 {
-	return time_in(inventory->resolved, changefeed);
+	return json_integer_value(json_object_get(inventory->resolved, changefeed));
 }
 
+/* A former coordinator keeps its last values, so the latest time counts. */
 int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
 					  const char *changefeed)
 {
-	return time_in(inventory->interventions, changefeed);
+	int64_t latest_ms = 0;
+
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_capture_load *load = inventory->captures[i].load;
+
+		for (size_t j = 0; j < load->intervention_count; j++)
+			if (strcmp(load->interventions[j].changefeed, changefeed) == 0)
+				latest_ms = td_max_ms(latest_ms, load->interventions[j].wall_ms);
+	}
+	return latest_ms;
 }
 
 bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed)
 {
 	for (size_t i = 0; i < inventory->count; i++)
-		if (contains(&inventory->captures[i].maintainers, changefeed))
+		if (td_load_has(inventory->captures[i].load, TD_WORK_MAINTAINERS, changefeed))
 			return true;
 	return false;
 }
@@ -315,11 +289,11 @@ bool td_inventory_has_moves(const struct td_inventory *inventory, const char *ca
 			    const char *changefeed)
 {
 	for (size_t i = 0; i < inventory->count; i++) {
-		const struct td_inventory_capture *capture = &inventory->captures[i];
+		const struct td_capture_load *load = inventory->captures[i].load;
 
-		if (strcmp(capture->id, capture_id) == 0)
-			return contains(&capture->maintainers, changefeed) &&
-			       td_operators_of(&capture->operators, changefeed)->unfinished;
+		if (strcmp(load->status.id, capture_id) == 0)
+			return td_load_has(load, TD_WORK_MAINTAINERS, changefeed) &&
+			       td_load_operators_of(load, changefeed)->unfinished;
 	}
 	return false;
 }
@@ -330,7 +304,7 @@ uint32_t td_inventory_count_executed_ddls(const struct td_inventory *inventory,
 	uint32_t count = 0;
 
 	for (size_t i = 0; i < inventory->count; i++)
-		count += td_operators_of(&inventory->captures[i].operators, changefeed)->ddls;
+		count += td_load_operators_of(inventory->captures[i].load, changefeed)->ddls;
 	return count;
 }
 
@@ -340,16 +314,15 @@ struct td_creations td_inventory_find_creations(const struct td_inventory *inven
 						const char *except_id, const char *changefeed)
 {
 	for (size_t i = 0; i < inventory->count; i++) {
-		const struct td_inventory_capture *capture = &inventory->captures[i];
-		const struct td_operator_counts *counts =
-			td_operators_of(&capture->operators, changefeed);
+		const struct td_capture_load *load = inventory->captures[i].load;
+		const struct td_operator_counts *counts = td_load_operators_of(load, changefeed);
 
-		if (strcmp(capture->id, except_id) == 0 ||
-		    !contains(&capture->maintainers, changefeed))
+		if (strcmp(load->status.id, except_id) == 0 ||
+		    !td_load_has(load, TD_WORK_MAINTAINERS, changefeed))
 			continue;
 		return (struct td_creations){.is_read = true,
 					     .has_created_table = counts->added && counts->ddls,
-					     .executes_ddl = contains(&capture->ddls, changefeed)};
+					     .executes_ddl = executes_ddl(load, changefeed)};
 	}
 	return (struct td_creations){0};
 }
@@ -357,20 +330,20 @@ struct td_creations td_inventory_find_creations(const struct td_inventory *inven
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed)
 {
 	for (size_t i = 0; i < inventory->count; i++)
-		if (json_object_get(inventory->captures[i].checkpoints, changefeed))
+		if (td_load_has(inventory->captures[i].load, TD_WORK_DISPATCHERS, changefeed))
 			return true;
 	return false;
 }
 
 /* The list leaves out a changefeed that is stopped, and those of a keyspace that it lacks. */
-static bool has_closing_maintainer(const struct td_inventory *inventory,
-				   const struct td_inventory_capture *capture)
+static bool has_closing_maintainer(const struct td_reading *list,
+				   const struct td_capture_load *load)
 {
-	for (size_t i = 0; i < capture->maintainers.count; i++) {
-		const char *name = capture->maintainers.at[i];
+	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
+		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
 
-		if (td_keyspaces_cover(&inventory->keyspaces, name) &&
-		    !json_object_get(inventory->listed, name))
+		if (td_keyspaces_cover(&list->keyspaces, name) &&
+		    !td_changefeed_find(list->changefeeds, list->changefeed_count, name))
 			return true;
 	}
 	return false;
@@ -379,9 +352,10 @@ static bool has_closing_maintainer(const struct td_inventory *inventory,
 bool td_inventory_allows_election(const struct td_inventory *inventory)
 {
 	for (size_t i = 0; i < inventory->count; i++) {
-		const struct td_inventory_capture *capture = &inventory->captures[i];
+		const struct td_capture_load *load = inventory->captures[i].load;
+		bool is_marked = load->status.liveness != TD_ALIVE;
 
-		if (capture->is_marked || has_closing_maintainer(inventory, capture))
+		if (is_marked || has_closing_maintainer(inventory->list.last, load))
 			return false;
 	}
 	return inventory->has_list;
@@ -398,9 +372,9 @@ void td_inventory_describe(const struct td_inventory *inventory, const char *cha
 	for (size_t i = 0; i < inventory->count; i++) {
 		const struct td_inventory_capture *capture = &inventory->captures[i];
 
-		if (contains(&capture->maintainers, changefeed))
+		if (td_load_has(capture->load, TD_WORK_MAINTAINERS, changefeed))
 			view->maintainer_pod = capture->pod;
-		if (contains(&capture->managers, changefeed))
+		if (has_manager(capture->load, changefeed))
 			view->manager_pod = capture->pod;
 	}
 }

@@ -8,34 +8,17 @@
 #define TD_HEALTH_INVENTORY_H
 
 #include "health/jump_reports.h"
-#include "health/operators.h"
 #include "pause/steps.h"
 #include "view/survey.h"
 
 /* A checkpoint can jump at any moment, so an inventory is fresh only for this long. */
 #define TD_INVENTORY_FRESH_MS 2000
 
+/* A capture that has responded. */
 struct td_inventory_capture {
-	char id[TD_ID_MAX];
-	/* The capture's pod, or its address if no pod is known to have it. Until the inventory has
-	 * ended, the ID stands in. */
+	/* The capture's pod, or its address if no pod is known to have it. */
 	char pod[TD_ADDRESS_MAX];
-	/* The sorted names of the changefeeds with a maintainer, and with a dispatcher manager. In
-	 * the classic architecture, tables take the place of the manager, or the processor if the
-	 * metric of tables is missing. */
-	struct td_strv maintainers;
-	struct td_strv managers;
-	/* The sorted names of the changefeeds that execute a DDL. */
-	struct td_strv ddls;
-	struct td_operators operators;
-	bool lacks_checkpoints;
-	/* True if the capture is draining or drained. */
-	bool is_marked;
-	/* The wall time of the capture's own checkpoint, by the name of each changefeed that has
-	 * tables here. So a dispatcher manager that has closed has no entry. */
-	json_t *checkpoints;
-	/* Likewise, by how much each checkpoint lagged when the capture last updated it, or 0. */
-	json_t *lags;
+	const struct td_capture_load *load;
 };
 
 /* To initialize the struct, set the first three members, and zero the rest. */
@@ -45,6 +28,8 @@ struct td_inventory {
 	void (*done)(void *userdata);
 	void *userdata;
 	struct td_relay relay;
+	/* The list of changefeeds precedes the metrics, so only a jump can put a capture's own
+	 * checkpoint below the listed one. */
 	struct td_reader list;
 	struct td_survey survey;
 	int64_t timeout_ms;
@@ -57,21 +42,14 @@ struct td_inventory {
 	int64_t ended_ms;
 	/* The result of listing the captures. */
 	struct td_error err;
-	/* The wall time of each listed changefeed's checkpoint, by its name. The list precedes the
-	 * metrics, so only a jump can put a capture's own checkpoint below it. */
-	json_t *listed;
 	bool has_list;
-	/* The keyspaces that the list covers. */
-	struct td_keyspaces keyspaces;
 	/* The resolved time of each changefeed (health/tikv_holds.h), by its name. */
 	json_t *resolved;
-	/* Likewise, the time of its last intervention (struct td_capture_load). */
-	json_t *interventions;
 	/* True if the checkpoints of all captures that may run have been read. */
 	bool has_all_checkpoints;
 	/* The reports whose jumps count otherwise. */
 	struct td_jump_reports reports;
-	/* The captures that have responded. */
+	/* Once the inventory has ended, they are sorted by their pods. */
 	struct td_inventory_capture *captures;
 	size_t count;
 	/* The pod of a capture that has not responded, or "". */
@@ -79,10 +57,9 @@ struct td_inventory {
 	/* The number of this cluster's pods whose capture takes work. */
 	unsigned joined_pods;
 	bool is_classic;
-	/* The ID of the coordinator, or "" if it has not responded. */
+	/* The coordinator's metrics and its ID, or NULL and "" if it has not responded. */
+	const struct td_capture_load *coordinator;
 	char coordinator_id[TD_ID_MAX];
-	/* In the classic architecture: the ID of the slowest table, by the changefeed's name. */
-	json_t *slowest_tables;
 };
 
 void td_inventory_start(struct td_inventory *inventory);

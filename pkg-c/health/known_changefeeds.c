@@ -9,8 +9,8 @@
 #include "core/status.h"
 #include "health/followers.h"
 #include "health/history.h"
-#include "health/operators.h"
 #include "health/tikv_holds.h"
+#include "view/lookups.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -237,28 +237,11 @@ static void observe_maintainer(struct td_known_changefeed *changefeed,
 		changefeed->ddl_ms = 0;
 }
 
-static int compare_with_name(const void *name, const void *item)
-{
-	return strcmp(name, *(const char *const *)item);
-}
-
-/* Returns the counts of the changefeed's tables on the capture, or NULL if it has none there. */
-static const struct td_dispatcher_counts *find_tables(const struct td_capture_load *load,
-						      const char *name)
-{
-	const char *const *names = load->changefeeds[TD_WORK_DISPATCHERS];
-	size_t count = load->changefeed_counts[TD_WORK_DISPATCHERS];
-	const char *const *found =
-		count ? bsearch(name, names, count, sizeof(*names), compare_with_name) : NULL;
-
-	return found ? &load->dispatchers[found - names] : NULL;
-}
-
 static void observe_tables(const struct td_known_drain *drain,
 			   struct td_known_changefeed *changefeed,
 			   const struct td_capture_load *load, int64_t now_ms, int64_t wall_ms)
 {
-	const struct td_dispatcher_counts *tables = find_tables(load, changefeed->name);
+	const struct td_dispatcher_counts *tables = td_load_find_tables(load, changefeed->name);
 	const struct td_sample sample = {.checkpoint_wall_ms =
 						 tables ? tables->checkpoint_wall_ms : 0,
 					 .now_ms = now_ms,
@@ -309,24 +292,20 @@ static void observe_capture(struct td_known_changefeeds *known, const struct td_
 void td_known_add_load(struct td_known_changefeeds *known, const struct td_capture_load *load,
 		       int64_t now_ms, int64_t wall_ms)
 {
-	struct td_operators operators;
-
 	expire(known, load->status.id, now_ms);
 	observe_capture(known, load, now_ms, wall_ms);
 	for (int work = 0; work < TD_WORK_COUNT; work++)
 		add_names(known, load->changefeeds[work], load->changefeed_counts[work]);
 	add_uncovered_names(known, load);
-	td_operators_init(&operators, load);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 
-		observe_maintainer(changefeed, load, td_operators_of(&operators, changefeed->name),
+		observe_maintainer(changefeed, load, td_load_operators_of(load, changefeed->name),
 				   now_ms);
 		observe_tables(&known->drain, changefeed, load, now_ms, wall_ms);
 		changefeed->history.had_work_here |=
 			changefeed->has_maintainer_here || changefeed->has_tables_here;
 	}
-	td_operators_done(&operators);
 }
 
 /* ---- TiCDC's lists ---- */
@@ -362,11 +341,6 @@ static void observe_unlisted(const struct td_known_changefeeds *known,
 	td_history_add_unlisted(&changefeed->history, &known->drain.history);
 }
 
-static int compare_with_entry(const void *name, const void *entry)
-{
-	return strcmp(name, ((const struct td_changefeed *)entry)->name);
-}
-
 static void observe_list(struct td_known_changefeeds *known, const struct td_changefeed *entries,
 			 size_t count)
 {
@@ -382,9 +356,7 @@ static void observe_list(struct td_known_changefeeds *known, const struct td_cha
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 		const struct td_changefeed *entry =
-			count ? bsearch(changefeed->name, entries, count, sizeof(*entries),
-					compare_with_entry)
-			      : NULL;
+			td_changefeed_find(entries, count, changefeed->name);
 
 		if (entry)
 			observe_listed(known, changefeed, entry);

@@ -10,20 +10,19 @@
 /* Adds the changefeeds that only the inventory has shown, such as a paused one that is closing. */
 static void add_records(struct td_known_changefeeds *known, const struct td_inventory *inventory)
 {
+	const struct td_reading *list = inventory->list.last;
 	size_t sorted_count = known->count;
-	const char *name;
-	const json_t *checkpoint;
 
-	json_object_foreach (inventory->listed, name, checkpoint) {
-		td_known_append(known, sorted_count, name);
-	}
+	for (size_t i = 0; list && i < list->changefeed_count; i++)
+		td_known_append(known, sorted_count, list->changefeeds[i].name);
 	td_known_sort(known, sorted_count);
 	for (size_t i = 0; i < inventory->count; i++) {
-		const struct td_strv *names = &inventory->captures[i].maintainers;
+		const struct td_capture_load *load = inventory->captures[i].load;
 
 		sorted_count = known->count;
-		for (size_t j = 0; j < names->count; j++)
-			td_known_append(known, sorted_count, names->at[j]);
+		for (size_t j = 0; j < load->changefeed_counts[TD_WORK_MAINTAINERS]; j++)
+			td_known_append(known, sorted_count,
+					load->changefeeds[TD_WORK_MAINTAINERS][j]);
 		td_known_sort(known, sorted_count);
 	}
 }

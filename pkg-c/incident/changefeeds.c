@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "incident/console.h"
 #include "incident/reports.h"
+#include "view/lookups.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -29,8 +30,9 @@ static void find_by_checkpoints(const struct td_inventory *inventory,
 {
 	for (size_t i = 0; i < inventory->count; i++) {
 		const struct td_inventory_capture *capture = &inventory->captures[i];
-		json_int_t own_wall_ms =
-			json_integer_value(json_object_get(capture->checkpoints, changefeed->name));
+		const struct td_dispatcher_counts *tables =
+			td_load_find_tables(capture->load, changefeed->name);
+		int64_t own_wall_ms = tables ? tables->checkpoint_wall_ms : 0;
 
 		if (own_wall_ms &&
 		    own_wall_ms - changefeed->checkpoint_wall_ms <= DELAYING_MARGIN_MS)
@@ -55,12 +57,21 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 	td_reply_deliver(err, &search->reply);
 }
 
+/* Returns the table's ID, or 0. `owner` is NULL if the owner has not responded. */
+static int64_t find_slowest_table(const struct td_capture_load *owner, const char *changefeed)
+{
+	for (size_t i = 0; owner && i < owner->slowest_table_count; i++)
+		if (strcmp(owner->slowest_tables[i].changefeed, changefeed) == 0)
+			return owner->slowest_tables[i].id;
+	return 0;
+}
+
 /* Each request waits for several of the owner's ticks, so all captures are searched at once. */
 static void find_by_slowest_table(struct td_invocation *run, const char *changefeed,
 				  struct td_buf *pods)
 {
 	const struct td_inventory *inventory = &run->inventory;
-	int64_t table = json_integer_value(json_object_get(inventory->slowest_tables, changefeed));
+	int64_t table = find_slowest_table(inventory->coordinator, changefeed);
 	struct table_search *searches;
 
 	if (!table || td_invocation_now_ms(run) - inventory->ended_ms >= SEARCH_MS)
@@ -68,9 +79,9 @@ static void find_by_slowest_table(struct td_invocation *run, const char *changef
 	searches = td_alloc(inventory->count * sizeof(*searches));
 	for (size_t i = 0; i < inventory->count; i++) {
 		searches[i] = (struct table_search){.reply.run = run, .table = table};
-		(void)td_ticdc_get_tables(run->context.ticdc, TD_FAMILY_CLASSIC,
-					  td_invocation_relay(run), changefeed,
-					  inventory->captures[i].id, on_tables, &searches[i]);
+		(void)td_ticdc_get_tables(
+			run->context.ticdc, TD_FAMILY_CLASSIC, td_invocation_relay(run), changefeed,
+			inventory->captures[i].load->status.id, on_tables, &searches[i]);
 	}
 	for (size_t i = 0; i < inventory->count; i++)
 		if (td_reply_await(&searches[i].reply) && searches[i].is_found)

@@ -189,11 +189,12 @@ struct td_changefeed_list td_invocation_list_changefeeds(struct td_invocation *r
 static const char *find_uncovered_changefeed(const struct td_inventory *inventory)
 {
 	for (size_t i = 0; i < inventory->count && inventory->has_list; i++) {
-		const struct td_strv *names = &inventory->captures[i].maintainers;
+		const struct td_capture_load *load = inventory->captures[i].load;
+		const char *const *names = load->changefeeds[TD_WORK_MAINTAINERS];
 
-		for (size_t j = 0; j < names->count; j++)
-			if (!td_keyspaces_cover(&inventory->keyspaces, names->at[j]))
-				return names->at[j];
+		for (size_t j = 0; j < load->changefeed_counts[TD_WORK_MAINTAINERS]; j++)
+			if (!td_keyspaces_cover(&inventory->list.last->keyspaces, names[j]))
+				return names[j];
 	}
 	return NULL;
 }

@@ -7,25 +7,29 @@
 #define NOW_MS INT64_C(1800000000000)
 #define NO_TABLES NOW_MS
 
-static struct td_inventory_capture captures[] = {{.pod = "ticdc-0"}, {.pod = "ticdc-1"}};
+static const char *const orders[] = {ORDERS};
+static struct td_dispatcher_counts tables[2];
+static const struct td_capture_load loads[] = {
+	{.changefeeds[TD_WORK_DISPATCHERS] = orders, .changefeed_counts[TD_WORK_DISPATCHERS] = 1, .dispatchers = &tables[0]},
+	{.changefeeds[TD_WORK_DISPATCHERS] = orders,
+	 .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
+	 .dispatchers = &tables[1]}};
+static struct td_inventory_capture captures[] = {{"ticdc-0", &loads[0]}, {"ticdc-1", &loads[1]}};
 
 /* A lag of NO_TABLES stands for a checkpoint of 0, or for none. */
 static struct td_pause_hazards find_hazards(struct td_inventory inventory, int64_t listed_lag_ms,
 					    const int64_t own_lags_ms[2])
 {
-	struct td_pause_hazards hazards;
+	const struct td_changefeed listed = {.name = ORDERS, .checkpoint_wall_ms = NOW_MS - listed_lag_ms};
+	const struct td_reading list = {.changefeeds = &listed, .changefeed_count = 1};
 
 	inventory.began_wall_ms = NOW_MS;
-	inventory.listed = json_pack("{s:I}", ORDERS, (json_int_t)(NOW_MS - listed_lag_ms));
+	inventory.list.last = &list;
 	inventory.captures = captures;
 	inventory.count = COUNT(captures);
 	for (size_t i = 0; i < inventory.count; i++)
-		captures[i].checkpoints = json_pack("{s:I}", ORDERS, (json_int_t)(NOW_MS - own_lags_ms[i]));
-	hazards = td_inventory_find_hazards(&inventory, ORDERS);
-	for (size_t i = 0; i < inventory.count; i++)
-		json_decref(captures[i].checkpoints);
-	json_decref(inventory.listed);
-	return hazards;
+		tables[i].checkpoint_wall_ms = NOW_MS - own_lags_ms[i];
+	return td_inventory_find_hazards(&inventory, ORDERS);
 }
 
 static void a_jump_is_an_old_checkpoint_below_the_listed_checkpoint(void **state)
@@ -85,11 +89,10 @@ static void a_checkpoint_that_is_no_longer_updated_is_no_jump(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		captures[1].lags = json_pack("{s:I}", ORDERS, (json_int_t)cases[i].exported_lag_ms);
+		tables[1].lag_ms = cases[i].exported_lag_ms;
 		assert_int_equal(find_hazards((struct td_inventory){0}, 40000, own_lags_ms).jump_pod != NULL,
 				 cases[i].is_jump);
-		json_decref(captures[1].lags);
-		captures[1].lags = NULL;
+		tables[1].lag_ms = 0;
 	}
 }
 
@@ -106,16 +109,17 @@ static void an_election_is_allowed_only_without_a_drain_or_a_closing_maintainer(
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct td_inventory_capture capture = {.is_marked = cases[i].is_marked};
+		const struct td_capture_load load = {.status.liveness = cases[i].is_marked ? TD_DRAINING : TD_ALIVE,
+						     .changefeeds[TD_WORK_MAINTAINERS] = &cases[i].maintainer,
+						     .changefeed_counts[TD_WORK_MAINTAINERS] = 1};
+		const struct td_reading list = {.changefeeds = &(struct td_changefeed){.name = ORDERS},
+						.changefeed_count = 1};
 		const struct td_inventory inventory = {.has_list = cases[i].has_list,
-						       .listed = json_pack("{s:i}", ORDERS, 1),
-						       .captures = &capture,
+						       .list.last = &list,
+						       .captures = &(struct td_inventory_capture){.load = &load},
 						       .count = 1};
 
-		td_strv_add(&capture.maintainers, &cases[i].maintainer, 1);
 		assert_int_equal(td_inventory_allows_election(&inventory), cases[i].is_allowed);
-		td_strv_done(&capture.maintainers);
-		json_decref(inventory.listed);
 	}
 }
 

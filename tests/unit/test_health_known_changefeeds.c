@@ -42,7 +42,7 @@ static void read_metrics(const char *name)
 	const struct td_dispatcher_counts dispatchers = {
 		.all = 1, .checkpoint_wall_ms = test.orders.checkpoint_wall_ms + test.own_lead_ms};
 	static const char *const in_ddl = ORDERS;
-	const struct td_operator_counts moves[] = {{"search", .unfinished = 0}, {"orders", .unfinished = 1}};
+	const struct td_operator_counts moves[] = {{"orders", .unfinished = 1}, {"search", .unfinished = 0}};
 	const struct td_capture_load load = {.changefeeds = {&name, &name},
 					     .changefeed_counts = {1, 1},
 					     .dispatchers = &dispatchers,

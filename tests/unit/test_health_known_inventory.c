@@ -54,19 +54,21 @@ static void report(const char *changefeed, const char *reason, int tso)
 
 static void take(enum read read)
 {
-	json_int_t own_ms = read == SHOWS_JUMP ? BEHIND_MS : LISTED_MS;
-	struct td_inventory_capture capture = {.pod = "ticdc-1", .checkpoints = json_pack("{s:I}", ORDERS, own_ms)};
-	const struct td_inventory inventory = {
-		.began_wall_ms = NOW_MS,
-		.listed = read == LACKS_LIST ? json_object() : json_pack("{s:I}", ORDERS, (json_int_t)LISTED_MS),
-		.has_all_checkpoints = read != LACKS_CAPTURE,
-		.reports = {.at = &test.report, .count = 1},
-		.captures = &capture,
-		.count = 1};
+	const struct td_dispatcher_counts tables = {.checkpoint_wall_ms = read == SHOWS_JUMP ? BEHIND_MS : LISTED_MS};
+	const struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = (const char *[]){ORDERS},
+					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
+					     .dispatchers = &tables};
+	const struct td_changefeed listed = {.name = ORDERS, .checkpoint_wall_ms = LISTED_MS};
+	const struct td_reading list = {.changefeeds = &listed, .changefeed_count = read != LACKS_LIST};
+	struct td_inventory_capture capture = {.pod = "ticdc-1", .load = &load};
+	const struct td_inventory inventory = {.began_wall_ms = NOW_MS,
+					       .list.last = &list,
+					       .has_all_checkpoints = read != LACKS_CAPTURE,
+					       .reports = {.at = &test.report, .count = 1},
+					       .captures = &capture,
+					       .count = 1};
 
 	td_known_add_hazards(orders(), &inventory);
-	json_decref(inventory.listed);
-	json_decref(capture.checkpoints);
 }
 
 static bool must_keep_running(void)
@@ -211,11 +213,14 @@ static void the_resolved_time_shows_a_young_hold_if_the_lists_fail(void **state)
 
 static bool has_moves_after_inventory(const char *moving_capture)
 {
-	char *names[] = {(char[]){ORDERS}};
-	struct td_operator_counts counts = {.changefeed = "orders", .unfinished = 1};
-	struct td_inventory_capture capture = {.maintainers = {.at = names, .count = 1}, .operators = {&counts, 1}};
+	const struct td_operator_counts counts = {.changefeed = "orders", .unfinished = 1};
+	struct td_capture_load load = {.changefeeds[TD_WORK_MAINTAINERS] = (const char *[]){ORDERS},
+				       .changefeed_counts[TD_WORK_MAINTAINERS] = 1,
+				       .operators = &counts,
+				       .operator_count = 1};
+	struct td_inventory_capture capture = {.load = &load};
 
-	(void)td_strlcpy_utf8(capture.id, sizeof(capture.id), moving_capture);
+	(void)td_strlcpy_utf8(load.status.id, sizeof(load.status.id), moving_capture);
 	(void)td_strlcpy_utf8(test.known.capture, sizeof(test.known.capture), "own");
 	(void)td_known_add_inventory(&test.known, &(struct td_inventory){.captures = &capture, .count = 1}, true);
 	return orders()->has_moves;

@@ -274,9 +274,37 @@ static void an_absent_metric_is_missing_only_beside_a_witness(void **state)
 	}
 }
 
+static void on_operators(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	struct peer *peer = userdata;
+	size_t used = 0;
+
+	for (size_t i = 0; i < load->operator_count; i++)
+		ADD("%s %u %u, ", load->operators[i].changefeed, load->operators[i].begun, load->operators[i].added);
+	ended(peer, err);
+}
+
+static void the_operators_of_each_changefeed_are_added_up_and_sorted(void **state)
+{
+	static const struct rule rules[] = {
+		METRICS_OF(NEW "ticdc_maintainer_total_operator_count{changefeed='search',type='move'} 1\n"
+			       "ticdc_maintainer_total_operator_count{changefeed='orders',type='move'} 2\n"
+			       "ticdc_maintainer_total_operator_count{changefeed='search',type='add'} 3\n"
+			       "ticdc_maintainer_total_operator_count{changefeed='search',type='split'} 4\n"),
+		AFTER(ID, ",'liveness':0"),
+		{0}};
+	struct peer *peer = *state;
+
+	peer->rules = rules;
+	(void)td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID, on_operators, peer);
+	peer_run(peer);
+	assert_string_equal(peer->got, "orders 2 0, search 5 3, ");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		peer_test(the_operators_of_each_changefeed_are_added_up_and_sorted),
 		peer_test(a_process_is_read_whole_or_not_at_all),
 		peer_test(dispatchers_are_counted_for_each_changefeed),
 		peer_test(a_resolved_time_counts_once_it_is_set),
