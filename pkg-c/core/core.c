@@ -4,13 +4,13 @@
 #include "core/core.h"
 
 #include "core/facts.h"
-#include "core/guard.h"
 #include "core/hand_off.h"
 #include "core/observations.h"
 #include "core/polling.h"
 #include "core/proof.h"
 #include "core/resignation.h"
 #include "core/states.h"
+#include "core/steps.h"
 #include "core/timing.h"
 #include "core/turn.h"
 #include "core/wave.h"
@@ -335,7 +335,7 @@ bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_reques
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {
 		if (!core->polls[i].wanted || core->polls[i].in_flight)
 			continue;
-		if (i == TD_REQUEST_DRAIN && td_core_yields_slot(core))
+		if (!td_steps_allow(core, (enum td_request_kind)i))
 			continue;
 		start_request(core, (enum td_request_kind)i, ret);
 		return true;
@@ -350,7 +350,7 @@ int64_t td_core_wake_ms(const struct td_core *core)
 
 bool td_core_has_valid_proof(const struct td_core *core, int64_t now_ms)
 {
-	if (td_guard_keeps_pod(core))
+	if (td_steps_keep_pod(core))
 		return false;
 	/* A read that was in flight during the proof can still show work. */
 	if (td_proof_is_refuted(core))

@@ -338,7 +338,7 @@ struct td_drain_pace {
 
 /* The history of one kind of request, in the current drain. */
 struct td_poll {
-	/* The current state wants this request to be sent now. */
+	/* The request is due. It is sent unless it waits for a step of steps.h. */
 	bool wanted;
 	bool in_flight;
 	/* When the request was last sent, or 0 if it was never sent. */

@@ -21,6 +21,7 @@
 #include "core/proof.h"
 #include "core/resignation.h"
 #include "core/stalls.h"
+#include "core/steps.h"
 #include "core/tables_first.h"
 #include "core/timing.h"
 #include "core/turn.h"
@@ -513,7 +514,7 @@ enum td_core_state td_ending_result(enum td_ending ending)
 	return endings[ending].result;
 }
 
-/* True if the ending must wait for another pod to stop, for a pause or for TiKV (guard.h). Waiting
+/* True if the ending must wait for another pod to stop (guard.h), or for a step (steps.h). Waiting
  * cannot help once the time is up, or if the capture has gone or cannot be asked. */
 static bool is_put_off(const struct td_core *core, enum td_ending ending)
 {
@@ -523,7 +524,7 @@ static bool is_put_off(const struct td_core *core, enum td_ending ending)
 		return false;
 	if (ending == TD_ENDING_PORT_UNDECLARED)
 		return false;
-	if (td_guard_keeps_pod(core))
+	if (td_steps_keep_pod(core))
 		return true;
 	return td_guard_forbids_stop(core);
 }

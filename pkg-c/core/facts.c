@@ -65,6 +65,19 @@ bool td_core_is_coordinator(const struct td_core *core)
 	return core->status.is_coordinator;
 }
 
+bool td_core_spares_blocked_owner(const struct td_core *core)
+{
+	return core->family == TD_FAMILY_CLASSIC && core->status.is_coordinator &&
+	       core->blocked_changefeed[0] && !core->since.no_coordinator_ms;
+}
+
+bool td_core_stops_as_owner(const struct td_core *core)
+{
+	bool is_in_office = td_core_is_coordinator(core) && !td_core_is_marked(core);
+
+	return core->desired.pod_terminating && is_in_office && td_core_spares_blocked_owner(core);
+}
+
 bool td_core_looks_empty(const struct td_core *core)
 {
 	return td_core_has_counts(core) && !td_work_counts_nonzero(&core->counts);

@@ -81,4 +81,12 @@ bool td_core_has_begun_drain(const struct td_core *core);
 /* True if that is TiCDC's own drain. A hand-off moves no maintainer. */
 bool td_core_may_move_maintainers(const struct td_core *core);
 
+/* True if the local capture is not asked to resign, because it would wait for the sink of
+ * blocked_changefeed. */
+bool td_core_spares_blocked_owner(const struct td_core *core);
+
+/* True if the pod of such an owner is terminating. TiCDC refuses to drain its owner, so the sidecar
+ * moves the tables. SIGTERM then hands the ownership over without waiting for the sink. */
+bool td_core_stops_as_owner(const struct td_core *core);
+
 #endif

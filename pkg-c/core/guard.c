@@ -1,186 +1,12 @@
-/* Implements guard.h. TiCDC forgets a drain request that it cannot begin at once, so each request
- * is guarded, not only the first. */
+/* Implements guard.h. */
 #include "core/guard.h"
 
 #include "core/facts.h"
-#include "core/missing_metrics.h"
-#include "core/move_race.h"
 #include "core/needs.h"
 #include "core/polling.h"
-#include "core/tables_first.h"
 #include "core/timing.h"
 
-/* The core's input follows a response within this time. */
-#define DESIRED_DELAY_MS 50
-
-/* ---- rule 1: no drain begins beside a risk ---- */
-
-bool td_core_is_guarded(const struct td_core *core)
-{
-	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SAFETY);
-}
-
-/* True if the read has had its time. TiCDC can drain a capture whose HTTP server hangs, so the
- * guard then decides from what it has read before. */
-static bool is_unreadable(const struct td_core *core, enum td_request_kind kind)
-{
-	const struct td_poll *poll = &core->polls[kind];
-
-	if (td_core_is_failing(core, kind))
-		return td_elapsed(core, td_max_ms(poll->received_ms, core->desired.since_ms),
-				  OPTIONAL_RESPONSE_MS);
-	return td_core_is_hanging(core, kind);
-}
-
-/* Returns for how long a read of the metrics is good enough for a drain to begin. A request can
- * wait beside a stall or a lag for hours, and metrics are costly for TiCDC. */
-static int64_t metrics_valid_ms(const struct td_core *core)
-{
-	bool may_last = td_core_guarding_checkpoint(core).is_stalled ||
-			td_core_subject(core, TD_RULE_NEW_TABLES);
-	bool is_long_wait = may_last && !core->desired.pod_terminating;
-
-	return is_long_wait || td_core_waits_for_lag(core) ? STATUS_POLL_MS : POLL_SLOW_MS;
-}
-
-static bool needs_metrics(const struct td_core *core)
-{
-	if (td_missing_metrics_cast_doubt(core))
-		return true;
-	return td_elapsed(core, core->polls[TD_REQUEST_COUNTS].received_ms, metrics_valid_ms(core));
-}
-
-static bool needs_checkpoints(const struct td_core *core)
-{
-	int64_t listed_ms = core->polls[TD_REQUEST_CHECKPOINTS].received_ms;
-	/* Even an empty pod's restart would pause a changefeed that lags. */
-	bool is_concerned = !td_core_looks_empty(core) || td_core_heeds_lag(core);
-
-	return is_concerned && td_elapsed(core, listed_ms, CHECKPOINTS_POLL_MS);
-}
-
-/* Returns the interval of the lists while the checkpoints must pass a moment. The quick lists are
- * kept for the time in which healthy changefeeds do so. */
-static int64_t checkpoint_poll_ms(const struct td_core *core, int64_t moment_ms)
-{
-	bool is_due = td_elapsed(core, moment_ms, TD_SECOND_LIST_MS) &&
-		      !td_elapsed(core, moment_ms, PASSING_MS);
-
-	return is_due ? POLL_FAST_MS : POLL_MEDIUM_MS;
-}
-
-/* Schedules the reads that end a wait for the sinks. A healthy changefeed needs a second or two.
- * Only the resolved times show whether a lag is the sink's, and they are costly for TiCDC. */
-static void watch_sinks(struct td_core *core)
-{
-	int64_t since_ms = core->desired.since_ms;
-	bool is_long_wait = td_elapsed(core, since_ms, SINKS_WAIT_MS);
-	bool has_lag = td_health_shows(&core->health, TD_RULE_LAG) ||
-		       core->health.worst_lag.lag_ms > TD_LAG_MS;
-
-	if (!td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
-		return;
-	if (!has_lag) {
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS, checkpoint_poll_ms(core, since_ms));
-		return;
-	}
-	td_poll_every(core, TD_REQUEST_CHECKPOINTS,
-		      is_long_wait ? CHECKPOINTS_POLL_MS : POLL_SLOW_MS);
-	/* The pauser takes its own inventories, which give a silent capture more time. */
-	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_FOR_PAUSES)
-		td_poll_every(core, TD_REQUEST_INVENTORY, is_long_wait ? SINKS_WAIT_MS : RETRY_MS);
-}
-
-/* Schedules the reads that a drain's beginning rests on. */
-static void request_reads(struct td_core *core)
-{
-	if (needs_metrics(core))
-		td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
-	if (needs_checkpoints(core))
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
-	if (!core->desired.pod_terminating)
-		watch_sinks(core);
-}
-
-static void watch_keyspaces(struct td_core *core)
-{
-	bool is_under_way = core->state != TD_STATE_IDLE && !td_state_is_terminal(core->state);
-
-	if (is_under_way && td_core_subject(core, TD_RULE_NEW_KEYSPACE))
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
-}
-
-static bool awaits_reads(const struct td_core *core)
-{
-	if (needs_metrics(core) && !is_unreadable(core, TD_REQUEST_COUNTS))
-		return true;
-	return needs_checkpoints(core) && !is_unreadable(core, TD_REQUEST_CHECKPOINTS);
-}
-
-/* True if rule 4 keeps the drain from beginning. */
-static bool awaits_pauses(const struct td_core *core)
-{
-	enum td_pause_wait wait = td_core_pause_wait(core);
-
-	return wait != TD_PAUSE_WAIT_NONE && wait != TD_PAUSE_WAIT_BEFORE_ELECTION;
-}
-
-static void wake_when_hanging(struct td_core *core, enum td_request_kind kind)
-{
-	if (core->polls[kind].in_flight)
-		td_core_wake_at(core, core->polls[kind].sent_ms + OPTIONAL_RESPONSE_MS);
-}
-
-/* True if a drain would have to wait even without its maintainers' moves and DDLs. */
-static bool waits_for_changefeeds(const struct td_core *core)
-{
-	if (awaits_reads(core) || awaits_pauses(core) || td_core_waits_for_tikv(core))
-		return true;
-	if (td_core_awaits_keyspace(core) || td_core_uncovered_changefeed(core))
-		return true;
-	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK) || td_core_waits_for_lag(core) ||
-	       td_core_guarding_checkpoint(core).changefeed;
-}
-
-static void guard_request(struct td_core *core, enum td_request_kind kind)
-{
-	struct td_poll *poll = &core->polls[kind];
-
-	if (!poll->wanted || !td_core_may_withhold_drain(core))
-		return;
-	/* The guard also runs in the state Drained, which does not tick. */
-	wake_when_hanging(core, TD_REQUEST_COUNTS);
-	wake_when_hanging(core, TD_REQUEST_CHECKPOINTS);
-	request_reads(core);
-	poll->wanted = !waits_for_changefeeds(core) && !td_core_is_guarded(core);
-	/* No request will follow to show whether earlier failures last. */
-	if (td_core_is_guarded(core))
-		poll->failing_ms = 0;
-}
-
-/* True while a dry run has time to learn whether its drain would begin. */
-static bool may_delay_dry_run(const struct td_core *core)
-{
-	int64_t deadline_ms = core->desired.deadline_ms;
-
-	if (!td_core_may_withhold_drain(core) ||
-	    td_elapsed(core, core->entered_ms, DRY_RUN_WATCH_MS))
-		return false;
-	return !deadline_ms || !td_elapsed(core, deadline_ms - POLL_MEDIUM_MS, 0);
-}
-
-void td_guard_watch_dry_run(struct td_core *core)
-{
-	if (may_delay_dry_run(core))
-		request_reads(core);
-}
-
-bool td_guard_delays_dry_run(const struct td_core *core)
-{
-	return may_delay_dry_run(core) && (awaits_reads(core) || td_core_is_guarded(core));
-}
-
-/* ---- rule 2: the sick pod stops first ---- */
+/* ---- the sick pod stops first ---- */
 
 static unsigned local_precedence(const struct td_core *core)
 {
@@ -264,30 +90,47 @@ static void watch_order(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_PODS, PODS_POLL_MS);
 }
 
-/* ---- rule 3: no election beside an unfinished drain ---- */
+/* ---- the reads that end the waits for changefeeds ---- */
 
-/* True if a read has just shown a changefeed that closes. desired.pause_wait follows a read only
- * after the core's next run. */
-static bool may_miss_closing(const struct td_core *core)
+/* Returns the interval of the lists while the checkpoints must pass a moment. The quick lists are
+ * kept for the time in which healthy changefeeds do so. */
+static int64_t checkpoint_poll_ms(const struct td_core *core, int64_t moment_ms)
 {
-	int64_t read_ms = td_max_ms(core->polls[TD_REQUEST_CHECKPOINTS].received_ms,
-				    core->polls[TD_REQUEST_COUNTS].received_ms);
+	bool is_due = td_elapsed(core, moment_ms, TD_SECOND_LIST_MS) &&
+		      !td_elapsed(core, moment_ms, PASSING_MS);
 
-	return core->health.has_closing_work && td_core_can_lose_rows(core) &&
-	       core->clock.now_ms - read_ms < DESIRED_DELAY_MS;
+	return is_due ? POLL_FAST_MS : POLL_MEDIUM_MS;
 }
 
-bool td_guard_forbids_resignation(const struct td_core *core)
+/* A healthy changefeed needs a second or two. Only the resolved times show whether a lag is the
+ * sink's, and they are costly for TiCDC. */
+void td_guard_watch_sinks(struct td_core *core)
 {
-	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_NONE || td_core_waits_for_tikv(core))
-		return true;
-	if (td_core_awaits_keyspace(core) || may_miss_closing(core))
-		return true;
-	return td_core_can_lose_rows(core) && core->peers.has_unfinished_drain &&
-	       !td_core_is_marked(core);
+	int64_t since_ms = core->desired.since_ms;
+	bool is_long_wait = td_elapsed(core, since_ms, SINKS_WAIT_MS);
+	bool has_lag = td_health_shows(&core->health, TD_RULE_LAG) ||
+		       core->health.worst_lag.lag_ms > TD_LAG_MS;
+
+	if (!td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
+		return;
+	if (!has_lag) {
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, checkpoint_poll_ms(core, since_ms));
+		return;
+	}
+	td_poll_every(core, TD_REQUEST_CHECKPOINTS,
+		      is_long_wait ? CHECKPOINTS_POLL_MS : POLL_SLOW_MS);
+	/* The pauser takes its own inventories, which give a silent capture more time. */
+	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_FOR_PAUSES)
+		td_poll_every(core, TD_REQUEST_INVENTORY, is_long_wait ? SINKS_WAIT_MS : RETRY_MS);
 }
 
-/* ---- rule 4: the automatic pause comes first ---- */
+static void watch_keyspaces(struct td_core *core)
+{
+	bool is_under_way = core->state != TD_STATE_IDLE && !td_state_is_terminal(core->state);
+
+	if (is_under_way && td_core_subject(core, TD_RULE_NEW_KEYSPACE))
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+}
 
 enum td_pause_wait td_core_pause_wait(const struct td_core *core)
 {
@@ -295,22 +138,6 @@ enum td_pause_wait td_core_pause_wait(const struct td_core *core)
 							  : td_core_may_withhold_drain(core);
 
 	return is_concerned ? core->desired.pause_wait : TD_PAUSE_WAIT_NONE;
-}
-
-static bool keeps_pod_for_pauses(const struct td_core *core)
-{
-	if (td_core_pause_wait(core) == TD_PAUSE_WAIT_BEFORE_ELECTION)
-		return td_core_is_coordinator(core) && !core->since.no_coordinator_ms;
-	return core->desired.pod_terminating && awaits_pauses(core);
-}
-
-/* ---- rule 5: the wait for TiKV ---- */
-
-bool td_guard_keeps_pod(const struct td_core *core)
-{
-	if (core->desired.pod_terminating && td_core_awaits_keyspace(core))
-		return true;
-	return keeps_pod_for_pauses(core) || td_core_waits_for_tikv(core);
 }
 
 void td_guard_observe_holds(struct td_core *core, bool shows_hold)
@@ -360,54 +187,6 @@ static void watch_holds(struct td_core *core)
 	}
 }
 
-/* ---- rules 6 and 7: tables leave first, and the versions allow the drain ---- */
-
-/* True while a drain waits to begin for a capture that has never told its version. That capture may
- * hang for good, so the wait is short. */
-static bool awaits_version(const struct td_core *core)
-{
-	return !td_core_has_begun_drain(core) &&
-	       !td_elapsed(core, core->since.unknown_version_ms, OPTIONAL_RESPONSE_MS);
-}
-
-/* True if a capture of another version may have joined unseen. While work moves, the list of the
- * captures has a timer of its own, and the polls must not wait for it. */
-static bool may_miss_version(const struct td_core *core)
-{
-	int64_t valid_ms = td_core_has_begun_drain(core) ? REMIND_MS / 2 : RETRY_MS;
-
-	if (core->family != TD_FAMILY_NATIVE || core->state == TD_STATE_MOVING)
-		return false;
-	if (awaits_version(core))
-		return true;
-	return td_elapsed(core, core->polls[TD_REQUEST_CAPTURES].received_ms, valid_ms);
-}
-
-static void guard_versions(struct td_core *core)
-{
-	struct td_poll *poll = &core->polls[TD_REQUEST_DRAIN];
-
-	if (!poll->wanted || !may_miss_version(core))
-		return;
-	td_poll_every(core, TD_REQUEST_CAPTURES, POLL_MEDIUM_MS);
-	poll->wanted = is_unreadable(core, TD_REQUEST_CAPTURES);
-}
-
-static void guard_drain(struct td_core *core)
-{
-	struct td_poll *poll = &core->polls[TD_REQUEST_DRAIN];
-	bool is_due;
-
-	if (td_move_race_forbids_drain(core)) {
-		poll->wanted = false;
-		poll->failing_ms = 0;
-	}
-	is_due = poll->wanted && !waits_for_changefeeds(core);
-	guard_request(core, TD_REQUEST_DRAIN);
-	td_tables_first_run(core, is_due);
-	guard_versions(core);
-}
-
 /* Looks for the new tables that followers may meet. A pod that stops undrained gets no last look.
  */
 static void watch_followers(struct td_core *core)
@@ -419,8 +198,6 @@ static void watch_followers(struct td_core *core)
 	if ((has_moved || waits_to_stop) && td_health_shows(&core->health, TD_RULE_FOLLOWED))
 		td_poll_every(core, TD_REQUEST_INVENTORY, STATUS_POLL_MS);
 }
-
-/* ---- the reads ---- */
 
 bool td_core_may_need_election(const struct td_core *core)
 {
@@ -437,15 +214,10 @@ bool td_core_needs_peer_health(const struct td_core *core)
 
 void td_guard_run(struct td_core *core)
 {
-	guard_drain(core);
-	if (core->state == TD_STATE_HANDING_OFF)
-		guard_request(core, TD_REQUEST_MOVE);
-	else
-		guard_request(core, TD_REQUEST_RESIGN);
 	watch_keyspaces(core);
 	watch_order(core);
 	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
-		watch_sinks(core);
+		td_guard_watch_sinks(core);
 	watch_holds(core);
 	watch_followers(core);
 }

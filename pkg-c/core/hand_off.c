@@ -6,12 +6,12 @@
 #include "core/hand_off.h"
 
 #include "core/facts.h"
-#include "core/guard.h"
 #include "core/move_race.h"
 #include "core/needs.h"
 #include "core/polling.h"
 #include "core/resignation.h"
 #include "core/stalls.h"
+#include "core/steps.h"
 #include "core/timing.h"
 
 /* These times apply in the state HandingOff. */
@@ -200,12 +200,12 @@ static bool resigns_first(const struct td_core *core)
 
 void td_hand_off_run(struct td_core *core)
 {
-	if (td_guard_keeps_pod(core))
+	if (td_steps_keep_pod(core))
 		core->hand_off.waited_ms = core->clock.now_ms;
 	if (resigns_first(core))
 		td_resignation_request(core, RESIGN_MS);
 	/* The guard withholds only the first round, and a pause may also begin after it. */
-	if (td_guard_keeps_pod(core))
+	if (td_steps_keep_pod(core))
 		return;
 	if (!resigns_first(core) || has_had(core, HAND_OFF_RESIGN_MS))
 		move_tables(core);

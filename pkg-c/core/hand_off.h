@@ -2,7 +2,7 @@
  * fallback if TiCDC has no drain that may be used. The maintainers stay, and fail over.
  *
  * A maintainer's restart loses rows only beside a table that cannot close. So the hand-off comes
- * after the waits and pauses of guard.h, moves only the changefeeds that needs.h finds fit, and
+ * after the waits and pauses of steps.h, moves only the changefeeds that needs.h finds fit, and
  * does not end beside a table that it has asked to close in vain. */
 #ifndef TD_CORE_HAND_OFF_H
 #define TD_CORE_HAND_OFF_H

@@ -3,7 +3,6 @@
 
 #include "core/missing_metrics.h"
 #include "core/polling.h"
-#include "core/resignation.h"
 #include "core/timing.h"
 #include "core/turn.h"
 
@@ -70,22 +69,20 @@ static bool may_mark(const struct td_core *core)
 	       !core->peers.has_marked && has_waited_for_others(core);
 }
 
-void td_marks_guard_drain_request(struct td_core *core)
+bool td_marks_withhold_drain(const struct td_core *core)
 {
-	struct td_poll *drain = &core->polls[TD_REQUEST_DRAIN];
+	return would_mark(core) && !may_mark(core);
+}
+
+void td_marks_pursue(struct td_core *core)
+{
 	bool has_mark_that_stays = core->peers.has_marked && !core->peers.has_draining;
 
-	/* TiCDC refuses to drain its owner, so earlier failures no longer matter either. */
-	if (td_core_stops_as_owner(core)) {
-		drain->wanted = false;
-		drain->failing_ms = 0;
-	}
-	if (!drain->wanted || !would_mark(core) || may_mark(core))
+	if (!td_marks_withhold_drain(core))
 		return;
-	drain->wanted = false;
 	/* Beside a mark no request will follow to show whether earlier failures last. */
 	if (core->peers.has_marked)
-		drain->failing_ms = 0;
+		core->polls[TD_REQUEST_DRAIN].failing_ms = 0;
 	td_poll_every(core, TD_REQUEST_CAPTURES, has_mark_that_stays ? RETRY_MS : POLL_MEDIUM_MS);
 }
 

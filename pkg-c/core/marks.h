@@ -21,9 +21,11 @@ bool td_marks_must_wait(const struct td_core *core);
 /* True if the local capture and another are both marked. */
 bool td_marks_are_two(const struct td_core *core);
 
-/* Withholds a scheduled drain request that might mark a second capture, and schedules the list of
- * captures that decides that. Also withholds the request of a pod that stops as the owner. */
-void td_marks_guard_drain_request(struct td_core *core);
+/* True if a drain request might mark a second capture. */
+bool td_marks_withhold_drain(const struct td_core *core);
+
+/* Schedules the list of the captures that decides that. */
+void td_marks_pursue(struct td_core *core);
 
 /* Copies the known marks, contenders and versions into a new list that lacks an owner. Such a list
  * is empty, but they outlast an election. */

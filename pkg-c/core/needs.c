@@ -549,27 +549,27 @@ static const struct need_rule rules[] = {
 	/* A table that stands still may not close. Messages name the first of these four. The only
 	 * terminating pod does not heed them, unless it has unfinished moves. */
 	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill,
-				 TD_NEEDS_WAIT_FOR_SAFETY},
-	[TD_RULE_STALL]       = {is_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
-	[TD_RULE_OWN_STILL]   = {own_tables_are_still, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
-	[TD_RULE_STILL]       = {is_still, heeds_standstill, TD_NEEDS_WAIT_FOR_SAFETY},
+				 TD_NEEDS_WAIT_FOR_HEALTH},
+	[TD_RULE_STALL]       = {is_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH},
+	[TD_RULE_OWN_STILL]   = {own_tables_are_still, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH},
+	[TD_RULE_STILL]       = {is_still, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH},
 	/* The drain would restart the maintainer amid this work. */
 	[TD_RULE_MOVES]       = {may_have_moves, td_core_may_withhold_drain,
-				 TD_NEEDS_WAIT_FOR_SAFETY},
-	[TD_RULE_DDL]         = {runs_ddl, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_SAFETY},
+				 TD_NEEDS_WAIT_FOR_GAP},
+	[TD_RULE_DDL]         = {runs_ddl, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_GAP},
 	/* Each new table may land here, and follow its maintainer. If the followers have not left
 	 * after 10 s, a terminating pod stops undrained, and a request waits for a gap. */
 	[TD_RULE_NEW_TABLES]  = {creates_tables, have_followers_had_time,
-				 TD_NEEDS_WAIT_FOR_SAFETY},
+				 TD_NEEDS_WAIT_FOR_GAP},
 	/* The restart that follows a request would have to pause the changefeed. The request waits
 	 * without a bound. */
-	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_SAFETY},
+	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_HEALTH},
 	/* No wait and no pause protects a changefeed that the lists lack, so nothing moves. If the
 	 * next list does not cover its keyspace, the drain ends, and the pod stops plainly. */
 	[TD_RULE_NO_KEYSPACE] = {runs_uncovered, td_core_may_withhold_drain,
-				 TD_NEEDS_WAIT_FOR_SAFETY},
+				 TD_NEEDS_WAIT_FOR_COVERAGE},
 	[TD_RULE_NEW_KEYSPACE] = {awaits_coverage, td_core_may_withhold_drain,
-				  TD_NEEDS_WAIT_FOR_SAFETY},
+				  TD_NEEDS_WAIT_FOR_COVERAGE},
 	/* Unless the pause is off, a drain or a stop begins only when each changefeed has
 	 * replicated past its moment, with a sink that is under 10 s behind. A lag that TiKV or a
 	 * clock explains does not count (sinks.h). */
@@ -646,7 +646,7 @@ bool td_core_needs(const struct td_core *core, enum td_changefeed_need need)
 
 struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core)
 {
-	enum td_rule rule = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_SAFETY);
+	enum td_rule rule = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_HEALTH);
 
 	if (rule < TD_RULE_OWN_STALL || rule > TD_RULE_STILL)
 		return (struct td_still_checkpoint){0};

@@ -12,8 +12,14 @@
 enum td_changefeed_need {
 	/* The pod begins no drain, causes no election, and does not stop. */
 	TD_NEEDS_WAIT_FOR_TIKV,
-	/* The pod begins no drain and no hand-off, and says why. A drain that has begun goes on. */
-	TD_NEEDS_WAIT_FOR_SAFETY,
+	/* With each of the next three, the pod begins no drain and no hand-off, and says why.
+	 * The changefeed is sick. No table leaves first, and a terminating pod stops undrained once
+	 * that has lasted as long as a stall (stalls.h). */
+	TD_NEEDS_WAIT_FOR_HEALTH,
+	/* No list covers the changefeed. No table leaves first. */
+	TD_NEEDS_WAIT_FOR_COVERAGE,
+	/* The changefeed's maintainer is amid work that normally ends within seconds. */
+	TD_NEEDS_WAIT_FOR_GAP,
 	/* The pod begins no drain. If it terminates, it neither causes an election nor stops. */
 	TD_NEEDS_WAIT_FOR_SINK,
 	/* The sidecar moves the changefeed's tables away before it requests the drain. */

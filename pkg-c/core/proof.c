@@ -10,6 +10,7 @@
 #include "core/polling.h"
 #include "core/resignation.h"
 #include "core/stalls.h"
+#include "core/steps.h"
 #include "core/timing.h"
 
 /* Proving: how long the metric counts.brokers (the tables that read events from this capture) can
@@ -278,7 +279,7 @@ static void pursue_without_tables(struct td_core *core)
 {
 	int64_t read_ms = core->polls[TD_REQUEST_COUNTS].received_ms;
 
-	if (td_guard_keeps_pod(core) || td_guard_forbids_stop(core))
+	if (td_steps_keep_pod(core) || td_guard_forbids_stop(core))
 		return;
 	td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 	if (td_missing_metrics_cast_doubt(core) || td_core_awaits_checkpoints(core))

@@ -3,9 +3,9 @@
 #include "core/resignation.h"
 
 #include "core/facts.h"
-#include "core/guard.h"
 #include "core/peer_loss.h"
 #include "core/polling.h"
+#include "core/steps.h"
 #include "core/timing.h"
 
 void td_resignation_record_request(struct td_core *core)
@@ -75,19 +75,6 @@ bool td_core_is_resigning(const struct td_core *core)
 	return poll->in_flight || !td_elapsed(core, poll->sent_ms, RESIGN_MS);
 }
 
-bool td_core_spares_blocked_owner(const struct td_core *core)
-{
-	return core->family == TD_FAMILY_CLASSIC && core->status.is_coordinator &&
-	       core->blocked_changefeed[0] && !core->since.no_coordinator_ms;
-}
-
-bool td_core_stops_as_owner(const struct td_core *core)
-{
-	bool is_in_office = td_core_is_coordinator(core) && !td_core_is_marked(core);
-
-	return core->desired.pod_terminating && is_in_office && td_core_spares_blocked_owner(core);
-}
-
 bool td_core_stays_in_office(const struct td_core *core, int64_t span_ms)
 {
 	if (!core->status.is_coordinator || td_core_is_failing(core, TD_REQUEST_STATUS))
@@ -115,7 +102,7 @@ void td_resignation_request(struct td_core *core, int64_t pause_ms)
 	td_peer_loss_probe_in_doubt(core);
 	if (!td_peer_loss_has_live_peer(core))
 		return;
-	if (td_guard_forbids_resignation(core))
+	if (td_steps_forbid_election(core))
 		return;
 	watch_sinks(core);
 	if (may_wait_for_sink(core))

@@ -24,14 +24,6 @@ void td_resignation_prepare(struct td_core *core);
 /* True if a resignation that this drain has requested may still be under way. */
 bool td_core_is_resigning(const struct td_core *core);
 
-/* True if the local capture is not asked to resign, because it would wait for the sink of
- * blocked_changefeed. */
-bool td_core_spares_blocked_owner(const struct td_core *core);
-
-/* True if the pod of such an owner is terminating. TiCDC refuses to drain its owner, so the sidecar
- * moves the tables. SIGTERM then hands the ownership over without waiting for the sink. */
-bool td_core_stops_as_owner(const struct td_core *core);
-
 /* True if the local capture still calls itself the coordinator, although TiCDC has responded for
  * span_ms that it has none. That is how an owner looks whose resignation hangs. */
 bool td_core_stays_in_office(const struct td_core *core, int64_t span_ms);

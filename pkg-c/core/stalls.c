@@ -21,15 +21,14 @@ static int64_t added_lag_ms(const struct td_core *core)
 	return core->health.added_lag_ms + td_max_ms(lists->failed_ms - since_ms, 0);
 }
 
-/* True if a still checkpoint or a DDL withholds the drain of a terminating pod, perhaps without
+/* True if a sick changefeed or a DDL withholds the drain of a terminating pod, perhaps without
  * end. Moves alone do not count: they finish or else stop their changefeed, and a stop beside them
  * is the very risk. */
 static bool is_withheld(const struct td_core *core)
 {
-	if (!core->desired.pod_terminating || !td_core_is_guarded(core))
+	if (!core->desired.pod_terminating)
 		return false;
-	return td_core_guarding_checkpoint(core).changefeed ||
-	       td_health_shows(&core->health, TD_RULE_DDL);
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_HEALTH) || td_core_subject(core, TD_RULE_DDL);
 }
 
 /* True if the read is the first since the pod's deletion, and may still come for the report. */

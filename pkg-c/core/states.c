@@ -15,6 +15,7 @@
 #include "core/resignation.h"
 #include "core/single_moves.h"
 #include "core/stalls.h"
+#include "core/steps.h"
 #include "core/timing.h"
 #include "core/turn.h"
 
@@ -111,9 +112,9 @@ static void finish_dry_run(struct td_core *core)
 	detect_family(core);
 	if (!is_detection_over(core) || !td_core_is_fresh(core, TD_REQUEST_COUNTS))
 		return;
-	td_guard_watch_dry_run(core);
+	td_steps_watch_dry_run(core);
 	td_stalls_watch_dry_run(core);
-	if (td_guard_delays_dry_run(core) || td_stalls_delay_dry_run(core))
+	if (td_steps_delay_dry_run(core) || td_stalls_delay_dry_run(core))
 		return;
 	if (!td_missing_metrics_cast_doubt(core))
 		td_core_become(core, TD_STATE_DRY_RUN);
@@ -222,8 +223,8 @@ static void free_the_slot(struct td_core *core)
 static void diagnose_wait(struct td_core *core)
 {
 	/* A capture that only a pause has emptied gets work again with the resume. */
-	bool awaits_changefeeds = td_core_waits_for_lag(core) ||
-				  td_core_pause_wait(core) == TD_PAUSE_WAIT_FOR_RESUMES;
+	bool awaits_changefeeds =
+		td_core_waits_for_lag(core) || td_step_is_unfinished(core, TD_STEP_RESUMES);
 
 	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
 	if (td_proof_by_duration(core) && !awaits_changefeeds) {
@@ -584,7 +585,7 @@ void td_core_run_state(struct td_core *core)
 	td_stalls_watch(core);
 	td_missing_metrics_watch(core);
 	td_resignation_request_list(core);
-	td_marks_guard_drain_request(core);
+	td_steps_run(core);
 	td_guard_run(core);
 	if (td_core_yields_slot(core))
 		td_poll_every(core, TD_REQUEST_CAPTURES, REMIND_MS);

@@ -31,8 +31,7 @@ static bool waits_for_sick_changefeed(const struct td_core *core)
 {
 	if (core->health.has_first_moves)
 		return false;
-	return td_core_waits_for_tikv(core) || td_core_waits_for_lag(core) ||
-	       td_core_guarding_checkpoint(core).changefeed;
+	return td_core_waits_for_tikv(core) || td_core_needs(core, TD_NEEDS_WAIT_FOR_HEALTH);
 }
 
 /* True if the moves wait for a DDL, for the end of a migration, for a sick changefeed, or for moves
@@ -148,6 +147,20 @@ static bool awaits_start_orders(const struct td_core *core)
 	       !td_elapsed(core, closed_ms, START_ORDER_MS);
 }
 
+/* True if the tables may have closed, but the last moves have yet to show, or to be complete. */
+static bool awaits_last_moves(const struct td_core *core)
+{
+	bool awaits_read = !has_read_after_pass(core) && !td_core_lacks_metrics(core);
+
+	return awaits_read || awaits_start_orders(core);
+}
+
+bool td_tables_first_is_unfinished(const struct td_core *core)
+{
+	return core->tables_first.since_ms &&
+	       (td_tables_first_is_under_way(core) || awaits_last_moves(core));
+}
+
 /* Lets passes and reads take turns, because each pass goes by the moves that are unfinished. */
 static void schedule_moves(struct td_core *core)
 {
@@ -167,7 +180,6 @@ static void schedule_moves(struct td_core *core)
 void td_tables_first_run(struct td_core *core, bool is_due)
 {
 	struct td_tables_first *first = &core->tables_first;
-	bool awaits_read;
 
 	if (is_attempt_over(core))
 		*first = (struct td_tables_first){0};
@@ -178,11 +190,8 @@ void td_tables_first_run(struct td_core *core, bool is_due)
 	if (is_held_up(core))
 		restart_progress(core);
 	first->has_given_up |= has_followers(core) && is_futile(core);
-	awaits_read = !has_read_after_pass(core) && !td_core_lacks_metrics(core);
 	if (td_tables_first_wants_moves(core))
 		schedule_moves(core);
-	else if (awaits_read || awaits_start_orders(core))
+	else if (awaits_last_moves(core))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
-	if (td_tables_first_is_under_way(core) || awaits_read || awaits_start_orders(core))
-		core->polls[TD_REQUEST_DRAIN].wanted = false;
 }

@@ -18,9 +18,12 @@
 /* Records the progress that a new read of the metrics shows. */
 void td_tables_first_observe(struct td_core *core);
 
-/* Schedules the moves and their reads, and withholds the drain request until they have had their
- * effect. is_due is true if that request is due, and waits for nothing but moves or DDLs. */
+/* Schedules the moves and their reads. is_due is true if the drain request is due, and all steps
+ * before this one are finished (steps.h). */
 void td_tables_first_run(struct td_core *core, bool is_due);
+
+/* True from the beginning of those moves until they have had their effect, or are given up. */
+bool td_tables_first_is_unfinished(const struct td_core *core);
 
 /* True if the sidecar may request such moves now. */
 bool td_tables_first_wants_moves(const struct td_core *core);

@@ -2,7 +2,6 @@
 #include "core/wait_reason.h"
 
 #include "core/facts.h"
-#include "core/guard.h"
 #include "core/marks.h"
 #include "core/needs.h"
 #include "core/polling.h"
@@ -96,7 +95,7 @@ static bool waits_to_begin(const struct td_core *core)
 	if (core->state == TD_STATE_IDENTIFYING)
 		return td_core_awaited_pod(core);
 	if (core->state == TD_STATE_MOVING_OWNERSHIP)
-		return td_core_request_waits(core) || td_guard_forbids_resignation(core) ||
+		return td_core_request_waits(core) || td_steps_forbid_election(core) ||
 		       td_core_is_guarded(core);
 	return core->state == TD_STATE_ASKING;
 }
@@ -107,26 +106,8 @@ static bool is_blocked_by_closing(const struct td_core *core)
 	if (!core->desired.pod_terminating && td_core_is_guarded(core))
 		return false;
 	if (core->state == TD_STATE_HANDING_OFF)
-		return td_guard_keeps_pod(core);
+		return td_steps_keep_pod(core);
 	return core->state == TD_STATE_MOVING_OWNERSHIP;
-}
-
-/* The waits for the first list and for healthy sinks are part of every drain's preparation, so they
- * do not count. */
-static bool is_blocked_by_pause(const struct td_core *core)
-{
-	enum td_pause_wait wait = td_core_pause_wait(core);
-
-	if (core->state == TD_STATE_MOVING_OWNERSHIP && td_core_is_resigning(core))
-		return false;
-	if (wait == TD_PAUSE_WAIT_BEFORE_ELECTION)
-		return is_blocked_by_closing(core);
-	if (wait == TD_PAUSE_WAIT_FOR_RESUMES)
-		return !td_core_awaited_pod(core);
-	if (wait == TD_PAUSE_WAIT_FOR_SINKS)
-		return td_core_subject(core, TD_RULE_BEHIND) &&
-		       td_elapsed(core, core->desired.since_ms, TD_TRANSIENT_MS);
-	return wait == TD_PAUSE_WAIT_FOR_PAUSES;
 }
 
 /* A drain that TiCDC has begun goes on, so only its pod's stop waits. */
@@ -137,36 +118,73 @@ static bool is_blocked_by_tikv(const struct td_core *core)
 	return td_core_waits_for_tikv(core) && !td_core_is_resigning(core);
 }
 
-/* True if only the pauses, or the wait for the sinks, keep an empty pod from stopping. */
-static bool is_kept_by_pause(const struct td_core *core)
+/* The wait for healthy sinks is part of every drain's preparation, so only a long one counts. */
+static bool is_blocked_by_sinks(const struct td_core *core)
+{
+	return td_step_is_unfinished(core, TD_STEP_CHOICE) &&
+	       !td_step_is_unfinished(core, TD_STEP_PAUSES) &&
+	       td_elapsed(core, core->desired.since_ms, TD_TRANSIENT_MS);
+}
+
+/* True if an unfinished step keeps the drain from what it would do next. */
+static bool is_blocked_by(const struct td_core *core, enum td_step step)
+{
+	enum td_wait_reason reason = td_step_wait_reason(step);
+	bool is_resigning = core->state == TD_STATE_MOVING_OWNERSHIP && td_core_is_resigning(core);
+
+	if (reason == TD_WAIT_REASON_PAUSE && is_resigning)
+		return false;
+	if (step == TD_STEP_TIKV)
+		return is_blocked_by_tikv(core);
+	if (step == TD_STEP_RESUMES)
+		return !td_core_awaited_pod(core);
+	if (step == TD_STEP_SINKS)
+		return is_blocked_by_sinks(core);
+	if (step == TD_STEP_CLOSING)
+		return is_blocked_by_closing(core);
+	return reason != TD_WAIT_REASON_NONE;
+}
+
+enum td_step td_core_awaited_step(const struct td_core *core)
+{
+	for (enum td_step step = 0; step < TD_STEP_COUNT; step++)
+		if (is_blocked_by(core, step) && td_step_is_unfinished(core, step))
+			return step;
+	return TD_STEP_COUNT;
+}
+
+/* True if the pod is empty, and so waits only for its stop. */
+static bool waits_to_stop(const struct td_core *core)
 {
 	bool is_empty = core->state == TD_STATE_PROVING || core->state == TD_STATE_EMPTY ||
 			core->state == TD_STATE_DRAINED;
 
-	return is_empty && core->desired.pod_terminating && is_blocked_by_pause(core);
+	return is_empty && core->desired.pod_terminating;
 }
 
-static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core)
+static enum td_wait_reason wait_reason_of_beginning(const struct td_core *core, enum td_step step)
 {
+	enum td_wait_reason reason = td_step_wait_reason(step);
+
 	if (td_core_is_refused(core) ||
 	    td_core_failing_for(core, TD_REQUEST_DRAIN, TD_TRANSIENT_MS))
 		return TD_WAIT_REASON_FAILING_CALLS;
-	if (is_blocked_by_pause(core))
-		return TD_WAIT_REASON_PAUSE;
-	if (td_core_guarding_checkpoint(core).changefeed && !td_core_awaited_pod(core))
-		return TD_WAIT_REASON_GUARD;
-	if (td_core_waits_for_lag(core) && !td_core_awaited_pod(core))
-		return TD_WAIT_REASON_GUARD;
+	if (reason == TD_WAIT_REASON_PAUSE)
+		return reason;
+	if (step == TD_STEP_HEALTH && !td_core_awaited_pod(core))
+		return reason;
+	/* The later steps give way, because unfinished moves are normal while another pod drains.
+	 */
 	if (td_core_awaited_pod(core) || core->peers.slot_pod[0] || td_core_waits_for_slot(core))
 		return TD_WAIT_REASON_SLOT;
-	if (td_tables_first_goes_well(core))
-		return TD_WAIT_REASON_NONE;
-	/* Unfinished moves come last, because they are normal while another pod drains. */
-	return td_core_is_guarded(core) ? TD_WAIT_REASON_GUARD : TD_WAIT_REASON_NONE;
+	return td_tables_first_goes_well(core) ? TD_WAIT_REASON_NONE : reason;
 }
 
 enum td_wait_reason td_core_wait_reason(const struct td_core *core)
 {
+	enum td_step step = td_core_awaited_step(core);
+	enum td_wait_reason reason = td_step_wait_reason(step);
+
 	if (is_blocked_by_versions(core))
 		return TD_WAIT_REASON_VERSIONS;
 	if (is_pending(core) && td_core_stays_in_office(core, TD_TRANSIENT_MS))
@@ -176,16 +194,14 @@ enum td_wait_reason td_core_wait_reason(const struct td_core *core)
 	/* An empty pod needs no destination: it stops after its proof. */
 	if (is_under_way(core) && td_core_awaits_new_pod(core) && !td_core_looks_empty(core))
 		return TD_WAIT_REASON_NEW_POD;
-	if (is_blocked_by_tikv(core))
-		return TD_WAIT_REASON_TIKV;
+	if (reason == TD_WAIT_REASON_TIKV)
+		return reason;
 	if (waits_to_begin(core))
-		return wait_reason_of_beginning(core);
-	if (is_kept_by_pause(core))
-		return TD_WAIT_REASON_PAUSE;
-	if (core->state == TD_STATE_HANDING_OFF && is_blocked_by_pause(core))
-		return TD_WAIT_REASON_PAUSE;
-	if (core->state == TD_STATE_HANDING_OFF && td_core_is_guarded(core))
-		return TD_WAIT_REASON_GUARD;
+		return wait_reason_of_beginning(core, step);
+	if (reason == TD_WAIT_REASON_PAUSE && waits_to_stop(core))
+		return reason;
+	if (reason != TD_WAIT_REASON_NONE && core->state == TD_STATE_HANDING_OFF)
+		return reason;
 	if (is_moving(core) && td_core_is_blocked_by_mark(core))
 		return TD_WAIT_REASON_SLOT;
 	return TD_WAIT_REASON_NONE;

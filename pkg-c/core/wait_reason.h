@@ -3,36 +3,16 @@
 #ifndef TD_CORE_WAIT_REASON_H
 #define TD_CORE_WAIT_REASON_H
 
-#include "core/core_state.h"
+#include "core/steps.h"
 
 /* How long a request to TiCDC must keep failing before the status reports it. Shorter failures are
  * normal during an election or TiCDC's start. */
 #define TD_TRANSIENT_MS 5000
 
-/* If several apply, the first counts. */
-enum td_wait_reason {
-	TD_WAIT_REASON_NONE,
-	/* A classic owner has stopped for the versions of its captures. */
-	TD_WAIT_REASON_VERSIONS,
-	/* The capture neither gives up its office as coordinator nor works in it. */
-	TD_WAIT_REASON_RESIGNATION,
-	/* The capture is the coordinator, and cannot list the captures. */
-	TD_WAIT_REASON_CAPTURE_LIST,
-	/* Only a pod that has yet to start can take the work. */
-	TD_WAIT_REASON_NEW_POD,
-	/* TiKV holds a changefeed back, or may do so. */
-	TD_WAIT_REASON_TIKV,
-	/* The requests that would begin the drain fail. */
-	TD_WAIT_REASON_FAILING_CALLS,
-	/* The automatic pause of lagging changefeeds comes first. */
-	TD_WAIT_REASON_PAUSE,
-	/* A drain could make TiCDC lose rows (guard.h). */
-	TD_WAIT_REASON_GUARD,
-	/* Another pod's drain or restart comes first. The status has the reason WaitingForSlot. */
-	TD_WAIT_REASON_SLOT,
-};
-
 enum td_wait_reason td_core_wait_reason(const struct td_core *core);
+
+/* Returns the first unfinished step that the status names, or else TD_STEP_COUNT. */
+enum td_step td_core_awaited_step(const struct td_core *core);
 
 /* True if the capture's metrics showed work when they were last read. */
 bool td_core_has_work(const struct td_core *core);

@@ -4,10 +4,10 @@
 #include "base/text.h"
 #include "core/facts.h"
 #include "core/move_race.h"
-#include "core/guard.h"
 #include "core/needs.h"
 #include "core/stalls.h"
 #include "core/status.h"
+#include "core/steps.h"
 #include "core/wait_reason.h"
 #include "messages/advice.h"
 #include "messages/drain_phrases.h"
@@ -61,7 +61,8 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 	bool has_high_lag = td_core_can_lose_rows(core) &&
 			    td_lag_deserves_warning(lag, drain.desired->lag_limit_ms);
 	/* A dry run sees only the checkpoint, which does not tell whose lag it is. */
-	bool may_be_explained = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_SAFETY) == TD_RULE_LAG;
+	bool may_be_explained = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_HEALTH) == TD_RULE_LAG &&
+				!td_core_needs(core, TD_NEEDS_WAIT_FOR_GAP);
 
 	if (has_high_lag)
 		set_message(ret, "%s. Changefeed %s lags by %lld s", ret->message, lag->changefeed,

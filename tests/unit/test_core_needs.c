@@ -112,7 +112,7 @@ static void stalled_tables_here_are_the_first_reason_to_wait(void **state)
 	test.changefeed.has_own_checkpoint = true;
 	test.changefeed.own = test.changefeed.listed;
 	td_changefeed_add_to_subjects(facts(), &test.core.health);
-	assert_int_equal(td_core_first_rule(&test.core, TD_NEEDS_WAIT_FOR_SAFETY), TD_RULE_OWN_STALL);
+	assert_int_equal(td_core_first_rule(&test.core, TD_NEEDS_WAIT_FOR_HEALTH), TD_RULE_OWN_STALL);
 }
 
 static void an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possible_jump(void **state)
@@ -163,7 +163,7 @@ static void turn_into_request(void)
 static void assert_needs_nothing(void)
 {
 	assert_false(needs(TD_NEEDS_WAIT_FOR_SINK));
-	assert_false(needs(TD_NEEDS_WAIT_FOR_SAFETY));
+	assert_false(needs(TD_NEEDS_WAIT_FOR_HEALTH));
 	assert_false(needs(TD_NEEDS_PAUSE));
 }
 
@@ -350,7 +350,7 @@ static void an_old_read_of_the_resolved_time_explains_no_lag(void **state)
 	begin_beside_lag_of_tikv(140000, 1000);
 	turn_into_request();
 	test.changefeed.resolved_read_ms = NOW_MS - 35000;
-	assert_true(needs(TD_NEEDS_WAIT_FOR_SAFETY));
+	assert_true(needs(TD_NEEDS_WAIT_FOR_HEALTH));
 }
 
 /* A single read can meet a quick DDL in any backlog. */
@@ -396,7 +396,7 @@ static void a_request_waits_for_a_slow_sink_without_a_bound_and_pauses_nothing(v
 	turn_into_request();
 	set_age_of_moment(900000);
 	assert_needs_only_wait_for_sink();
-	assert_true(needs(TD_NEEDS_WAIT_FOR_SAFETY));
+	assert_true(needs(TD_NEEDS_WAIT_FOR_HEALTH));
 	test.changefeed.listed = checkpoint(9999, 0);
 	assert_needs_nothing();
 }

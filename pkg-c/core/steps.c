@@ -1,0 +1,360 @@
+/* Implements steps.h. The table follows the tests of its rows. TiCDC forgets a drain request that
+ * it cannot begin at once, so each request passes the table, and not only the first. */
+#include "core/steps.h"
+
+#include "core/facts.h"
+#include "core/guard.h"
+#include "core/marks.h"
+#include "core/missing_metrics.h"
+#include "core/move_race.h"
+#include "core/needs.h"
+#include "core/polling.h"
+#include "core/tables_first.h"
+#include "core/timing.h"
+#include "core/turn.h"
+
+/* ---- fresh reads ---- */
+
+/* True if the read has had its time. TiCDC can drain a capture whose HTTP server hangs, so the
+ * table then decides from what it has read before. */
+static bool is_unreadable(const struct td_core *core, enum td_request_kind kind)
+{
+	const struct td_poll *poll = &core->polls[kind];
+
+	if (td_core_is_failing(core, kind))
+		return td_elapsed(core, td_max_ms(poll->received_ms, core->desired.since_ms),
+				  OPTIONAL_RESPONSE_MS);
+	return td_core_is_hanging(core, kind);
+}
+
+/* Returns for how long a read of the metrics is good enough for a drain to begin. A request can
+ * wait beside a stall or a lag for hours, and metrics are costly for TiCDC. */
+static int64_t metrics_valid_ms(const struct td_core *core)
+{
+	bool may_last = td_core_guarding_checkpoint(core).is_stalled ||
+			td_core_subject(core, TD_RULE_NEW_TABLES);
+	bool is_long_wait = may_last && !core->desired.pod_terminating;
+
+	return is_long_wait || td_core_waits_for_lag(core) ? STATUS_POLL_MS : POLL_SLOW_MS;
+}
+
+static bool needs_metrics(const struct td_core *core)
+{
+	if (td_missing_metrics_cast_doubt(core))
+		return true;
+	return td_elapsed(core, core->polls[TD_REQUEST_COUNTS].received_ms, metrics_valid_ms(core));
+}
+
+static bool needs_checkpoints(const struct td_core *core)
+{
+	int64_t listed_ms = core->polls[TD_REQUEST_CHECKPOINTS].received_ms;
+	/* Even an empty pod's restart would pause a changefeed that lags. */
+	bool is_concerned = !td_core_looks_empty(core) || td_core_heeds_lag(core);
+
+	return is_concerned && td_elapsed(core, listed_ms, CHECKPOINTS_POLL_MS);
+}
+
+static bool awaits_reads(const struct td_core *core)
+{
+	if (needs_metrics(core) && !is_unreadable(core, TD_REQUEST_COUNTS))
+		return true;
+	return needs_checkpoints(core) && !is_unreadable(core, TD_REQUEST_CHECKPOINTS);
+}
+
+static void request_reads(struct td_core *core)
+{
+	if (needs_metrics(core))
+		td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
+	if (needs_checkpoints(core))
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
+	if (!core->desired.pod_terminating)
+		td_guard_watch_sinks(core);
+}
+
+static void wake_when_hanging(struct td_core *core, enum td_request_kind kind)
+{
+	if (core->polls[kind].in_flight)
+		td_core_wake_at(core, core->polls[kind].sent_ms + OPTIONAL_RESPONSE_MS);
+}
+
+/* The table is also asked in the state Drained, which does not tick. */
+static void pursue_reads(struct td_core *core)
+{
+	wake_when_hanging(core, TD_REQUEST_COUNTS);
+	wake_when_hanging(core, TD_REQUEST_CHECKPOINTS);
+	request_reads(core);
+}
+
+/* ---- the versions of the captures ---- */
+
+/* True while a drain waits to begin for a capture that has never told its version. That capture may
+ * hang for good, so the wait is short. */
+static bool awaits_version(const struct td_core *core)
+{
+	return !td_core_has_begun_drain(core) &&
+	       !td_elapsed(core, core->since.unknown_version_ms, OPTIONAL_RESPONSE_MS);
+}
+
+/* True if a capture of another version may have joined unseen. While work moves, the list of the
+ * captures has a timer of its own, and the polls must not wait for it. */
+static bool may_miss_version(const struct td_core *core)
+{
+	int64_t valid_ms = td_core_has_begun_drain(core) ? REMIND_MS / 2 : RETRY_MS;
+
+	if (core->family != TD_FAMILY_NATIVE || core->state == TD_STATE_MOVING)
+		return false;
+	if (awaits_version(core))
+		return true;
+	return td_elapsed(core, core->polls[TD_REQUEST_CAPTURES].received_ms, valid_ms);
+}
+
+static bool awaits_captures(const struct td_core *core)
+{
+	return may_miss_version(core) && !is_unreadable(core, TD_REQUEST_CAPTURES);
+}
+
+static void list_captures(struct td_core *core)
+{
+	if (may_miss_version(core))
+		td_poll_every(core, TD_REQUEST_CAPTURES, POLL_MEDIUM_MS);
+}
+
+/* ---- the changefeeds, and other pods ---- */
+
+static bool awaits_resumes(const struct td_core *core)
+{
+	return td_core_pause_wait(core) == TD_PAUSE_WAIT_FOR_RESUMES;
+}
+
+static bool awaits_sinks(const struct td_core *core)
+{
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK);
+}
+
+static bool awaits_pauses(const struct td_core *core)
+{
+	return td_core_pause_wait(core) == TD_PAUSE_WAIT_FOR_PAUSES;
+}
+
+static bool awaits_choice(const struct td_core *core)
+{
+	enum td_pause_wait wait = td_core_pause_wait(core);
+
+	return wait == TD_PAUSE_WAIT_FOR_LIST || wait == TD_PAUSE_WAIT_FOR_SINKS;
+}
+
+static bool awaits_closing(const struct td_core *core)
+{
+	return td_core_pause_wait(core) == TD_PAUSE_WAIT_BEFORE_ELECTION;
+}
+
+/* True if a read has just shown a changefeed that closes. desired.pause_wait follows a read only
+ * after the core's next run, and within 50 ms. */
+static bool may_miss_closing(const struct td_core *core)
+{
+	int64_t read_ms = td_max_ms(core->polls[TD_REQUEST_CHECKPOINTS].received_ms,
+				    core->polls[TD_REQUEST_COUNTS].received_ms);
+
+	return core->health.has_closing_work && td_core_can_lose_rows(core) &&
+	       core->clock.now_ms - read_ms < 50;
+}
+
+static bool awaits_other_drain(const struct td_core *core)
+{
+	return td_core_can_lose_rows(core) && core->peers.has_unfinished_drain &&
+	       !td_core_is_marked(core);
+}
+
+static bool awaits_health(const struct td_core *core)
+{
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_HEALTH);
+}
+
+static bool awaits_coverage(const struct td_core *core)
+{
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_COVERAGE);
+}
+
+static bool awaits_gap(const struct td_core *core)
+{
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_GAP);
+}
+
+/* ---- the table ---- */
+
+/* What can wait for a step, as bits of a set. */
+enum action {
+	/* Any drain request, also one that repeats or confirms a drain. */
+	DRAIN_REQUEST = 1,
+	/* Any request that begins a drain or a hand-off which could lose rows, or that causes an
+	 * election for such a drain. A drain that TiCDC has begun goes on. */
+	BEGINNING = 2,
+	ELECTION = 4,
+	/* The stop of a terminating pod. */
+	STOP = 8,
+	ALL_CHANGES = BEGINNING | ELECTION | STOP,
+};
+
+struct drain_step {
+	bool (*is_unfinished)(const struct td_core *core);
+	/* The set of enum action that waits for the step. */
+	unsigned holds;
+	enum td_wait_reason reason;
+	/* Schedules the reads that a due request needs for this step, or is NULL. */
+	void (*pursue)(struct td_core *core);
+};
+
+/* clang-format off */
+static const struct drain_step steps[] = {
+	/* Classic TiCDC refuses to drain its owner, and must not mark two captures. */
+	[TD_STEP_OWNER]        = {td_core_stops_as_owner, DRAIN_REQUEST, TD_WAIT_REASON_NONE, NULL},
+	[TD_STEP_MARKS]        = {td_marks_withhold_drain, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
+				  td_marks_pursue},
+	[TD_STEP_SAFE_VERSION] = {td_move_race_forbids_drain, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
+				  NULL},
+	/* Only fresh reads show that no changefeed needs one of the steps below. */
+	[TD_STEP_READS]        = {awaits_reads, BEGINNING, TD_WAIT_REASON_NONE, pursue_reads},
+
+	/* A hold hides whether the sinks work, and only a sink that stays behind is paused. */
+	[TD_STEP_TIKV]         = {td_core_waits_for_tikv, ALL_CHANGES, TD_WAIT_REASON_TIKV, NULL},
+	[TD_STEP_RESUMES]      = {awaits_resumes, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
+	[TD_STEP_SINKS]        = {awaits_sinks, BEGINNING, TD_WAIT_REASON_PAUSE, NULL},
+	/* A terminating pod chooses the changefeeds to pause, and then waits for their pauses. */
+	[TD_STEP_CHOICE]       = {awaits_choice, ALL_CHANGES, TD_WAIT_REASON_NONE, NULL},
+	[TD_STEP_PAUSES]       = {awaits_pauses, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
+	/* The next coordinator would lose the checkpoint of a pause that closes. It would also
+	 * forget another pod's drain, and begin a second. */
+	[TD_STEP_CLOSING]      = {awaits_closing, ELECTION, TD_WAIT_REASON_PAUSE, NULL},
+	[TD_STEP_OTHER_DRAIN]  = {awaits_other_drain, ELECTION, TD_WAIT_REASON_NONE, NULL},
+
+	[TD_STEP_HEALTH]       = {awaits_health, BEGINNING, TD_WAIT_REASON_GUARD, NULL},
+	/* The next list may show a changefeed that needs a pause. */
+	[TD_STEP_NEW_KEYSPACE] = {td_core_awaits_keyspace, ELECTION | STOP, TD_WAIT_REASON_NONE,
+				  NULL},
+	[TD_STEP_COVERAGE]     = {awaits_coverage, BEGINNING, TD_WAIT_REASON_GUARD, NULL},
+	/* The sidecar's own moves must have ended, too, so the gap comes after them. */
+	[TD_STEP_TABLES_FIRST] = {td_tables_first_is_unfinished, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
+				  NULL},
+	[TD_STEP_GAP]          = {awaits_gap, BEGINNING, TD_WAIT_REASON_GUARD, NULL},
+	/* The steps above can take long, and a version that forbids a drain may join meanwhile. */
+	[TD_STEP_CAPTURES]     = {awaits_captures, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
+				  list_captures},
+	[TD_STEP_SLOT]         = {td_core_yields_slot, DRAIN_REQUEST, TD_WAIT_REASON_NONE, NULL},
+};
+/* clang-format on */
+static_assert(sizeof(steps) / sizeof(steps[0]) == TD_STEP_COUNT, "each step has a row");
+
+/* Returns the set of enum action that a request of this kind would be now. */
+static unsigned actions_of(const struct td_core *core, enum td_request_kind kind)
+{
+	unsigned beginning = td_core_may_withhold_drain(core) ? BEGINNING : 0;
+	bool is_handing_off = core->state == TD_STATE_HANDING_OFF;
+
+	if (kind == TD_REQUEST_DRAIN)
+		return DRAIN_REQUEST | beginning;
+	if (kind == TD_REQUEST_RESIGN)
+		return is_handing_off ? ELECTION : ELECTION | beginning;
+	return kind == TD_REQUEST_MOVE && is_handing_off ? beginning : 0;
+}
+
+/* Returns the first unfinished step for which any of the actions waits, or else TD_STEP_COUNT. */
+static enum td_step first_unfinished(const struct td_core *core, unsigned actions)
+{
+	for (enum td_step step = 0; step < TD_STEP_COUNT; step++)
+		if ((steps[step].holds & actions) && steps[step].is_unfinished(core))
+			return step;
+	return TD_STEP_COUNT;
+}
+
+static void pursue_steps(struct td_core *core, enum td_request_kind kind)
+{
+	unsigned actions = actions_of(core, kind);
+	enum td_step first = first_unfinished(core, actions);
+
+	for (enum td_step step = 0; step <= first && step < TD_STEP_COUNT; step++)
+		if ((steps[step].holds & actions) && steps[step].pursue)
+			steps[step].pursue(core);
+	/* No request will follow to show whether earlier failures last. */
+	if ((actions & BEGINNING) && td_core_is_guarded(core))
+		core->polls[kind].failing_ms = 0;
+}
+
+static bool are_tables_due(const struct td_core *core)
+{
+	return core->polls[TD_REQUEST_DRAIN].wanted &&
+	       first_unfinished(core, actions_of(core, TD_REQUEST_DRAIN)) >= TD_STEP_TABLES_FIRST;
+}
+
+void td_steps_run(struct td_core *core)
+{
+	/* Such a pod sends no more drain requests, so their earlier failures no longer matter. */
+	if (td_core_stops_as_owner(core) || td_move_race_forbids_drain(core))
+		core->polls[TD_REQUEST_DRAIN].failing_ms = 0;
+	td_tables_first_run(core, are_tables_due(core));
+	for (enum td_request_kind kind = 0; kind < TD_REQUEST_COUNT; kind++)
+		if (core->polls[kind].wanted)
+			pursue_steps(core, kind);
+}
+
+/* ---- questions ---- */
+
+bool td_steps_allow(const struct td_core *core, enum td_request_kind kind)
+{
+	return first_unfinished(core, actions_of(core, kind)) == TD_STEP_COUNT;
+}
+
+bool td_steps_forbid_election(const struct td_core *core)
+{
+	return first_unfinished(core, ELECTION) != TD_STEP_COUNT || may_miss_closing(core);
+}
+
+bool td_steps_keep_pod(const struct td_core *core)
+{
+	bool is_election = td_core_is_coordinator(core) && !core->since.no_coordinator_ms;
+
+	if (is_election && td_step_is_unfinished(core, TD_STEP_CLOSING))
+		return true;
+	return core->desired.pod_terminating && first_unfinished(core, STOP) != TD_STEP_COUNT;
+}
+
+bool td_step_is_unfinished(const struct td_core *core, enum td_step step)
+{
+	return steps[step].is_unfinished(core);
+}
+
+enum td_wait_reason td_step_wait_reason(enum td_step step)
+{
+	return step == TD_STEP_COUNT ? TD_WAIT_REASON_NONE : steps[step].reason;
+}
+
+bool td_core_is_guarded(const struct td_core *core)
+{
+	for (enum td_step step = 0; step < TD_STEP_COUNT; step++)
+		if (steps[step].reason == TD_WAIT_REASON_GUARD && steps[step].is_unfinished(core))
+			return true;
+	return false;
+}
+
+/* ---- dry runs ---- */
+
+/* True while a dry run has time to learn whether its drain would begin. */
+static bool may_delay_dry_run(const struct td_core *core)
+{
+	int64_t deadline_ms = core->desired.deadline_ms;
+
+	if (!td_core_may_withhold_drain(core) ||
+	    td_elapsed(core, core->entered_ms, DRY_RUN_WATCH_MS))
+		return false;
+	return !deadline_ms || !td_elapsed(core, deadline_ms - POLL_MEDIUM_MS, 0);
+}
+
+void td_steps_watch_dry_run(struct td_core *core)
+{
+	if (may_delay_dry_run(core))
+		request_reads(core);
+}
+
+bool td_steps_delay_dry_run(const struct td_core *core)
+{
+	return may_delay_dry_run(core) && (awaits_reads(core) || td_core_is_guarded(core));
+}
