@@ -133,7 +133,7 @@ struct td_known_changefeed {
 	bool was_listed;
 	struct td_checkpoint listed;
 	/* True if the last list shows that it is paused, removed or failed. Its metrics stay until
-	 * its sink has closed, but it has no maintainer that could restart. */
+	 * its sink has closed. sinks.h tells whether it really has stopped. */
 	bool is_stopped;
 	/* Whether the lists cover its keyspace. */
 	enum td_coverage {

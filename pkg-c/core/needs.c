@@ -92,7 +92,7 @@ static bool lags_for_unknown_cause(struct td_changefeed_facts facts)
 
 static bool has_slow_sink(struct td_changefeed_facts facts)
 {
-	return is_running(facts) && td_sink_is_slow(facts) && !has_gone_first(facts);
+	return td_sink_is_slow(facts) && !has_gone_first(facts);
 }
 
 /* True if the changefeed has yet to pass the test of sinks.h. */
@@ -214,7 +214,8 @@ static bool may_have_moves(struct td_changefeed_facts facts)
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 	bool is_blind = facts.drain->missing_metrics & TD_METRICS_OF_RISKS;
 
-	if (!facts.drain->has_load || !changefeed->has_maintainer_here || changefeed->is_stopped)
+	if (!facts.drain->has_load || !changefeed->has_maintainer_here ||
+	    td_sink_is_stopped(changefeed))
 		return false;
 	if (changefeed->has_moves)
 		return !has_gone_first(facts);
@@ -225,7 +226,7 @@ static bool may_have_moves(struct td_changefeed_facts facts)
  * than draining amid them, and left most pods undrained. */
 static bool runs_ddl(struct td_changefeed_facts facts)
 {
-	return facts.changefeed->ddl_ms && !facts.changefeed->is_stopped;
+	return facts.changefeed->ddl_ms && !td_sink_is_stopped(facts.changefeed);
 }
 
 /* True if a move could leave a table unable to close, or make the checkpoint jump. The lists may be
@@ -236,7 +237,7 @@ static bool may_be_sick(struct td_changefeed_facts facts)
 
 	if (has_jumped(facts))
 		return true;
-	if (!changefeed->is_listed)
+	if (td_sink_judge(changefeed) == TD_SINK_UNKNOWN)
 		return !changefeed->has_own_checkpoint || own_tables_are_still(facts);
 	return td_sink_is_slow(facts);
 }
@@ -250,7 +251,7 @@ uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts)
 
 	if (!facts.drain->has_load || is_blind || !changefeed->has_maintainer_here)
 		return 0;
-	if (changefeed->is_stopped || changefeed->tables <= first->unmovable)
+	if (td_sink_is_stopped(changefeed) || changefeed->tables <= first->unmovable)
 		return 0;
 	return first->has_begun || !may_be_sick(facts) ? changefeed->tables - first->unmovable : 0;
 }
@@ -273,7 +274,7 @@ bool td_changefeed_may_send_tables(struct td_changefeed_facts facts)
 
 static bool creates_tables(struct td_changefeed_facts facts)
 {
-	return facts.changefeed->created_ms && !facts.changefeed->is_stopped;
+	return facts.changefeed->created_ms && !td_sink_is_stopped(facts.changefeed);
 }
 
 bool td_changefeed_is_fit_for_hand_off(struct td_changefeed_facts facts)
@@ -315,7 +316,7 @@ static bool may_hide_new_table(struct td_changefeed_facts facts)
 	const struct td_changefeed_history *history = &facts.changefeed->history;
 
 	return history->has_followers && !history->has_new_table && !history->has_no_new_table &&
-	       !facts.changefeed->is_stopped;
+	       !td_sink_is_stopped(facts.changefeed);
 }
 
 /* A moved table's start can make the checkpoint jump, but only to the time at which that table has

@@ -1,23 +1,47 @@
-/* Tells whether a changefeed's sink keeps up. This is the one test by which a drain or a stop may
- * begin (needs.c): the changefeed has replicated past the moment of the request or the deletion,
- * and its sink is under TD_LAG_MS behind. A young hang fails the first part, and a backlog the
- * second.
+/* Tells whether a changefeed keeps up. td_sink_judge() is the only answer to that question: the
+ * drain asks it about its records, and all others about those of health/lag_watch.h.
  *
- * The "sink's lag" is the part of the lag that neither TiKV nor a clock explains. They explain
- * only a lag of the resolved time (health/tikv_holds.h), and only while that advances, because a
- * hold hides whether the sink works. */
+ * A changefeed keeps up if its sink is under TD_LAG_MS behind. The "sink's lag" is the part of the
+ * lag that neither TiKV nor a clock explains. They explain only a lag of the resolved time
+ * (health/tikv_holds.h), and only while that advances, because a hold hides whether the sink works.
+ * A sink that flushes rarely is judged by its last flush until the next is due, because two such
+ * sinks would otherwise never pass together.
+ *
+ * A hang is too young to lag for its first seconds. So whoever is about to move or stop anything
+ * also needs a fresh advance, such as that past the "moment" of a request or a deletion. */
 #ifndef TD_CORE_SINKS_H
 #define TD_CORE_SINKS_H
 
 #include "core/changefeed.h"
 
+enum td_sink_verdict {
+	/* The changefeed may run, but nothing shows how far it is. */
+	TD_SINK_UNKNOWN,
+	/* It is paused, removed or failed. One that is only listed so, but whose maintainer runs
+	 * and whose tables advance, gets any of the verdicts below. */
+	TD_SINK_STOPPED,
+	TD_SINK_KEEPS_UP,
+	/* It lags, and further reads may yet show that TiKV, a clock or a rare flush explains that.
+	 * Each wait and each pause treats it as behind, but it is no reason for an alarm. */
+	TD_SINK_MAY_BE_BEHIND,
+	TD_SINK_BEHIND,
+};
+
+enum td_sink_verdict td_sink_judge(const struct td_known_changefeed *changefeed);
+
+/* True if the changefeed is behind, or may be. */
+static inline bool td_sink_is_slow(struct td_changefeed_facts facts)
+{
+	return td_sink_judge(facts.changefeed) >= TD_SINK_MAY_BE_BEHIND;
+}
+
+static inline bool td_sink_is_stopped(const struct td_known_changefeed *changefeed)
+{
+	return td_sink_judge(changefeed) == TD_SINK_STOPPED;
+}
+
 /* Returns the sink's lag in the last list. The changefeed must be in that list. */
 int64_t td_sink_lag_ms(struct td_changefeed_facts facts);
-
-/* True if that lag is TD_LAG_MS or more, or may be because the resolved time has just stopped.
- * A sink that flushes rarely is judged by its last flush until the next is due, because two such
- * sinks would otherwise never pass together. */
-bool td_sink_is_slow(struct td_changefeed_facts facts);
 
 /* True if the last list shows that the changefeed has replicated past the drain's moment. */
 bool td_sink_has_passed_moment(struct td_changefeed_facts facts);

@@ -3,6 +3,7 @@
 
 #include "core/needs.h"
 #include "core/shared_timing.h"
+#include "core/sinks.h"
 
 void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 				     const struct td_operator_counts *counts, int64_t now_ms)
@@ -64,7 +65,7 @@ void td_followers_note_drain(struct td_known_changefeed *changefeed)
 {
 	struct td_changefeed_history *history = &changefeed->history;
 
-	if (changefeed->is_stopped)
+	if (td_sink_is_stopped(changefeed))
 		return;
 	history->had_maintainer_here |= changefeed->has_maintainer_here;
 	history->has_followers |= history->had_maintainer_here && changefeed->has_tables_here;

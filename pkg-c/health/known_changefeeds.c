@@ -408,6 +408,16 @@ bool td_known_add_list(struct td_known_changefeeds *known, const char *capture,
 	return true;
 }
 
+void td_known_follow_list(struct td_known_changefeeds *known,
+			  const struct td_changefeed *changefeeds, size_t count, int64_t now_ms,
+			  int64_t wall_ms)
+{
+	known->listed_ms = now_ms;
+	known->listed_wall_ms = wall_ms;
+	observe_list(known, changefeeds, count);
+	drop_unused(known);
+}
+
 void td_known_copy_list(const struct td_known_changefeeds *known, struct td_checkpoints *ret)
 {
 	*ret = (struct td_checkpoints){.at = td_alloc(known->count * sizeof(*ret->at)),

@@ -67,6 +67,12 @@ bool td_known_add_list(struct td_known_changefeeds *known, const char *capture,
 		       const struct td_changefeed *changefeeds, size_t count,
 		       const struct td_error *err, int64_t now_ms, int64_t wall_ms);
 
+/* Records a list outside a drain (lag_watch.h). The lists may be minutes apart, and a changefeed
+ * that has left them is forgotten. */
+void td_known_follow_list(struct td_known_changefeeds *known,
+			  const struct td_changefeed *changefeeds, size_t count, int64_t now_ms,
+			  int64_t wall_ms);
+
 /* Adds a record for the changefeed, unless it has one. Call td_known_sort() before any other
  * function. sorted_count is the number of records before the first of these calls. */
 void td_known_append(struct td_known_changefeeds *known, size_t sorted_count, const char *name);

@@ -3,6 +3,7 @@
 
 #include "core/facts.h"
 #include "core/guard.h"
+#include "core/sinks.h"
 #include "core/stalls.h"
 #include "core/status.h"
 
@@ -30,7 +31,7 @@ static void add_followers(struct td_changefeed_facts facts, struct td_capture_he
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 	uint32_t followers = td_changefeed_count_followers(facts);
-	bool has_moves = changefeed->has_moves && !changefeed->is_stopped;
+	bool has_moves = changefeed->has_moves && !td_sink_is_stopped(changefeed);
 	bool has_first_moves = td_changefeed_has_first_moves(facts);
 
 	health->followers += followers;

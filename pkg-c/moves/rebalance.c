@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "core/shared_timing.h"
-#include "health/checkpoints.h"
+#include "health/lag_watch.h"
 #include "moves/batch.h"
 #include "moves/connections.h"
 #include "moves/rebalance_plan.h"
@@ -53,7 +53,7 @@ struct td_rebalance {
 	/* The local capture's address and place in the last look. */
 	char address[TD_ADDRESS_MAX];
 	struct td_rebalance_place place;
-	struct td_checkpoints checkpoints;
+	struct td_lag_watch watch;
 	/* The search for the next changefeed goes on at this index, modulo their number. */
 	size_t cursor;
 	/* When each changefeed that has had a turn may get the next, by its name. INT64_MAX means
@@ -133,9 +133,9 @@ static void set_due(const struct turn *turn, int64_t due_ms)
 }
 
 static int64_t due_ms_of(const struct td_rebalance *rebalance,
-			 const struct td_checkpoint *checkpoint)
+			 const struct td_known_changefeed *changefeed)
 {
-	return json_integer_value(json_object_get(rebalance->due_ms, checkpoint->name));
+	return json_integer_value(json_object_get(rebalance->due_ms, changefeed->name));
 }
 
 /* A changefeed that needed moves gets a further turn, because a move can fail, and a new table can
@@ -222,18 +222,20 @@ static void begin_turn(struct td_rebalance *rebalance, struct turn *turn, const 
 }
 
 /* A look that fails adds no list, so each changefeed soon fails this test. */
-static bool is_healthy(const struct td_checkpoint *checkpoint, int64_t now_ms)
+static bool is_healthy(const struct td_known_changefeed *changefeed, int64_t now_ms)
 {
+	const struct td_checkpoint *checkpoint = &changefeed->listed;
 	bool has_just_advanced = checkpoint->advanced_after_ms != TD_NEVER_MS &&
 				 now_ms - checkpoint->seen_ms <= TD_SECOND_LIST_MS;
 
-	return has_just_advanced && td_checkpoint_lag_ms(checkpoint) < TD_LAG_MS;
+	return has_just_advanced && td_sink_judge(changefeed) == TD_SINK_KEEPS_UP;
 }
 
-static bool is_due(const struct td_rebalance *rebalance, const struct td_checkpoint *checkpoint)
+static bool is_due(const struct td_rebalance *rebalance,
+		   const struct td_known_changefeed *changefeed)
 {
-	return due_ms_of(rebalance, checkpoint) <= now(rebalance) &&
-	       is_healthy(checkpoint, now(rebalance));
+	return due_ms_of(rebalance, changefeed) <= now(rebalance) &&
+	       is_healthy(changefeed, now(rebalance));
 }
 
 /* Limited connections allow one turn at a time, because the lists would otherwise use them up. */
@@ -249,20 +251,20 @@ static struct turn *find_free_turn(struct td_rebalance *rebalance)
 
 static void begin_turns(struct td_rebalance *rebalance)
 {
-	const struct td_checkpoints *checkpoints = &rebalance->checkpoints;
-	size_t count = td_checkpoints_current_count(checkpoints);
+	const struct td_known_changefeeds *known = &rebalance->watch.known;
+	size_t count = known->count;
 
 	if (!may_move(rebalance))
 		return;
 	for (size_t i = 0; i < count; i++) {
 		struct turn *turn = find_free_turn(rebalance);
-		const struct td_checkpoint *checkpoint;
+		const struct td_known_changefeed *changefeed;
 
 		if (!turn)
 			return;
-		checkpoint = &checkpoints->at[rebalance->cursor++ % count];
-		if (is_due(rebalance, checkpoint) && try_to_pay(rebalance, TD_COST_LISTING))
-			begin_turn(rebalance, turn, checkpoint->name);
+		changefeed = &known->at[rebalance->cursor++ % count];
+		if (is_due(rebalance, changefeed) && try_to_pay(rebalance, TD_COST_LISTING))
+			begin_turn(rebalance, turn, changefeed->name);
 	}
 }
 
@@ -270,7 +272,7 @@ static void begin_turns(struct td_rebalance *rebalance)
 
 static void schedule_look(struct td_rebalance *rebalance)
 {
-	int64_t list_ms = (int64_t)rebalance->checkpoints.count / CHANGEFEEDS_PER_MS;
+	int64_t list_ms = (int64_t)rebalance->watch.known.count / CHANGEFEEDS_PER_MS;
 
 	td_timer_arm(rebalance->look_timer, LOOK_MS + list_ms);
 }
@@ -282,8 +284,9 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	bool is_partial = td_ticdc_listed_keyspaces(rebalance->context->ticdc)->is_partial;
 
 	if (err->code == TD_OK && !is_partial) {
-		td_checkpoints_add_list(&rebalance->checkpoints, changefeeds, count, now(rebalance),
-					td_loop_wall_ms(rebalance->context->loop));
+		td_known_follow_list(&rebalance->watch.known, changefeeds, count, now(rebalance),
+				     td_loop_wall_ms(rebalance->context->loop));
+		td_lag_watch_explain(&rebalance->watch);
 		begin_turns(rebalance);
 	}
 	schedule_look(rebalance);
@@ -347,15 +350,15 @@ static void on_captures(struct td_probed_capture *captures, size_t count,
 /* True if each changefeed has had a turn in which it needed no move. */
 static bool is_balanced(const struct td_rebalance *rebalance)
 {
-	const struct td_checkpoints *checkpoints = &rebalance->checkpoints;
+	const struct td_known_changefeeds *known = &rebalance->watch.known;
 
 	for (size_t i = 0; i < TURNS_MAX; i++)
 		if (rebalance->turns[i].call)
 			return false;
-	for (size_t i = 0; i < checkpoints->count; i++)
-		if (due_ms_of(rebalance, &checkpoints->at[i]) != INT64_MAX)
+	for (size_t i = 0; i < known->count; i++)
+		if (due_ms_of(rebalance, &known->at[i]) != INT64_MAX)
 			return false;
-	return checkpoints->count > 0;
+	return known->count > 0;
 }
 
 static void look(void *userdata)
@@ -369,7 +372,7 @@ static void look(void *userdata)
 							  .timeout_ms = TD_PROBE_MS};
 
 	if (now(rebalance) >= rebalance->until_ms || is_balanced(rebalance)) {
-		td_checkpoints_done(&rebalance->checkpoints);
+		td_lag_watch_done(&rebalance->watch);
 		json_object_clear(rebalance->due_ms);
 	} else if (may_move(rebalance)) {
 		(void)td_captures_probe_start(&options, on_captures, rebalance);
@@ -388,6 +391,7 @@ struct td_rebalance *td_rebalance_start(const struct td_context *context, const 
 	rebalance->account.share = td_connections_share(context) / CONNECTIONS_DIVISOR;
 	if (td_connections_are_limited(context, TD_FAMILY_NATIVE))
 		rebalance->connections = &rebalance->account;
+	td_lag_watch_init(&rebalance->watch, context, NULL, NULL);
 	rebalance->due_ms = json_object();
 	rebalance->look_timer = td_timer_new(context->loop, look, rebalance);
 	td_timer_arm(rebalance->look_timer, 0);

@@ -6,8 +6,8 @@
  * first rows (core/tables_first.h). This module stands in for the paused balancers, at their pace.
  *
  * A table that cannot close must not move. So a changefeed gets a turn only if its checkpoint has
- * just advanced, and does not lag. Nothing moves while a pod terminates or is drained. That drain
- * fills this capture anyway, and must find no unfinished moves. */
+ * just advanced, and it keeps up (core/sinks.h). Nothing moves while a pod terminates or is
+ * drained. That drain fills this capture anyway, and must find no unfinished moves. */
 #ifndef TD_MOVES_REBALANCE_H
 #define TD_MOVES_REBALANCE_H
 

@@ -89,9 +89,74 @@ static void a_list_from_before_the_moment_shows_no_advance(void **state)
 	assert_false(td_sink_has_passed_moment((struct td_changefeed_facts){&changefeed, &drain}));
 }
 
+static void the_verdict_needs_evidence_before_it_blames_a_sink(void **)
+{
+	static const struct {
+		const char *claim;
+		enum td_sink_verdict verdict;
+		int64_t lag_s;
+		/* The last list with an older checkpoint, and the last resolved time, were so long ago. */
+		int64_t advance_age_s, read_age_s;
+		int64_t resolved_lag_s;
+		struct td_tikv_hold hold;
+	} cases[] = {
+		{"a small lag", TD_SINK_KEEPS_UP, 9, 1, 900, 0, {0}},
+		{"a steady lag of TiKV", TD_SINK_KEEPS_UP, 14, 1, 1, 13, {.stage = TD_HOLD_NONE}},
+		{"a slow sink", TD_SINK_BEHIND, 14, 1, 1, 1, {.stage = TD_HOLD_NONE}},
+		{"a slow sink behind TiKV", TD_SINK_BEHIND, 30, 1, 1, 13, {.stage = TD_HOLD_NONE}},
+		{"no read since the lag began", TD_SINK_MAY_BE_BEHIND, 14, 1, 1, 1, {.stage = TD_HOLD_UNKNOWN}},
+		{"a single read", TD_SINK_MAY_BE_BEHIND, 14, 1, 1, 13, {.stage = TD_HOLD_LASTS}},
+		{"an explanation that has expired", TD_SINK_MAY_BE_BEHIND, 14, 1, 35, 13, {.stage = TD_HOLD_NONE}},
+		{"TiCDC has no resolved times", TD_SINK_BEHIND, 14, 1, 900, 0, {.stage = TD_HOLD_NONE, .is_presumed = true}},
+		{"the lists leave room for a rare flush", TD_SINK_MAY_BE_BEHIND, 70, 900, 1, 1, {.stage = TD_HOLD_NONE}},
+		{"no flush is so rare", TD_SINK_BEHIND, 71, 900, 1, 1, {.stage = TD_HOLD_NONE}},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct td_known_changefeed changefeed = {.is_listed = true,
+							 .listed = checkpoint(cases[i].lag_s * 1000),
+							 .hold = cases[i].hold,
+							 .resolved_lag_ms = cases[i].resolved_lag_s * 1000,
+							 .resolved_read_ms = -cases[i].read_age_s * 1000};
+
+		changefeed.listed.advanced_after_ms = -cases[i].advance_age_s * 1000;
+		if (td_sink_judge(&changefeed) != cases[i].verdict)
+			fail_msg("%s", cases[i].claim);
+	}
+	assert_int_equal(td_sink_judge(&(struct td_known_changefeed){0}), TD_SINK_UNKNOWN);
+}
+
+static void a_stopped_changefeed_runs_while_its_maintainer_is_there_and_its_tables_advance(void **)
+{
+	const struct td_known_changefeed missed = {
+		.is_stopped = true, .has_maintainer_here = true, .has_own_checkpoint = true, .own = checkpoint(1000)};
+	struct td_known_changefeed other = missed;
+
+	assert_int_equal(td_sink_judge(&missed), TD_SINK_KEEPS_UP);
+	other.own = checkpoint(45000);
+	assert_true(td_sink_is_slow((struct td_changefeed_facts){.changefeed = &other}));
+	other.own.advanced_after_ms = -900000;
+	assert_true(td_sink_is_stopped(&other));
+	other = missed;
+	other.own.listed_ms = 3000;
+	assert_true(td_sink_is_stopped(&other));
+	other.first.has_begun = true;
+	assert_int_equal(td_sink_judge(&other), TD_SINK_UNKNOWN);
+	other.history.first_tso = 1; /* the pause has come after those moves */
+	assert_true(td_sink_is_stopped(&other));
+	other = missed;
+	other.has_maintainer_here = false;
+	assert_true(td_sink_is_stopped(&other));
+	other = missed;
+	other.is_chosen_for_pause = true;
+	assert_true(td_sink_is_stopped(&other));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_verdict_needs_evidence_before_it_blames_a_sink),
+		cmocka_unit_test(a_stopped_changefeed_runs_while_its_maintainer_is_there_and_its_tables_advance),
 		cmocka_unit_test(only_a_resolved_time_that_advances_explains_a_lag),
 		cmocka_unit_test(an_advance_stands_in_for_the_moment_only_beside_a_lag_or_a_wrong_clock),
 		cmocka_unit_test(an_advance_towards_a_held_resolved_time_does_not_pass_the_moment),

@@ -10,14 +10,16 @@ static const struct td_error fine = {.code = TD_OK};
 
 static struct test {
 	struct td_replication_lag catch_up;
+	struct td_known_changefeeds known;
 	char text[TD_TEXT_MAX];
 } test;
 
 static void begin(void)
 {
-	td_replication_lag_done(&test.catch_up);
+	td_known_done(&test.known);
 	test = (struct test){
-		.catch_up = {.predecessor_wall_ms = (WALL_S - 20) * 1000LL, .until_ms = 300000, .last_lap_ms = INT64_MAX}};
+		.catch_up = {.predecessor_wall_ms = (WALL_S - 20) * 1000LL, .until_ms = 300000, .last_lap_ms = INT64_MAX},
+		.known.drain.moment_wall_ms = WALL_S * 1000LL};
 }
 
 /* The checkpoints are seconds, too. */
@@ -27,8 +29,8 @@ static bool is_over(int64_t now_s, int64_t orders_s, int64_t search_s)
 		{.name = "default/orders", .checkpoint_wall_ms = (WALL_S + orders_s) * 1000},
 		{.name = "default/search", .checkpoint_wall_ms = (WALL_S + search_s) * 1000}};
 
-	return td_replication_lag_wait_is_over(&test.catch_up, changefeeds, COUNT(changefeeds), &fine, now_s * 1000,
-					       (WALL_S + now_s) * 1000, test.text);
+	td_known_follow_list(&test.known, changefeeds, COUNT(changefeeds), now_s * 1000, (WALL_S + now_s) * 1000);
+	return td_replication_lag_wait_is_over(&test.catch_up, &test.known, &fine, now_s * 1000, test.text);
 }
 
 static void nobody_waits_while_all_replicate(void **state)
@@ -38,7 +40,7 @@ static void nobody_waits_while_all_replicate(void **state)
 	assert_true(is_over(5, 4, 3));
 	assert_string_equal(test.text, "");
 	begin();
-	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &fine, 5000, (WALL_S + 5) * 1000LL, test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, &test.known, &fine, 5000, test.text));
 	assert_string_equal(test.text, "");
 }
 
@@ -71,7 +73,7 @@ static void who_catches_up_is_waited_for_until_it_is_near(void **state)
 	assert_false(is_over(40, -20, 39));
 	for (int64_t now_s = 42; now_s < 90; now_s += 2) /* twice as fast as time */
 		assert_false(is_over(now_s, -20 + 2 * (now_s - 40), now_s - 1));
-	assert_true(is_over(90, -20 + 2 * 50, 89));
+	assert_true(is_over(91, -20 + 2 * 51, 90));
 	assert_string_equal(test.text, "");
 }
 
@@ -89,11 +91,13 @@ static void who_follows_at_a_distance_is_waited_for_twice_that_long(void **state
 			    "2 changefeeds have not caught up. The slowest is default/orders, with a lag of 25 s");
 }
 
-static void a_clock_that_is_ahead_delays_nobody(void **state)
+static void behind_a_slow_clock_only_an_advance_counts(void **state)
 {
 	(void)state;
 	begin();
-	assert_true(is_over(5, 65, 64));
+	assert_false(is_over(5, 65, 64));
+	assert_false(is_over(8, 68, 64));
+	assert_true(is_over(9, 69, 68));
 }
 
 static void when_the_time_is_over_it_is_said_who_is_behind(void **state)
@@ -112,13 +116,13 @@ static void an_error_is_no_news_unless_it_is_for_ever(void **state)
 
 	(void)state;
 	begin();
-	assert_false(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &later, 299000, 0, test.text));
-	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &later, 300000, 0, test.text));
+	assert_false(td_replication_lag_wait_is_over(&test.catch_up, &test.known, &later, 299000, test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, &test.known, &later, 300000, test.text));
 	assert_non_null(strstr(test.text, "wait a moment"));
-	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &never, 5000, 0, test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, &test.known, &never, 5000, test.text));
 	assert_non_null(strstr(test.text, "no such route"));
-	assert_true(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &(struct td_error){.code = TD_ERR_TOO_LARGE},
-						    5000, 0, test.text));
+	assert_true(td_replication_lag_wait_is_over(&test.catch_up, &test.known,
+						    &(struct td_error){.code = TD_ERR_TOO_LARGE}, 5000, test.text));
 }
 
 static void the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind(void **state)
@@ -166,7 +170,7 @@ static void lists_that_fail_are_awaited_as_long_as_a_stall_takes(void **state)
 	(void)state;
 	begin();
 	for (int64_t at_ms = 20000; at_ms <= 90000; at_ms += 5000)
-		assert_int_equal(td_replication_lag_wait_is_over(&test.catch_up, NULL, 0, &failure, at_ms, at_ms, test.text),
+		assert_int_equal(td_replication_lag_wait_is_over(&test.catch_up, &test.known, &failure, at_ms, test.text),
 				 at_ms == 90000);
 }
 
@@ -207,40 +211,32 @@ static void a_classic_pod_waits_for_a_young_rest_and_for_a_backlog_that_advances
 		assert_false(is_over(now_s, now_s - 1, now_s / 2 - 20));
 }
 
-static void read_resolved_time_of_orders(int64_t now_s, int64_t resolved_s)
+/* Records that the resolved time of "orders" advances, with this lag. */
+static void explain_lag_of_orders(int64_t now_s, int64_t resolved_lag_s)
 {
-	json_t *resolved = json_pack("{s:I}", "default/orders", (json_int_t)(WALL_S + resolved_s) * 1000);
+	struct td_known_changefeed *orders = td_known_find(&test.known, "default/orders");
 
-	td_replication_lag_set_resolved(&test.catch_up, resolved, now_s * 1000);
-	json_decref(resolved);
+	orders->hold = (struct td_tikv_hold){.stage = TD_HOLD_NONE, .motion = TD_RESOLVED_ADVANCES};
+	orders->resolved_read_ms = now_s * 1000;
+	orders->resolved_lag_ms = resolved_lag_s * 1000;
 }
 
-static void a_lag_of_tikv_is_not_waited_for_once_the_checkpoint_has_passed_the_resolved_time(void **state)
+static void a_lag_of_tikv_is_not_waited_for_once_the_checkpoint_has_advanced(void **)
 {
-	(void)state;
 	begin();
 	assert_false(is_over(5, -9, 4));
-	assert_true(td_replication_lag_needs_resolved(&test.catch_up, 5000));
-	read_resolved_time_of_orders(5, -8);
-	assert_false(td_replication_lag_needs_resolved(&test.catch_up, 5000));
-	assert_false(is_over(8, -6, 7));
-	assert_true(is_over(9, -5, 8));
+	explain_lag_of_orders(5, 13);
+	assert_false(is_over(7, -7, 6));
+	assert_true(is_over(8, -6, 7));
 	assert_string_equal(test.text, "");
 }
 
-static void a_backlog_is_waited_for_whether_the_resolved_time_is_fresh_or_frozen(void **state)
+static void a_backlog_is_waited_for(void **)
 {
-	static const int64_t resolved_s[] = {4, -60};
-
-	(void)state;
-	for (size_t i = 0; i < COUNT(resolved_s); i++) {
-		begin();
-		read_resolved_time_of_orders(5, resolved_s[i]);
-		assert_false(is_over(9, -5, 8));
-	}
 	begin();
-	read_resolved_time_of_orders(5, 4);
-	assert_false(is_over(20, 8, 19));
+	assert_false(is_over(5, -9, 4));
+	explain_lag_of_orders(5, 1);
+	assert_false(is_over(9, -5, 8));
 }
 
 int main(void)
@@ -251,9 +247,9 @@ int main(void)
 		cmocka_unit_test(who_stands_still_is_waited_for_however_little_it_is_behind),
 		cmocka_unit_test(who_catches_up_is_waited_for_until_it_is_near),
 		cmocka_unit_test(who_follows_at_a_distance_is_waited_for_twice_that_long),
-		cmocka_unit_test(a_clock_that_is_ahead_delays_nobody),
-		cmocka_unit_test(a_lag_of_tikv_is_not_waited_for_once_the_checkpoint_has_passed_the_resolved_time),
-		cmocka_unit_test(a_backlog_is_waited_for_whether_the_resolved_time_is_fresh_or_frozen),
+		cmocka_unit_test(behind_a_slow_clock_only_an_advance_counts),
+		cmocka_unit_test(a_lag_of_tikv_is_not_waited_for_once_the_checkpoint_has_advanced),
+		cmocka_unit_test(a_backlog_is_waited_for),
 		cmocka_unit_test(when_the_time_is_over_it_is_said_who_is_behind),
 		cmocka_unit_test(an_error_is_no_news_unless_it_is_for_ever),
 		cmocka_unit_test(the_changefeed_of_a_stuck_maintainer_is_awaited_although_it_was_behind),

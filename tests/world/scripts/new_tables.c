@@ -127,6 +127,13 @@ const struct life scripts_new_tables[] = {
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
 	},
 	{
+		.name = "a drained pod's replacement fetches its tables beside a steady lag of TiKV",
+		.shows = MOVE_TO_NEW_POD,
+		.traits = {.has_merged_sidecars = true, .expected_warnings = "NotReady", .tikv_lag_ms = SECONDS(13)},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
+	},
+	{
 		.name = "a pod of v8.5.7 stops without a drain",
 		.shows = "gate: opened because this TiCDC cannot be drained",
 		.forbids = MOVE_BEFORE_MAINTAINER,
