@@ -11,17 +11,12 @@ void td_driver_deliver(struct td_driver *driver, const struct td_response *respo
 void td_driver_on_response(const struct td_response *response, const struct td_error *err,
 			   void *userdata);
 
-void td_driver_on_load(const struct td_capture_load *load, const struct td_error *err,
-		       void *userdata);
+void td_driver_on_status(const struct td_reading *reading, void *userdata);
+void td_driver_on_load(const struct td_reading *reading, void *userdata);
+void td_driver_on_checkpoints(const struct td_reading *list, void *userdata);
+void td_driver_on_pause_checked(const struct td_reading *list, void *userdata);
 
-void td_driver_on_checkpoints(const struct td_changefeed *changefeeds, size_t count,
-			      const struct td_error *err, void *userdata);
-
-void td_driver_on_captures(struct td_probed_capture *probed, size_t count,
-			   const struct td_strv *maintained, const struct td_error *err,
-			   void *userdata);
-
-void td_driver_on_pause_checked(bool all_paused, const struct td_error *err, void *userdata);
+void td_driver_on_captures(struct td_survey *survey, void *userdata);
 
 void td_driver_on_sinks_checked(const char *changefeed, void *userdata);
 

@@ -25,21 +25,27 @@ struct td_response td_managed_mode_drain(struct td_managed_mode *mode,
 				    .remaining = td_managed_drain(mode->managed, through)};
 }
 
-void td_managed_mode_widen_probe(const struct td_managed_mode *mode,
-				 struct td_captures_probe_options *probe)
+void td_managed_mode_widen_survey(const struct td_managed_mode *mode,
+				  struct td_survey_demand *demand)
 {
 	if (!mode->managed)
 		return;
-	probe->except = "";
-	probe->loads = true;
-	probe->timeout_ms = td_max_ms(probe->timeout_ms, TD_LOADS_MS);
+	demand->except = NULL;
+	demand->reads_metrics = true;
+	demand->timeout_ms = td_max_ms(demand->timeout_ms, TD_LOADS_MS);
 }
 
-void td_managed_mode_observe(struct td_managed_mode *mode, const struct td_strv *maintained,
+void td_managed_mode_observe(struct td_managed_mode *mode, const struct td_survey *survey,
 			     struct td_peers *peers)
 {
-	if (mode->managed)
-		td_managed_observe(mode->managed, maintained, peers);
+	struct td_strv maintained = {0};
+	bool is_complete;
+
+	if (!mode->managed)
+		return;
+	is_complete = td_survey_find_maintained(survey, &maintained);
+	td_managed_observe(mode->managed, is_complete ? &maintained : NULL, peers);
+	td_strv_done(&maintained);
 }
 
 void td_managed_mode_apply_liveness(const struct td_managed_mode *mode, const char *capture,

@@ -1,11 +1,11 @@
 /* The driver's only way into managed/. In managed mode, the sidecar stands in for the drain API of
- * a TiCDC that has none (TD_FAMILY_MANAGED). While it is off, probes and responses stay as they
+ * a TiCDC that has none (TD_FAMILY_MANAGED). While it is off, surveys and responses stay as they
  * are. */
 #ifndef TD_DRAIN_MANAGED_MODE_H
 #define TD_DRAIN_MANAGED_MODE_H
 
 #include "managed/managed.h"
-#include "ticdc/captures.h"
+#include "view/survey.h"
 
 /* To initialize the struct, set the options, and zero the rest. */
 struct td_managed_mode {
@@ -23,12 +23,12 @@ bool td_managed_mode_is_on(const struct td_managed_mode *mode);
 struct td_response td_managed_mode_drain(struct td_managed_mode *mode,
 					 const struct td_ticdc_endpoint *through);
 
-/* Makes a probe read the work of all captures, which the schedulers need. */
-void td_managed_mode_widen_probe(const struct td_managed_mode *mode,
-				 struct td_captures_probe_options *probe);
+/* Makes a survey read the work of all captures, which the schedulers need. */
+void td_managed_mode_widen_survey(const struct td_managed_mode *mode,
+				  struct td_survey_demand *demand);
 
 /* Passes on a new list of the captures. See td_managed_observe(). */
-void td_managed_mode_observe(struct td_managed_mode *mode, const struct td_strv *maintained,
+void td_managed_mode_observe(struct td_managed_mode *mode, const struct td_survey *survey,
 			     struct td_peers *peers);
 
 /* Advances a capture's liveness to that in the Lease, because TiCDC does not know of the drain. */

@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "core/shared_timing.h"
 #include "drain/peers.h"
+#include "view/view.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -23,8 +24,7 @@ struct td_prober {
 	struct td_peer_probe result;
 	struct peer {
 		struct td_prober *prober;
-		/* The request in flight, or NULL. */
-		struct td_ticdc_call *call;
+		struct td_reader status;
 		/* The peer's TiCDC has never come up, so its port may still be closed. */
 		bool is_new;
 		/* The peer's TiCDC runs, and has not responded since its last start. Its port is
@@ -47,7 +47,7 @@ struct td_prober *td_prober_cancel(struct td_prober *prober)
 	if (!prober)
 		return NULL;
 	for (size_t i = 0; i < prober->count; i++)
-		td_ticdc_cancel(prober->peers[i].call);
+		td_reader_done(&prober->peers[i].status);
 	td_timer_free(prober->timer);
 	free(prober);
 	return NULL;
@@ -58,7 +58,7 @@ static void finish(void *userdata)
 	struct td_prober *prober = userdata;
 
 	for (size_t i = 0; i < prober->count; i++)
-		if (prober->peers[i].call && prober->peers[i].is_initializing)
+		if (td_reader_waits(&prober->peers[i].status) && prober->peers[i].is_initializing)
 			prober->result.starting = true;
 	/* The other captures are drained, but their pods still run. Make the drain wait, in case a
 	 * user restarts one of those pods so that it takes work again. */
@@ -74,20 +74,20 @@ static bool is_unreachable(const struct td_error *err)
 	       err->sys_errno == ETIMEDOUT;
 }
 
-static void on_status(const struct td_response *response, const struct td_error *err,
-		      void *userdata)
+static void on_status(const struct td_reading *reading, void *userdata)
 {
+	const struct td_capture_status *status = reading->status;
+	const struct td_error *err = &reading->err;
 	struct peer *peer = userdata;
 	struct td_prober *prober = peer->prober;
 	struct td_peer_probe *result = &prober->result;
 	/* The request may have reached the local capture instead of the peer, because pods on the
 	 * host network can share an address. */
-	bool is_local = err->code == TD_OK && strcmp(response->status.id, prober->capture) == 0;
+	bool is_local = status && strcmp(status->id, prober->capture) == 0;
 	bool is_absent = is_local || err->sys_errno == ECONNREFUSED;
-	bool is_drained = !is_local && err->code == TD_OK && response->status.liveness > TD_ALIVE;
+	bool is_drained = !is_local && status && status->liveness > TD_ALIVE;
 	bool has_no_response = err->code != TD_OK && !err->http_status;
 
-	peer->call = NULL;
 	prober->pending--;
 	if ((is_absent && peer->is_new) || (peer->is_terminating && (is_absent || is_drained)))
 		result->starting = true;
@@ -113,7 +113,10 @@ static void send_request(struct td_prober *prober, const struct td_ticdc_endpoin
 	peer = &prober->peers[prober->count++];
 	*peer = facts;
 	peer->prober = prober;
-	peer->call = td_ticdc_get_status(prober->context->ticdc, endpoint, on_status, peer);
+	peer->status =
+		(struct td_reader){.context = prober->context, .done = on_status, .userdata = peer};
+	td_view_demand(&peer->status,
+		       &(struct td_demand){.part = TD_VIEW_STATUS, .endpoint = endpoint});
 	prober->pending++;
 }
 

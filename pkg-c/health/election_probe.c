@@ -2,24 +2,24 @@
  * pod goes through the four steps on its own, so a silent pod delays no finding. */
 #include "health/election_probe.h"
 
-#include "api/pod_endpoint.h"
 #include "base/memory.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* A round asks at most this many pods, and ends after this time. */
-#define PODS_MAX 100
-#define ROUND_MS 4000
+static constexpr size_t PODS_MAX = 100;
+static constexpr int64_t ROUND_MS = 4000;
 /* The pause before the third step, in which a starting process registers. */
-#define REGISTRATION_MS 1000
+static constexpr int64_t REGISTRATION_MS = 1000;
 
 struct candidate {
 	struct td_election_probe *probe;
 	char pod[TD_NAME_MAX];
 	struct td_pod_endpoint storage;
 	struct td_ticdc_endpoint endpoint;
-	struct td_ticdc_call *call;
+	enum { CHECK_CLAIM, CHECK_WORK, CHECK_MEMBERS, CHECK_CLAIM_AGAIN, ALL_CHECKED } step;
+	struct td_reader reader;
 	struct td_timer *pause;
 };
 
@@ -37,7 +37,7 @@ struct td_election_probe *td_election_probe_cancel(struct td_election_probe *pro
 	if (!probe)
 		return NULL;
 	for (size_t i = 0; i < probe->count; i++) {
-		td_ticdc_cancel(probe->candidates[i]->call);
+		td_reader_done(&probe->candidates[i]->reader);
 		td_timer_free(probe->candidates[i]->pause);
 		free(probe->candidates[i]);
 	}
@@ -57,90 +57,60 @@ static void finish_without_winner(void *userdata)
 	finish(userdata, "");
 }
 
-static void rule_out(const struct candidate *candidate)
+bool td_election_is_open(const struct td_reading *list)
 {
-	struct td_election_probe *probe = candidate->probe;
-
-	probe->ruled_out++;
-	if (probe->ruled_out == probe->count)
-		finish_without_winner(probe);
-}
-
-bool td_election_is_open(const struct td_capture *captures, size_t count,
-			 const struct td_error *err)
-{
-	if (err->code != TD_OK)
-		return err->cause == TD_ERROR_CAUSE_NO_LEADER;
-	for (size_t i = 0; i < count; i++)
-		if (captures[i].is_coordinator)
+	if (list->err.code != TD_OK)
+		return list->err.cause == TD_ERROR_CAUSE_NO_LEADER;
+	for (size_t i = 0; i < list->capture_count; i++)
+		if (list->captures[i].is_coordinator)
 			return false;
 	return true;
 }
 
-static bool claims_office(const struct td_response *response, const struct td_error *err)
+static bool passes_step(const struct candidate *candidate, const struct td_reading *reading)
 {
-	return err->code == TD_OK && response->status.is_coordinator &&
-	       response->status.liveness == TD_ALIVE;
+	const struct td_capture_status *status = reading->status;
+	const struct td_capture_load *load = reading->load;
+
+	if (candidate->step == CHECK_WORK)
+		return load && !load->has_processors && !td_work_counts_nonzero(&load->counts);
+	if (candidate->step == CHECK_MEMBERS)
+		return td_election_is_open(reading);
+	return status && status->is_coordinator && status->liveness == TD_ALIVE;
 }
 
-static void on_last_status(const struct td_response *response, const struct td_error *err,
-			   void *userdata)
+static void begin_step(void *userdata)
 {
 	struct candidate *candidate = userdata;
+	struct td_demand demand = {.part = TD_VIEW_STATUS, .endpoint = &candidate->endpoint};
 
-	candidate->call = NULL;
-	if (claims_office(response, err))
-		finish(candidate->probe, candidate->pod);
-	else
-		rule_out(candidate);
+	if (candidate->step == CHECK_WORK) {
+		demand.part = TD_VIEW_METRICS;
+		demand.capture = candidate->reader.last->status->id;
+	} else if (candidate->step == CHECK_MEMBERS) {
+		demand = (struct td_demand){.part = TD_VIEW_CAPTURES};
+	}
+	td_view_demand(&candidate->reader, &demand);
 }
 
-static void on_captures(const struct td_capture *captures, size_t count, const struct td_error *err,
-			void *userdata)
+static void on_reading(const struct td_reading *reading, void *userdata)
 {
 	struct candidate *candidate = userdata;
+	struct td_election_probe *probe = candidate->probe;
 
-	candidate->call = NULL;
-	if (td_election_is_open(captures, count, err))
-		candidate->call =
-			td_ticdc_get_status(candidate->probe->context->ticdc, &candidate->endpoint,
-					    on_last_status, candidate);
-	else
-		rule_out(candidate);
-}
-
-static void list_captures(void *userdata)
-{
-	struct candidate *candidate = userdata;
-	const struct td_context *context = candidate->probe->context;
-
-	candidate->call =
-		td_ticdc_get_captures(context->ticdc, &context->process, on_captures, candidate);
-}
-
-static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
-{
-	struct candidate *candidate = userdata;
-
-	candidate->call = NULL;
-	if (err->code != TD_OK || load->has_processors || td_work_counts_nonzero(&load->counts))
-		rule_out(candidate);
-	else
-		td_timer_arm(candidate->pause, REGISTRATION_MS);
-}
-
-static void on_status(const struct td_response *response, const struct td_error *err,
-		      void *userdata)
-{
-	struct candidate *candidate = userdata;
-
-	candidate->call = NULL;
-	if (!claims_office(response, err)) {
-		rule_out(candidate);
+	if (!passes_step(candidate, reading)) {
+		probe->ruled_out++;
+		if (probe->ruled_out == probe->count)
+			finish_without_winner(probe);
 		return;
 	}
-	candidate->call = td_ticdc_get_load(candidate->probe->context->ticdc, &candidate->endpoint,
-					    response->status.id, on_load, candidate);
+	candidate->step++;
+	if (candidate->step == ALL_CHECKED)
+		finish(probe, candidate->pod);
+	else if (candidate->step == CHECK_MEMBERS)
+		td_timer_arm(candidate->pause, REGISTRATION_MS);
+	else
+		begin_step(candidate);
 }
 
 static void add_candidate(struct td_election_probe *probe, const struct td_kube_object *pod)
@@ -155,9 +125,10 @@ static void add_candidate(struct td_election_probe *probe, const struct td_kube_
 		candidate->endpoint = context->process;
 	else
 		candidate->endpoint = td_remote_endpoint(context->config, pod, &candidate->storage);
-	candidate->pause = td_timer_new(context->loop, list_captures, candidate);
-	candidate->call =
-		td_ticdc_get_status(context->ticdc, &candidate->endpoint, on_status, candidate);
+	candidate->pause = td_timer_new(context->loop, begin_step, candidate);
+	candidate->reader =
+		(struct td_reader){.context = context, .done = on_reading, .userdata = candidate};
+	begin_step(candidate);
 }
 
 struct td_election_probe *td_election_probe_start(const struct td_context *context,

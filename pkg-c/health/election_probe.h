@@ -14,16 +14,15 @@
 #ifndef TD_HEALTH_ELECTION_PROBE_H
 #define TD_HEALTH_ELECTION_PROBE_H
 
-#include "api/context.h"
+#include "view/view.h"
 
 struct td_election_probe;
 
 /* `winner` is the pod of the unregistered winner, or "". */
 typedef void (*td_election_probe_fn)(const char *winner, void *userdata);
 
-/* True if this result of td_ticdc_get_captures() shows that no member is the coordinator. */
-bool td_election_is_open(const struct td_capture *captures, size_t count,
-			 const struct td_error *err);
+/* True if this reading of the captures shows that no member is the coordinator. */
+bool td_election_is_open(const struct td_reading *list);
 
 /* Starts a round. `done` runs once, from the event loop, and the probe then frees itself. */
 struct td_election_probe *td_election_probe_start(const struct td_context *context,

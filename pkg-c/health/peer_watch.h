@@ -4,9 +4,8 @@
 #ifndef TD_HEALTH_PEER_WATCH_H
 #define TD_HEALTH_PEER_WATCH_H
 
-#include "api/context.h"
 #include "health/known_changefeeds.h"
-#include "ticdc/captures.h"
+#include "view/survey.h"
 
 /* To initialize the struct, set `context`, and zero the rest. */
 struct td_peer_watch {

@@ -6,7 +6,6 @@
 
 #include "api/drainrequest.h"
 #include "api/exit_timer.h"
-#include "api/pod_endpoint.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/log.h"
@@ -14,6 +13,7 @@
 #include "base/text.h"
 #include "core/shared_timing.h"
 #include "messages/message.h"
+#include "view/view.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -35,10 +35,10 @@ struct lingering_pod {
 	int64_t since_ms;
 	/* The time of the pod's exit timer, or 0 if it has none. */
 	int64_t timer_ms;
-	/* When to read the pod from the API server, or to give up ticdc_call. Else INT64_MAX. */
+	/* When to read the pod from the API server, or to give up its status. Else INT64_MAX. */
 	int64_t due_ms;
 	struct td_kube_call *call;
-	struct td_ticdc_call *ticdc_call;
+	struct td_reader status;
 	/* These come from the pod that was read. */
 	bool has_ticdc_ended;
 	char other_containers[TD_TEXT_MAX];
@@ -157,13 +157,11 @@ static void record(const struct lingering_pod *entry, enum ticdc_state ticdc)
 			   "TiCDCStillRunning", message);
 }
 
-static void on_ticdc_status(const struct td_response *response, const struct td_error *err,
-			    void *userdata)
+static void on_ticdc_status(const struct td_reading *reading, void *userdata)
 {
 	struct lingering_pod *entry = userdata;
+	const struct td_error *err = &reading->err;
 
-	(void)response;
-	entry->ticdc_call = NULL;
 	entry->due_ms = INT64_MAX;
 	/* An HTTP error does not show that TiCDC runs: it can come from the proxy of a mesh. */
 	if (err->code == TD_OK)
@@ -176,11 +174,10 @@ static void ask_ticdc(struct lingering_pod *entry, struct td_pod *pod)
 {
 	const struct td_context *context = entry->watch->context;
 	const struct td_kube_object object = {.name = entry->name, .value = pod};
-	struct td_pod_endpoint storage;
-	const struct td_ticdc_endpoint ticdc =
-		td_remote_endpoint(context->config, &object, &storage);
 
-	entry->ticdc_call = td_ticdc_get_status(context->ticdc, &ticdc, on_ticdc_status, entry);
+	entry->status =
+		(struct td_reader){.context = context, .done = on_ticdc_status, .userdata = entry};
+	td_view_demand(&entry->status, &(struct td_demand){.part = TD_VIEW_STATUS, .pod = &object});
 	entry->due_ms = td_loop_now_ms(context->loop) + TD_PROBE_MS;
 	td_still_running_enqueue(entry->watch);
 }
@@ -225,11 +222,11 @@ static void read_pod(struct lingering_pod *entry)
 static void take_due_step(struct lingering_pod *entry)
 {
 	entry->due_ms = INT64_MAX;
-	if (!entry->ticdc_call) {
+	if (!td_reader_waits(&entry->status)) {
 		read_pod(entry);
 		return;
 	}
-	entry->ticdc_call = td_ticdc_cancel(entry->ticdc_call);
+	td_reader_cancel(&entry->status);
 	record(entry, TICDC_NOT_KNOWN);
 }
 
@@ -272,7 +269,7 @@ static void remove_entry(struct lingering_pod *entry)
 {
 	LIST_REMOVE(entry, link);
 	td_kube_cancel(entry->call);
-	td_ticdc_cancel(entry->ticdc_call);
+	td_reader_done(&entry->status);
 	free(entry);
 }
 

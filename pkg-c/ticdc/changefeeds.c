@@ -16,13 +16,11 @@
 
 struct changefeeds_call {
 	struct td_ticdc_call call;
-	/* Exactly one of the two callbacks is set. */
 	td_ticdc_changefeeds_fn done;
-	td_ticdc_check_fn checked;
 	/* The filter, or NULL to list all changefeeds. */
 	bool (*is_wanted)(const json_t *item);
-	/* True if a paused or finished changefeed was listed. */
-	bool has_paused;
+	/* True if a paused or finished changefeed was listed, and one that is meant to run. */
+	bool has_paused, has_active;
 	/* The names of the changefeeds, each ended by a 0 byte. */
 	struct td_buf names;
 	struct td_changefeed *changefeeds;
@@ -51,11 +49,8 @@ static bool is_default(const struct changefeeds_call *op)
 static void deliver(struct td_ticdc_call *call, const struct td_error *err)
 {
 	struct changefeeds_call *op = (struct changefeeds_call *)call;
-	bool are_all_paused = op->has_paused && !op->count && !op->covered.is_partial;
 
-	if (op->checked)
-		op->checked(err->code == TD_OK && are_all_paused, err, call->userdata);
-	else if (err->code == TD_OK)
+	if (err->code == TD_OK)
 		op->done(op->changefeeds, op->count, err, call->userdata);
 	else
 		op->done(NULL, 0, err, call->userdata);
@@ -123,6 +118,7 @@ static const char *parse_changefeeds(struct changefeeds_call *op, const json_t *
 		if (!id || !state)
 			return "the response has a changefeed without id or state";
 		op->has_paused |= strcmp(state, "stopped") == 0 || strcmp(state, "finished") == 0;
+		op->has_active |= is_meant_to_run(item);
 		if (op->is_wanted && !op->is_wanted(item))
 			continue;
 		if (tso == 0 && (op->is_wanted || is_running(item)))
@@ -200,6 +196,7 @@ static void finish(struct changefeeds_call *op)
 		op->changefeeds[i].name = name;
 	qsort(op->changefeeds, op->count, sizeof(*op->changefeeds), compare_names);
 	op->covered.is_partial |= client->keyspaces.is_partial;
+	op->covered.are_all_paused = op->has_paused && !op->has_active && !op->covered.is_partial;
 	client->listed_keyspaces = op->covered;
 }
 
@@ -262,14 +259,12 @@ static void handle_refusal(struct td_ticdc_call *call, struct td_error *err)
 static struct td_ticdc_call *start_list(struct td_ticdc_client *client,
 					const struct td_ticdc_endpoint *endpoint,
 					bool (*is_wanted)(const json_t *item),
-					td_ticdc_changefeeds_fn done, td_ticdc_check_fn checked,
-					void *userdata)
+					td_ticdc_changefeeds_fn done, void *userdata)
 {
 	struct changefeeds_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver, release, userdata);
 
 	op->done = done;
-	op->checked = checked;
 	op->is_wanted = is_wanted;
 	op->changefeeds = td_alloc(sizeof(*op->changefeeds));
 	td_buf_init(&op->names, NAMES_MAX);
@@ -280,33 +275,26 @@ struct td_ticdc_call *td_ticdc_list_normal_changefeeds(struct td_ticdc_client *c
 						       const struct td_ticdc_endpoint *endpoint,
 						       td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, is_normal, done, NULL, userdata);
+	return start_list(client, endpoint, is_normal, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_checkpoints(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, is_worth_watching, done, NULL, userdata);
+	return start_list(client, endpoint, is_worth_watching, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
 						const struct td_ticdc_endpoint *endpoint,
 						td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, is_meant_to_run, done, NULL, userdata);
+	return start_list(client, endpoint, is_meant_to_run, done, userdata);
 }
 
 struct td_ticdc_call *td_ticdc_list_all_changefeeds(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    td_ticdc_changefeeds_fn done, void *userdata)
 {
-	return start_list(client, endpoint, NULL, done, NULL, userdata);
-}
-
-struct td_ticdc_call *td_ticdc_check_paused(struct td_ticdc_client *client,
-					    const struct td_ticdc_endpoint *endpoint,
-					    td_ticdc_check_fn done, void *userdata)
-{
-	return start_list(client, endpoint, is_meant_to_run, NULL, done, userdata);
+	return start_list(client, endpoint, NULL, done, userdata);
 }

@@ -28,6 +28,9 @@ struct td_keyspaces {
 	bool is_partial;
 	/* In the set that a list has covered: true if "default" had no changefeed in any state. */
 	bool is_default_empty;
+	/* Likewise: true if all changefeeds are paused or finished. An empty list does not show
+	 * that, because they may run in a keyspace that no metrics have named yet. */
+	bool are_all_paused;
 };
 
 /* Adds a keyspace, or that of a changefeed ("keyspace/name"). It is left out if the set is full, or

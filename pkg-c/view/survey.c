@@ -133,3 +133,17 @@ void td_survey_start(struct td_survey *survey, const struct td_survey_demand *de
 		(struct td_reader){.context = survey->context, .done = on_list, .userdata = survey};
 	td_view_demand(&survey->list, &list);
 }
+
+bool td_survey_find_maintained(const struct td_survey *survey, struct td_strv *ret)
+{
+	for (size_t i = 0; i < survey->count; i++) {
+		const struct td_capture_load *load = survey->captures[i].load;
+
+		if (!load)
+			return false;
+		td_strv_add(ret, load->changefeeds[TD_WORK_MAINTAINERS],
+			    load->changefeed_counts[TD_WORK_MAINTAINERS]);
+	}
+	td_strv_sort(ret->at, ret->count);
+	return true;
+}

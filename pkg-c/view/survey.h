@@ -53,6 +53,10 @@ void td_survey_start(struct td_survey *survey, const struct td_survey_demand *de
 
 bool td_survey_is_under_way(const struct td_survey *survey);
 
+/* Adds the sorted names of the changefeeds that have a maintainer to *ret. Returns false unless
+ * each capture has shown its metrics, because a silent one may have any of them. */
+[[nodiscard]] bool td_survey_find_maintained(const struct td_survey *survey, struct td_strv *ret);
+
 /* Cancels the survey without its callback, and frees its result. It can be started again. */
 void td_survey_done(struct td_survey *survey);
 

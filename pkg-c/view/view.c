@@ -103,7 +103,8 @@ static void serve(struct td_reader *reader)
 	reader->last = &reader->held->reading;
 	if (reader->relay)
 		td_relay_observe(reader->relay, &reader->last->err);
-	reader->done(reader->last, reader->userdata);
+	if (reader->done)
+		reader->done(reader->last, reader->userdata);
 }
 
 /* A reader that joins during a callback waits for the timer, so that the loop always goes on. */

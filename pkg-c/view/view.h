@@ -62,13 +62,16 @@ struct td_reading {
 	unsigned keyspace_additions;
 };
 
+/* Runs from the event loop, once for each demand that was not replaced or cancelled. It may demand
+ * again, and may cancel or free any reader. */
+typedef void (*td_reading_fn)(const struct td_reading *reading, void *userdata);
+
 /* To initialize the struct, set the first three members, and zero the rest. A reader must not be
  * copied or moved while it waits. */
 struct td_reader {
 	const struct td_context *context;
-	/* Runs from the event loop, once for each demand that was not replaced or cancelled. It may
-	 * demand again, and may cancel or free any reader. */
-	void (*done)(const struct td_reading *reading, void *userdata);
+	/* NULL if the reader's owner only looks at `last`. */
+	td_reading_fn done;
 	void *userdata;
 
 	/* The last reading, or NULL. It lasts until the next arrives, or until td_reader_done(). */

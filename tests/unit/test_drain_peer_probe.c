@@ -7,6 +7,7 @@
 #include "core/shared_timing.h"
 #include "drain/peer_probe.h"
 #include "drain/peers.h"
+#include "view/view.h"
 
 /* The scripted server listens at 127.0.0.1 alone, so its port is closed at the second address. */
 #define LISTENS "'podIP':'127.0.0.1'"
@@ -146,6 +147,7 @@ static enum drain_verdict probe(const struct row *row, const char *lists)
 						   .ticdc_address = test.peer.server + strlen("http://"),
 						   .ticdc_server_name = (char *)""};
 	context.ticdc = td_ticdc_client_new(test.peer.http, &(struct td_ticdc_options){0});
+	context.view = td_view_new();
 	td_pod_address("local.peer.localhost", context.process.name, listed[0].address);
 	td_pod_address(row->listed_host ? row->listed_host : "", context.process.name, listed[1].address);
 	informers_start(&informers, &context, (struct td_informer_options){0});
@@ -162,6 +164,7 @@ static enum drain_verdict probe(const struct row *row, const char *lists)
 	td_strv_done(&started);
 	informers_stop(&informers);
 	KEEP_UNTIL_EXIT(context.ticdc);
+	free(context.view);
 	peer_stop(&test.peer);
 	if (test.probe.alive)
 		return ALIVE;

@@ -20,7 +20,7 @@ static int setup(void **state)
 {
 	(void)peer_setup(state);
 	test.peer = *state;
-	test.context = (struct td_context){.loop = test.peer->loop, .ticdc = test.peer->client};
+	test.context = (struct td_context){.loop = test.peer->loop, .ticdc = test.peer->client, .view = td_view_new()};
 	test.watch = (struct td_peer_watch){.context = &test.context};
 	test.rules[0] = (struct rule){"GET /metrics", 200, METRICS, test.metrics};
 	test.rules[1] = (struct rule){"GET /status", 200, JSON, "{'id':'" ID "','is_owner':false,'liveness':1}"};
@@ -32,6 +32,7 @@ static int teardown(void **state)
 {
 	td_peer_watch_done(&test.watch);
 	td_known_done(&test.known);
+	free(test.context.view);
 	return peer_teardown(state);
 }
 

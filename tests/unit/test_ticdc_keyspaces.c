@@ -264,12 +264,39 @@ static void the_set_has_a_bound_and_only_plain_names(void **state)
 	assert_false(td_keyspaces_cover(&keyspaces, "k3/a"));
 }
 
+static void all_are_paused_only_if_a_whole_list_has_nothing_else(void **state)
+{
+	static const struct {
+		const char *in_default, *in_shop;
+		int shop_status;
+		bool are_all_paused;
+	} cases[] = {
+		{NO_ITEMS, ITEM("shop", "a", "stopped"), 200, true},
+		{NO_ITEMS, NO_ITEMS, 200, false},
+		{ITEM("default", "a", "stopped"), ITEM("shop", "a", "normal"), 200, false},
+		{ITEM("default", "a", "stopped"), NO_KEYSPACE, 400, false},
+		{"{'items':[{'id':'a','state':'stopped'},{'id':'b','state':'pending'}]}", NO_ITEMS, 200, false},
+	};
+	struct peer *peer = *state;
+
+	td_keyspaces_add(td_ticdc_keyspaces(peer->client), "shop");
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct rule rules[] = {{LIST("default"), 200, JSON, cases[i].in_default},
+					     {LIST("shop"), cases[i].shop_status, JSON, cases[i].in_shop},
+					     {0}};
+
+		assert_null(strstr(list(peer, rules), "ERR"));
+		assert_int_equal(td_ticdc_listed_keyspaces(peer->client)->are_all_paused, cases[i].are_all_paused);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(the_metrics_name_the_keyspaces_of_the_next_list),
 		peer_test(classic_namespaces_cost_no_request),
 		peer_test(a_refused_or_ignored_keyspace_is_not_covered),
+		peer_test(all_are_paused_only_if_a_whole_list_has_nothing_else),
 		peer_test(one_failed_keyspace_fails_the_list),
 		peer_test(a_tenant_that_refuses_the_user_hides_no_other),
 		peer_test(a_refused_probe_hides_no_tenant),

@@ -15,6 +15,7 @@ static void on_seen(struct td_survey *survey, void *userdata)
 {
 	static const char *const how[] = {"silent", "down", "alive"};
 	const struct td_probed_capture *seen = survey->captures;
+	struct td_strv maintained = {0};
 	struct peer *peer = userdata;
 	size_t used = 0;
 
@@ -22,6 +23,9 @@ static void on_seen(struct td_survey *survey, void *userdata)
 	for (size_t i = 0; i < survey->count; i++)
 		ADD("%.4s %s %d %u, ", seen[i].capture.id, how[seen[i].reachability], seen[i].status.liveness,
 		    seen[i].load ? seen[i].load->counts.dispatchers : 0);
+	if (td_survey_find_maintained(survey, &maintained) && maintained.count)
+		ADD("%s", maintained.at[0]);
+	td_strv_done(&maintained);
 	ended(peer, &survey->err);
 }
 
@@ -74,6 +78,19 @@ static void all_are_asked_at_once(void **state)
 	assert_string_equal(look(*state, "", false, NULL), "1f0b down 0 0, 6bbc silent 0 0, 8a20 silent 0 0, ");
 }
 
+/* One that is silent may have any of them. */
+static void maintainers_are_known_when_all_have_said_theirs(void **state)
+{
+	static const char status[] = "{'id':'" ID "','is_owner':false,'liveness':0}";
+	struct peer *peer = *state;
+	char captures[256];
+
+	(void)snprintf(captures, sizeof(captures), "[{'id':'" ID "','is_owner':true,'address':'%s','cluster_id':'x'}]",
+		       peer->address);
+	assert_string_equal(look_at(peer, captures, "", true, status), "6bbc alive 0 2, default/orders");
+	assert_string_equal(look_at(peer, captures, "", false, status), "6bbc alive 0 0, ");
+}
+
 static void without_a_list_nobody_is_asked(void **state)
 {
 	struct peer *peer = *state;
@@ -88,6 +105,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peer_test(all_are_asked_at_once),
+		peer_test(maintainers_are_known_when_all_have_said_theirs),
 		peer_test(without_a_list_nobody_is_asked),
 	};
 

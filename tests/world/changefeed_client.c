@@ -62,6 +62,7 @@ void keep_listed_keyspaces(struct td_ticdc_call *call)
 	*listed = call->daemon->keyspaces;
 	if (pause_faults.refuses_keyspaces)
 		*listed = (struct td_keyspaces){.is_partial = listed->count > 0};
+	listed->are_all_paused = call->count == 0;
 	listed->is_default_empty = !td_keyspaces_cover(NULL, changefeed_names[0]);
 	for (size_t i = 0; i < call->count; i++)
 		if (td_keyspaces_cover(listed, call->items.running[i].name))
