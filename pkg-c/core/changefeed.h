@@ -86,6 +86,14 @@ struct td_first_moves {
 	uint32_t accepted;
 };
 
+/* The changefeed's wave (wave.h). moves/wave_plan.h records it. */
+struct td_changefeed_wave {
+	/* When the wave began, and when TiCDC last accepted one of its moves, or 0. */
+	int64_t begun_ms;
+	int64_t moved_ms;
+	bool is_over;
+};
+
 /* What has happened to the changefeed in the present drain. health/history.h follows that. */
 struct td_changefeed_history {
 	/* True if a read has shown its maintainer or its tables here. */
@@ -192,6 +200,7 @@ struct td_known_changefeed {
 
 	struct td_changefeed_history history;
 	struct td_first_moves first;
+	struct td_changefeed_wave wave;
 	/* True if the changefeed has had its turn to be paused in this termination. */
 	bool is_chosen_for_pause;
 	/* Its checkpoint before a pause that was sent while is_compared was false, or 0. */

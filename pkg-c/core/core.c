@@ -70,8 +70,6 @@ static void forget_drain(struct td_core *core)
 	/* TiCDC's drain goes on, so its progress is still reported against the same total. */
 	core->initial = old.initial;
 	core->initial_known = old.initial_known && td_core_is_marked(&old);
-	if (core->initial_known)
-		core->withheld_moves = old.withheld_moves;
 	/* Lost peers stay lost. Only the timer for the next probe restarts. */
 	core->peer_loss = old.peer_loss;
 	core->peer_loss.seen_ms = core->clock.now_ms;

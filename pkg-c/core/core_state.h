@@ -277,6 +277,8 @@ struct td_hand_off {
 	/* When the hand-off last waited for the sinks, for TiKV or for a pause. */
 	int64_t waited_ms;
 	enum td_hand_off_obstacle obstacle;
+	/* True while a capture is not known to have the fix of move_race.h. */
+	bool is_withheld;
 };
 
 /* An attempt to send tables away before their maintainers. tables_first.c updates it. */
@@ -302,14 +304,6 @@ struct td_wave {
 	int64_t begun_ms;
 	/* True if an earlier drain or sidecar may have made the waves of this process. */
 	bool is_over;
-};
-
-/* The moves that a drain has done without because of TiCDC's version. move_race.c updates it. */
-struct td_withheld_moves {
-	/* A set of enum td_move_kind. */
-	unsigned kinds;
-	/* The version that was the reason, or "" if it could not be read. */
-	char version[TD_VERSION_MAX];
 };
 
 /* How fast tables leave the capture. pace.c updates it. */
@@ -456,7 +450,6 @@ struct td_core {
 	struct td_tables_first tables_first;
 	struct td_turn_clocks turn;
 	struct td_wave wave;
-	struct td_withheld_moves withheld_moves;
 };
 
 #endif

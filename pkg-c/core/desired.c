@@ -21,7 +21,7 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->is_quick == b->is_quick && a->endpoint_is_guess == b->endpoint_is_guess &&
 	       a->lacks_port == b->lacks_port && a->waits_for_hopeless == b->waits_for_hopeless &&
 	       a->lag_limit_ms == b->lag_limit_ms && a->exit_timer_ms == b->exit_timer_ms &&
-	       a->opted_in_moves == b->opted_in_moves && a->all_terminating == b->all_terminating &&
-	       a->pause_wait == b->pause_wait && a->replacement_is_due == b->replacement_is_due &&
+	       a->all_terminating == b->all_terminating && a->pause_wait == b->pause_wait &&
+	       a->replacement_is_due == b->replacement_is_due &&
 	       a->peers_terminating == b->peers_terminating && is_same_turn(&a->turn, &b->turn);
 }

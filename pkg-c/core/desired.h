@@ -79,8 +79,6 @@ struct td_desired {
 	bool allows_batches;
 	/* True if such batches shall also shorten a drain that would be in time. */
 	bool is_quick;
-	/* The set of enum td_move_kind that the user allows in any version (see move_race.h). */
-	unsigned opted_in_moves;
 	/* The number of other TiCDC pods that are terminating. */
 	unsigned peers_terminating;
 	/* All TiCDC pods are terminating (a "full stop"). */

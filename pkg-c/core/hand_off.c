@@ -163,14 +163,25 @@ static bool awaits_sinks(const struct td_core *core)
 	return !core->hand_off.begun && core->health.has_unproven_tables;
 }
 
+/* Reads the versions, and notes whether they rule the moves out. A list without a coordinator is
+ * empty, and shows nothing. */
+static void watch_versions(struct td_core *core)
+{
+	td_move_race_watch(core);
+	if (td_move_race_allows(core))
+		core->hand_off.is_withheld = false;
+	else if (!core->peers.have_move_fix && core->peers.coordinator[0])
+		core->hand_off.is_withheld = true;
+}
+
 static void move_tables(struct td_core *core)
 {
 	const struct td_hand_off *hand_off = &core->hand_off;
 	int64_t quiet_ms = td_max_ms(core->last.progress_ms, hand_off->ended_ms);
 
 	if (core->desired.hook_waits && core->counts.dispatchers)
-		td_move_race_watch(core, TD_MOVES_HAND_OFF);
-	if (hand_off->obstacle || !td_move_race_allows(core, TD_MOVES_HAND_OFF)) {
+		watch_versions(core);
+	if (hand_off->obstacle || !td_move_race_allows(core)) {
 		/* An empty pod waits only for this read. */
 		td_poll_once_after(core, TD_REQUEST_COUNTS, core->entered_event);
 		return;
@@ -221,7 +232,7 @@ static bool is_left_out(const struct td_core *core)
 	bool has_list = td_core_has_listed_changefeeds(core) &&
 			!td_core_is_failing(core, TD_REQUEST_CHECKPOINTS);
 
-	if (core->hand_off.obstacle || (core->withheld_moves.kinds & TD_MOVES_HAND_OFF))
+	if (core->hand_off.obstacle || core->hand_off.is_withheld)
 		return true;
 	return has_list && core->health.has_only_unfit_tables && !core->health.has_paused_tables;
 }

@@ -90,7 +90,6 @@ static void check_progress(const struct td_core *core, const char **broken)
 	REQUIRE(implies(has_two_steps, pace->first.work > td_work_total(&core->counts)));
 	REQUIRE(implies(core->wave.has_tables, read_ms));
 	REQUIRE(implies(core->wave.begun_ms, read_ms));
-	REQUIRE(!(core->withheld_moves.kinds & (TD_MOVES_STEADY | TD_MOVES_REPEATED)));
 	REQUIRE(core->tables_first.since_ms <= core->tables_first.progress_ms);
 	REQUIRE(implies(core->tables_first.has_given_up, core->tables_first.since_ms));
 	REQUIRE(core->hand_off.rounds <= core->hand_off.begun);

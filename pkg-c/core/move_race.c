@@ -5,32 +5,19 @@
 #include "core/polling.h"
 #include "core/timing.h"
 
-#include <string.h>
-
-bool td_move_race_allows(const struct td_core *core, enum td_move_kind kind)
+bool td_move_race_allows(const struct td_core *core)
 {
-	if (core->desired.opted_in_moves & kind)
-		return true;
 	/* An older capture may have joined while the drain waited for its turn. */
 	return core->peers.have_move_fix && td_core_is_fresh(core, TD_REQUEST_CAPTURES);
 }
 
-void td_move_race_watch(struct td_core *core, enum td_move_kind kind)
+void td_move_race_watch(struct td_core *core)
 {
-	const struct td_peers *peers = &core->peers;
-
-	if (td_move_race_allows(core, kind)) {
-		core->withheld_moves.kinds &= ~(unsigned)kind;
-		return;
-	}
 	/* A capture without a version has usually just exited, and is soon unlisted. */
-	td_poll_now_and_every(core, TD_REQUEST_CAPTURES,
-			      peers->racy_version[0] ? COORDINATOR_POLL_MS : RETRY_MS);
-	if (peers->have_move_fix || !peers->coordinator[0])
-		return;
-	core->withheld_moves.kinds |= kind;
-	memcpy(core->withheld_moves.version, peers->racy_version,
-	       sizeof(core->withheld_moves.version));
+	int64_t interval_ms = core->peers.racy_version[0] ? COORDINATOR_POLL_MS : RETRY_MS;
+
+	if (!td_move_race_allows(core))
+		td_poll_now_and_every(core, TD_REQUEST_CAPTURES, interval_ms);
 }
 
 void td_move_race_carry_over(const struct td_core *core, struct td_peers *peers)

@@ -56,7 +56,7 @@ unsigned td_core_wanted_moves(const struct td_core *core)
 	unsigned kinds = 0;
 
 	if (core->state == TD_STATE_HANDING_OFF)
-		return td_move_race_allows(core, TD_MOVES_HAND_OFF) ? TD_MOVES_HAND_OFF : 0;
+		return td_move_race_allows(core) ? TD_MOVES_HAND_OFF : 0;
 	if (td_tables_first_wants_moves(core))
 		return TD_MOVES_FIRST;
 	if (core->state != TD_STATE_MOVING || !td_core_has_destination(core))
@@ -71,7 +71,7 @@ unsigned td_core_wanted_moves(const struct td_core *core)
 		kinds |= TD_MOVES_STEADY;
 	if (td_marks_are_two(core))
 		kinds |= TD_MOVES_REPEATED;
-	if (td_pace_wants_batches(core) && td_move_race_allows(core, TD_MOVES_BATCH))
+	if (td_pace_wants_batches(core) && td_move_race_allows(core))
 		kinds |= TD_MOVES_BATCH;
 	return kinds;
 }
@@ -110,10 +110,8 @@ static void schedule_pass(struct td_core *core)
 
 void td_single_moves_schedule(struct td_core *core)
 {
-	if (td_wave_is_due(core))
-		td_move_race_watch(core, TD_MOVES_WAVE);
-	if (td_pace_wants_batches(core))
-		td_move_race_watch(core, TD_MOVES_BATCH);
+	if (td_wave_is_due(core) || td_pace_wants_batches(core))
+		td_move_race_watch(core);
 	if (td_core_wanted_moves(core) & TD_MOVES_WAVE)
 		td_wave_schedule(core);
 	if (td_core_wanted_moves(core)) {

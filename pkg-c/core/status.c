@@ -37,10 +37,10 @@ struct td_core_status td_core_status(const struct td_core *core)
 		.tables_first_ms = core->tables_first.since_ms,
 		.has_begun_wave = core->wave.begun_ms != 0,
 		.has_begun_hand_off = core->hand_off.begun != 0,
+		.is_hand_off_withheld = core->hand_off.is_withheld,
 		.hand_off_obstacle = core->hand_off.obstacle,
 		.returned_tables = core->hand_off.returned,
 		.skipped = &core->skipped,
-		.withheld_moves = &core->withheld_moves,
 	};
 }
 

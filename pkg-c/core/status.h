@@ -53,11 +53,11 @@ struct td_core_status {
 	int64_t tables_first_ms;
 	bool has_begun_wave;
 	bool has_begun_hand_off;
+	bool is_hand_off_withheld;
 	enum td_hand_off_obstacle hand_off_obstacle;
 	/* How many tables TiCDC has moved back during the hand-off, at least. */
 	uint32_t returned_tables;
 	const struct td_skipped_tables *skipped;
-	const struct td_withheld_moves *withheld_moves;
 };
 
 struct td_core_status td_core_status(const struct td_core *core);

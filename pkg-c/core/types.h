@@ -125,7 +125,7 @@ enum td_move_kind {
 	TD_MOVES_BATCH = 4,
 	/* All tables leave at once, just before the pod stops. */
 	TD_MOVES_HAND_OFF = 8,
-	/* All tables of some changefeeds leave, hundreds at a time, early in TiCDC's drain. */
+	/* All tables of the changefeeds with a redo log leave at once, early in TiCDC's drain. */
 	TD_MOVES_WAVE = 16,
 	/* Beside TD_MOVES_STEADY: all moves are requested at once. A classic TiCDC queues them, and
 	 * carries them out at the pace of its own drain. */

@@ -36,7 +36,7 @@ bool td_wave_is_due(const struct td_core *core)
 
 bool td_wave_is_wanted(const struct td_core *core)
 {
-	return td_wave_is_due(core) && td_move_race_allows(core, TD_MOVES_WAVE);
+	return td_wave_is_due(core) && td_move_race_allows(core);
 }
 
 void td_wave_schedule(struct td_core *core)

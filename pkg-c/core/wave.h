@@ -1,4 +1,4 @@
-/* A "wave" moves all tables of a changefeed, hundreds at a time, early in a native drain.
+/* A "wave" moves all tables of a changefeed with a redo log at once, early in a native drain.
  * moves/wave_plan.h chooses the changefeeds and ends their waves. TiCDC's drain moves what is left.
  *
  * A moved table restarts from a checkpoint that earlier moves have delayed. So moves in batches
@@ -20,7 +20,7 @@ bool td_wave_has_begun(const struct td_core *core);
 /* True if the wave may begin now, or goes on. */
 bool td_wave_is_due(const struct td_core *core);
 
-/* True if the wave is due, and TiCDC's versions or the user allow it. */
+/* True if the wave is due, and TiCDC's versions allow it. */
 bool td_wave_is_wanted(const struct td_core *core);
 
 /* Schedules the wave's next pass. The first call begins the wave. */

@@ -4,6 +4,7 @@
 #include "core/needs.h"
 #include "core/single_moves.h"
 #include "drain/driver_responses.h"
+#include "moves/wave_plan.h"
 
 /* True if the request would begin a hand-off without enough connections. TiCDC's balancer
  * undoes a slow or partial hand-off, so they must suffice for two rounds of requests at once. */
@@ -31,7 +32,6 @@ static void ensure_executor(struct td_driver *driver, const struct td_request *r
 		.capture = request->capture,
 		.family = is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
 		.connections = td_driver_limited_connections(driver),
-		.wave_plan = &driver->wave_plan,
 		.first_plan = &driver->first_plan,
 		.known = driver->known,
 		.pass_settled = td_driver_on_pass_settled,
@@ -41,16 +41,6 @@ static void ensure_executor(struct td_driver *driver, const struct td_request *r
 		return;
 	td_executor_free(driver->executor);
 	driver->executor = td_executor_new(&options);
-}
-
-static void plan_wave(struct td_driver *driver, const struct td_ticdc_endpoint *through,
-		      struct td_strv *ret_names)
-{
-	td_wave_plan_begin_pass(&driver->wave_plan, td_loop_now_ms(driver->context->loop),
-				ret_names);
-	/* Limited connections run out before the waves reach their limit. */
-	if (!td_driver_limited_connections(driver))
-		td_wave_probe_run(&driver->wave_probe, through, td_driver_capture_id(driver));
 }
 
 static void plan_first_moves(struct td_driver *driver, struct td_strv *ret_names)
@@ -99,7 +89,8 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 		load.changefeed_counts[work] = driver->changefeeds[work].count;
 	}
 	if (kinds & TD_MOVES_WAVE)
-		plan_wave(driver, through, &planned);
+		td_wave_plan_begin_pass(driver->known, driver->context->config,
+					td_loop_now_ms(driver->context->loop), &planned);
 	if (kinds & TD_MOVES_FIRST)
 		plan_first_moves(driver, &planned);
 	if (kinds & TD_MOVES_HAND_OFF)

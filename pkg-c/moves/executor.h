@@ -7,7 +7,6 @@
 #include "moves/connections.h"
 #include "moves/first_plan.h"
 #include "moves/node_manager.h"
-#include "moves/wave_plan.h"
 #include "api/context.h"
 
 struct td_executor;
@@ -30,11 +29,10 @@ struct td_executor_options {
 	/* Optional. The executor pays for each request from this account, and sends none that it
 	 * cannot pay for. */
 	struct td_connections *connections;
-	/* Needed only for TD_MOVES_WAVE and TD_MOVES_FIRST. The executor keeps a plan's quotas, and
+	/* Needed only for TD_MOVES_FIRST. The executor keeps a plan's quotas, and
 	 * tells it each move. */
-	struct td_wave_plan *wave_plan;
 	struct td_first_plan *first_plan;
-	/* Optional. The executor notes the moves of a hand-off in these records. */
+	/* Optional. The executor notes the moves of a wave or a hand-off in these records. */
 	struct td_known_changefeeds *known;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */

@@ -28,7 +28,7 @@ static bool may_send(const struct td_first_plan *plan, const struct td_known_cha
 static bool has_redo_wave(const struct td_first_plan *plan,
 			  const struct td_known_changefeed *changefeed)
 {
-	return changefeed->has_redo && td_wave_is_allowed(plan->config, changefeed->tables, true);
+	return td_wave_is_allowed(plan->config, changefeed);
 }
 
 /* Returns how many moves may be unfinished, going by the moves that have finished. */
@@ -37,9 +37,6 @@ static size_t earned_limit(const struct td_first_plan *plan, size_t unfinished, 
 	size_t finished = excess(plan->accepted, unfinished);
 	size_t elapsed_ms = (size_t)td_max_ms(now_ms - plan->began_ms, 1);
 
-	/* The other half remains for the waves, which begin while the last of these moves run. */
-	if (td_wave_is_allowed(plan->config, SIZE_MAX, false))
-		return TD_WAVE_MOVES_MAX / 2;
 	return smaller(finished * QUEUE_MS / elapsed_ms,
 		       (size_t)td_config_batch_size(plan->config));
 }

@@ -10,10 +10,8 @@
 #include "base/text.h"
 #include "core/shared_timing.h"
 #include "health/lag_watch.h"
-#include "moves/batch.h"
 #include "moves/connections.h"
 #include "moves/rebalance_plan.h"
-#include "moves/wave_plan.h"
 #include "ticdc/versions.h"
 
 #include <string.h>
@@ -209,13 +207,10 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 static void begin_turn(struct td_rebalance *rebalance, struct turn *turn, const char *changefeed)
 {
 	const struct td_context *context = rebalance->context;
-	/* The values that forbid even the wave of a redo log ask for few moves at a time. */
-	bool allows_waves = td_wave_is_allowed(context->config, BALANCE_BATCH, true);
-	size_t moves_max = allows_waves ? BALANCE_BATCH : TD_BATCH_PART;
 
 	*turn = (struct turn){.rebalance = rebalance};
 	(void)td_strlcpy_utf8(turn->changefeed, sizeof(turn->changefeed), changefeed);
-	td_buf_init(&turn->tables, moves_max * sizeof(struct td_table));
+	td_buf_init(&turn->tables, BALANCE_BATCH * sizeof(struct td_table));
 	set_due(turn, INT64_MAX);
 	turn->call = td_ticdc_get_tables(context->ticdc, TD_FAMILY_NATIVE, &context->process,
 					 changefeed, rebalance->capture, on_tables, turn);

@@ -25,11 +25,6 @@
 		flag, offsetof(struct td_config, member), TD_OPTION_SWITCH, TD_OPTIONS_##group,    \
 			traits, "false", 0, 0, NULL, help                                          \
 	}
-#define CHOICE(group, flag, member, traits, help)                                                  \
-	{                                                                                          \
-		flag, offsetof(struct td_config, member), TD_OPTION_CHOICE, TD_OPTIONS_##group,    \
-			traits, "", 0, 0, NULL, help                                               \
-	}
 /* clang-format on */
 
 const struct td_option td_options[] = {
@@ -106,10 +101,6 @@ const struct td_option td_options[] = {
 	      "off, and tables that TiCDC will not move still go ten at a time"),
 	SWITCH(DAEMON, "quick-drain", quick_drain, 0,
 	       "move tables in batches in each long drain, not only if it would miss its deadline"),
-	CHOICE(DAEMON, "all-at-once", all_at_once, 0,
-	       "begin a drain of TiCDC's new architecture by moving the tables in a wave: true for "
-	       "all changefeeds, and for a hand-off in versions where that risks rows; false for "
-	       "none (default: those with a redo log)"),
 	NUMBER(DAEMON, "replication-wait-seconds", replication_wait_seconds, 0, "300", 0, 300,
 	       "longest time that a new pod waits for the changefeeds to catch up before it "
 	       "becomes Ready; 0 means no wait"),

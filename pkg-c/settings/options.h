@@ -39,8 +39,6 @@ struct td_option {
 		/* A number that may also be unset. */
 		TD_OPTION_LIMIT,
 		TD_OPTION_SWITCH,
-		/* A switch that may also be unset. */
-		TD_OPTION_CHOICE,
 	} kind;
 	enum td_option_group group;
 	/* A combination of the bits of enum td_option_trait. */

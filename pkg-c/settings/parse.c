@@ -73,7 +73,8 @@ static const char *name_of(const yaml_node_t *key)
  * are skipped without a warning, whatever their value is. */
 static bool is_removed_key(const char *name)
 {
-	static const char *const removed[] = {"replication-lag-seconds"};
+	/* The search needs them sorted. */
+	static const char *const removed[] = {"all-at-once", "replication-lag-seconds"};
 
 	return td_strv_contains(removed, sizeof(removed) / sizeof(removed[0]), name);
 }

@@ -1,4 +1,4 @@
-"""How many tables a pod of an undrainable TiCDC still holds at SIGTERM, over 20 stops on the simulators.
+"""How many tables a pod still holds at SIGTERM after its hand-off, over 20 stops on the simulators.
 
     python3 tests/bench/hand_off.py [--stops N] [--tables N] [--spread-ms MS] [BUILD ...]
 
@@ -17,7 +17,7 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 
-from claims import ALL_AT_ONCE, Stop, cluster_of  # noqa: E402
+from claims import Stop, cluster_of  # noqa: E402
 from harness import ROOT, wait_for  # noqa: E402
 
 PODS, CHANGEFEEDS = 3, 16
@@ -28,8 +28,8 @@ PARALLEL = 4
 def stop_pod(build, number, args):
     """Returns the fewest tables that the pod was seen with, its tables at SIGTERM, and the seconds until then."""
     builds = {f"ticdc-{index}": os.path.abspath(build) for index in range(PODS)}
-    with cluster_of("N0", early_allowed=True, pods=PODS, changefeeds=CHANGEFEEDS, tables=PODS * args.tables,
-                    grace=120, builds=builds, sidecar_args=ALL_AT_ONCE,
+    with cluster_of("N2", early_allowed=True, pods=PODS, changefeeds=CHANGEFEEDS, tables=PODS * args.tables,
+                    grace=120, builds=builds,
                     sim_args=("--seed", str(number + 1))) as cluster:
         stop = Stop(cluster)
         cluster.fault("http", path_prefix="/api/v2/changefeeds/", action="slow", delay_ms=args.delay_ms)

@@ -8,7 +8,7 @@ import signal
 import tempfile
 
 import alarms
-from claims import ALL_AT_ONCE, FEW_CHANGEFEEDS, Stop, cluster_of, daemon_of, followers, holds, processes_of
+from claims import FEW_CHANGEFEEDS, Stop, cluster_of, daemon_of, followers, holds, processes_of
 from harness import PATIENCE_S, wait_for
 from ports import reserve_port
 from steps import frozen_moves
@@ -162,19 +162,12 @@ def scenario_helped_by_nobody():
         assert len(since_refusal) > 1 and all("401" in message for message in since_refusal), messages
 
 
-def refused_moves(family, reason, **options):
-    """All passwords are wrong where the sidecars have to move the work. The report says so, and blames no version of TiCDC."""
-    with cluster_of(family, early_allowed=True, password="old", **options) as cluster:
-        cluster.fault("auth_401", user="drainer", password="new")
-        Stop(cluster).delete().undrained(reason, "401", "200 tables were not moved", timeout=PATIENCE_S + SHORT_GRACE_S)
-
-
 def scenario_refused_moves_managed():
-    refused_moves("M", "TimedOut", grace=SHORT_GRACE_S)
-
-
-def scenario_refused_moves_undrainable():
-    refused_moves("N0", "Undrainable", sidecar_args=ALL_AT_ONCE)
+    """All passwords are wrong where the sidecars move the work. The report says so, and blames no version of TiCDC."""
+    with cluster_of("M", early_allowed=True, password="old", grace=SHORT_GRACE_S) as cluster:
+        cluster.fault("auth_401", user="drainer", password="new")
+        stop = Stop(cluster).delete()
+        stop.undrained("TimedOut", "401", "200 tables were not moved", timeout=PATIENCE_S + SHORT_GRACE_S)
 
 
 def scenario_refused_and_empty():

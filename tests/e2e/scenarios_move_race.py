@@ -1,11 +1,11 @@
 """Before v8.5.8, a move by the sidecar can race with TiCDC's own. After v8.5.8, a drain can skip a CREATE TABLE.
 So those versions are not drained at all."""
 
-from claims import ALL_AT_ONCE, Stop, cluster_of, followers
+from claims import Stop, cluster_of, followers
 from harness import wait_for
 from rollout import condition
 from scenarios_rollout import is_complete, rollout_of
-from scenarios_single_moves import QUICK, move_requests, plain_stop
+from scenarios_single_moves import move_requests, plain_stop
 
 RACY = "v8.5.7"
 REDO = ("--redo", "1")
@@ -77,12 +77,6 @@ def scenario_race_is_named_by_the_controller_until_the_upgrade():
         assert "#versions" not in drainable()[1], drainable()
 
 
-def scenario_race_leaves_an_undrainable_pod_without_a_hand_off():
-    with cluster_of("N0", early_allowed=True, changefeeds=1, tables=60, sidecar_args=QUICK) as cluster:
-        Stop(cluster).delete().undrained("Undrainable", "20 tables were not moved", "v8.5.6", "allAtOnce=true")
-        assert not move_requests(cluster)
-
-
 def scenario_race_leaves_a_pod_beside_an_old_build_without_a_hand_off():
     """TiCDC drains nothing while a capture lacks the drain protocol."""
     with cluster_of("N1", early_allowed=True, changefeeds=1, tables=60) as cluster:
@@ -105,7 +99,7 @@ def scenario_later_version_hands_its_tables_off_without_a_drain():
 
 
 def scenario_race_is_not_drained_whatever_the_values_are():
-    with cluster_of("N1", changefeeds=1, tables=60, sidecar_args=(*ALL_AT_ONCE, *QUICK)) as cluster:
+    with cluster_of("N1", changefeeds=1, tables=60, sidecar_args=("--max-batch-size", "20")) as cluster:
         set_version(cluster, RACY)
         cluster.apply("maintenance", podName=plain_stop(cluster).pod)
         cluster.wait_phase("maintenance", "Undrained")

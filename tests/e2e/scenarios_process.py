@@ -8,7 +8,7 @@ import socket
 import subprocess
 
 import alarms
-from claims import ALL_AT_ONCE, Stop, cluster_of, daemon_of, holds, is_moving
+from claims import Stop, cluster_of, daemon_of, holds, is_moving
 from harness import PATIENCE_S, ROOT, call, wait_for
 from scenarios_single_moves import plain_stop
 from steps import crash_daemon, frozen_moves
@@ -72,12 +72,12 @@ def scenario_10000_changefeeds():
 
 def scenario_330000_tables():
     """Each changefeed has so many, and its lists name them all. Those that are here are found among them, and moved."""
-    with cluster_of("N0", mode=NOT_SANITIZED, early_allowed=True, changefeeds=3, tables=60, sim_args=("--move-ms", "100"),
-                    sidecar_args=ALL_AT_ONCE) as cluster:
+    with cluster_of("N2", mode=NOT_SANITIZED, early_allowed=True, changefeeds=3, tables=60,
+                    sim_args=("--move-ms", "100")) as cluster:
         cluster.configure("crowd", changefeeds=10000, tables=330000)
         stop = Stop(cluster)
         within_64_mib(cluster, stop.pod)
-        stop.delete().undrained("Undrainable")
+        stop.delete().end()
         assert len(stop.moved()) >= stop.before["dispatchers"], (stop.moved(), stop.before)
         assert_crowd_is_left_alone(cluster)
 

@@ -1,10 +1,9 @@
 """The sidecar's own moves help, or are not made. The simulator's record of moves and requests is the judge."""
 
-from claims import ALL_AT_ONCE, Stop, cluster_of, followers
+from claims import Stop, cluster_of, followers
 from harness import wait_for
 
 FIRST = "changefeed-000"
-QUICK = ("--quick-drain",)  # batches begin after seconds, whatever the deadline
 MOVE_MS = 1600  # in native_cluster
 MOVES_AT_A_TIME = 10  # of TiCDC's own drain, and of a new batch
 BUDGET = 400  # the connections that a single pod may leave open at the coordinator, with TLS
@@ -40,25 +39,17 @@ def most_connections(cluster, address):
     return cluster.sim("GET", "/sim/costs")["most_connections"].get(address, 0)
 
 
-def metric_reads(cluster, address):
-    return cluster.judge()["requests"]["captures"].get(address, {}).get("GET /metrics", 0)
-
-
 def scenario_wave_with_tls_stays_within_the_budget():
     """The budget counts connections at the coordinator, and not requests.
 
     After one slow handshake, the sidecar has its requests forwarded, and each of them then leaves two connections.
     """
-    with cluster_of("N1", changefeeds=1, tables=3 * 450, tls=True, sidecar_args=ALL_AT_ONCE) as cluster:
+    with cluster_of("N1", changefeeds=1, tables=3 * 225, tls=True, sim_args=("--redo", "1")) as cluster:
         cluster.fault("freeze", work="dispatchers")  # on a busy machine, TiCDC's own drain would take the wave's tables
         peer = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
-        # Each terminating pod reads the metrics of all captures once, to look for jumps.
-        other_reads = metric_reads(cluster, peer) + 1
         stop = plain_stop(cluster).delete()
         wait_for("the wave spends its budget", lambda: most_connections(cluster, peer) > BUDGET * 3 // 4, interval=1)
         stop.hold(5)
-        assert metric_reads(cluster, stop.address), "the simulator counts no reads, so this proves nothing"
-        assert metric_reads(cluster, peer) <= other_reads, "the wave has counted its unfinished moves"
         cluster.sim("DELETE", "/sim/fault")
         stop.drained()
         requests = len(move_requests(cluster))

@@ -3,7 +3,7 @@
 import re
 import time
 
-from claims import ALL_AT_ONCE, FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, followers, is_moving
+from claims import FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, followers, is_moving
 from harness import LONG_GRACE_S, wait_for
 from steps import crash_daemon, frozen_moves
 
@@ -35,12 +35,11 @@ def scenario_deleted_over_tls_when_its_name_is_gone():
 
 
 def scenario_deleted_undrainable():
-    """Its tables leave right before it stops, its maintainers cannot: by policy, and said."""
-    with cluster_of("N0", early_allowed=True, sim_args=("--move-ms", "100"),
-                    sidecar_args=ALL_AT_ONCE) as cluster:
+    """A move could give a table two writers in this version, so the pod stops with its work, and the report says so."""
+    with cluster_of("N0", early_allowed=True) as cluster:
         stop = Stop(cluster).delete()
-        stop.undrained("Undrainable", "10 changefeeds")
-        assert len(stop.moved()) >= stop.before["dispatchers"], (stop.moved(), stop.before)
+        stop.undrained("Undrainable", "10 changefeeds", "200 tables were not moved")
+        assert not [event for event in cluster.judge()["timeline"] if event["event"] == "move_request"]
 
 
 def every_pod(family):

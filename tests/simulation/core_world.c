@@ -98,7 +98,6 @@ static struct td_desired goal_of(const struct core_world *w, const struct pod *m
 	bool leaves = is_leaving(w, mine), requested = is_requested(w, mine);
 	bool has_ended = mine->died_ms <= w->now_ms - STATUS_MS;
 	struct td_desired goal = {.pod_terminating = leaves,
-				  .opted_in_moves = TD_MOVES_HAND_OFF,
 				  .requested = requested,
 				  .hook_waits = mine->hook_ms <= w->now_ms && mine->released == TD_STATE_COUNT &&
 						mine->capture != NOBODY,
@@ -120,7 +119,8 @@ struct td_peers core_world_others(const struct core_world *w, const struct pod *
 {
 	const struct ticdc *t = &w->ticdc;
 	struct td_peers others = {.registered = mine->capture != NOBODY && t->captures[mine->capture].listed,
-				  .has_only_terminating = true};
+				  .has_only_terminating = true,
+				  .have_move_fix = true};
 
 	name(others.coordinator, t->coordinator);
 	for (int c = 0; c < t->capture_count; c++) {

@@ -2,7 +2,7 @@
  *
  * Capture N runs in the pod ticdc-N, and capture 0 is the daemon's own. Capture 1 is the coordinator, and has all
  * maintainers. A table leaves its capture when its move begins, and that move is unfinished until its scan ends.
- * Not simulated: redo logs, balancers, and moves of maintainers. */
+ * Not simulated: the second list of a redo log, balancers, and moves of maintainers. */
 #ifndef MOVES_CLUSTER_H
 #define MOVES_CLUSTER_H
 
@@ -35,7 +35,8 @@ struct feed {
 	bool hangs;	/* its checkpoint stands still */
 	bool is_frozen; /* it accepts moves, but no table leaves */
 	bool refuses_moves;
-	int requests; /* for moves, with those that were refused */
+	bool has_redo; /* the metrics count its tables as redo dispatchers */
+	int requests;  /* for moves, with those that were refused */
 };
 
 struct ticdc {
@@ -188,6 +189,15 @@ static inline void add_series(struct td_buf *text, const char *name, int feed, i
 					 name, feed, (long long)value));
 }
 
+static inline void add_tables(struct td_buf *text, int number, const struct feed *feed, int capture)
+{
+	assert_true(td_buf_append_format(text,
+					 "ticdc_dispatchermanager_table_dispatcher_count{changefeed=\"feed-%d\","
+					 "namespace=\"default\",event_type=\"%s\"} %d\n",
+					 number, feed->has_redo ? "redoDispatcher" : "eventDispatcher",
+					 count_tables(feed, capture)));
+}
+
 static inline void serve_metrics(const struct ticdc *ticdc, const struct peer_request *request, int capture)
 {
 	struct td_buf text;
@@ -201,7 +211,7 @@ static inline void serve_metrics(const struct ticdc *ticdc, const struct peer_re
 		add_series(&text, "changefeed_maintainer_counter", i, capture == COORDINATOR);
 		add_series(&text, "ddl_exec_running", i, 0);
 		add_series(&text, "dispatchermanager_checkpoint_ts", i, checkpoint_tso(ticdc, feed));
-		add_series(&text, "dispatchermanager_table_dispatcher_count", i, count_tables(feed, capture));
+		add_tables(&text, i, feed, capture);
 		add_series(&text, "dispatchermanager_table_trigger_dispatcher_count", i, capture == COORDINATOR);
 		add_series(&text, "dispatchermanagermanager_event_dispatcher_manager_count", i, 1);
 		if (capture == COORDINATOR)

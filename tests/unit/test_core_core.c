@@ -323,7 +323,6 @@ static void nothing_is_handed_off_before_the_hook_waits(void **state)
 	script_begin(&s, TD_FAMILY_UNDRAINABLE);
 	s.goal.pod_terminating = true;
 	s.goal.since_ms = s.now_ms;
-	s.goal.opted_in_moves = TD_MOVES_HAND_OFF;
 	script_want(&s);
 	script_pass(&s, 5000);
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);

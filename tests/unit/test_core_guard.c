@@ -48,7 +48,6 @@ static void no_drain_or_hand_off_begins_until_the_risk_has_passed(void **state)
 
 		begin(&s, risks[i / 2]);
 		s.family = is_hand_off ? TD_FAMILY_UNDRAINABLE : TD_FAMILY_NATIVE;
-		s.goal.opted_in_moves = TD_MOVES_HAND_OFF;
 		add_terminating_pod(&s, 0);
 		script_delete(&s);
 		script_pass(&s, 12000);

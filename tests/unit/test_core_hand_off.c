@@ -230,7 +230,6 @@ static void a_pod_without_tables_is_handed_off_until_one_returns(void **state)
 
 	(void)state;
 	begin_later(&s);
-	s.goal.opted_in_moves = TD_MOVES_HAND_OFF | TD_MOVES_WAVE | TD_MOVES_BATCH;
 	script_delete(&s);
 	hold_tables(&s, 1, 1000);
 	assert_false(script_is_empty(&s));

@@ -1433,9 +1433,11 @@ static void begin_hand_off(struct script *s)
 	script_begin(s, TD_FAMILY_UNDRAINABLE);
 	s->counts.dispatchers = 100;
 	s->moved = true;
-	s->goal.opted_in_moves = TD_MOVES_HAND_OFF;
 	script_delete(s);
 	script_until(s, TD_STATE_HANDING_OFF, 1000);
+	/* The first round waits for a new list of the captures. */
+	for (int ms = 0; ms < 1000 && !s->core.hand_off.begun; ms++)
+		script_pass(s, 1);
 }
 
 static void hold_tables(struct script *s, uint32_t count, int64_t span_ms)

@@ -1,4 +1,4 @@
-/* Which moves a TiCDC with the race between moves gets, and what a report says of withheld and unfinished moves. */
+/* Which moves a TiCDC with the race between moves gets, and what a report says of unfinished moves. */
 #include "core_script.h"
 
 #include "base/text.h"
@@ -46,23 +46,19 @@ static void need_moves(struct script *s, enum td_move_kind kind)
 	}
 }
 
-static void each_kind_needs_the_fix_or_its_own_value(void **state)
+static void each_kind_needs_the_fix(void **state)
 {
 	static const enum td_move_kind kinds[] = {TD_MOVES_WAVE, TD_MOVES_BATCH, TD_MOVES_HAND_OFF};
 	struct script s;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-		for (int is_allowed = 0; is_allowed <= 1; is_allowed++) {
+		for (int has_fix = 0; has_fix <= 1; has_fix++) {
 			prepare(&s, TD_FAMILY_NATIVE);
-			set_racy_version(&s, "v8.5.7");
-			s.goal.opted_in_moves = is_allowed ? kinds[i] : ~(unsigned)kinds[i];
+			if (!has_fix)
+				set_racy_version(&s, "v8.5.7");
 			need_moves(&s, kinds[i]);
-			assert_int_equal(s.asked[TD_REQUEST_MOVE] > 0, is_allowed);
-			script_pass(&s, 11000); /* only the wave's drain has not ended by then */
-			assert_int_equal(says(&s, "not known to be in v8.5.7"), !is_allowed);
-			assert_int_equal(says(&s, kinds[i] == TD_MOVES_BATCH ? "maxBatchSize=100" : "allAtOnce=true"),
-					 !is_allowed);
+			assert_int_equal(s.asked[TD_REQUEST_MOVE] > 0, has_fix);
 		}
 	}
 }
@@ -72,10 +68,13 @@ static void a_pod_does_not_wait_for_a_withheld_hand_off(void **state)
 	struct script s;
 
 	(void)state;
-	prepare(&s, TD_FAMILY_UNDRAINABLE);
-	set_racy_version(&s, "v8.5.6");
-	need_moves(&s, TD_MOVES_HAND_OFF);
-	assert_int_equal(s.core.ending, TD_ENDING_HAND_OFF_OVER);
+	for (int is_readable = 0; is_readable <= 1; is_readable++) {
+		prepare(&s, TD_FAMILY_UNDRAINABLE);
+		set_racy_version(&s, is_readable ? "v8.5.6" : "");
+		need_moves(&s, TD_MOVES_HAND_OFF);
+		assert_int_equal(s.core.ending, TD_ENDING_HAND_OFF_OVER);
+		assert_int_equal(says(&s, "version could not be read"), !is_readable);
+	}
 }
 
 static void a_wave_follows_the_versions_as_they_change(void **state)
@@ -87,11 +86,9 @@ static void a_wave_follows_the_versions_as_they_change(void **state)
 	set_racy_version(&s, "");
 	need_moves(&s, TD_MOVES_WAVE);
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
-	assert_true(says(&s, "version could not be read"));
 	s.others.have_move_fix = true;
 	script_pass(&s, 2100);
 	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_WAVE);
-	assert_false(says(&s, "wrong rows"));
 	set_racy_version(&s, "v8.5.7");
 	script_pass(&s, 5100);
 	assert_int_equal(td_core_wanted_moves(&s.core), 0);
@@ -125,19 +122,6 @@ static void overlooked_tables_move_in_any_version(void **state)
 	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_STEADY);
 }
 
-static void a_drain_that_needs_no_moves_does_not_name_the_version(void **state)
-{
-	struct script s;
-
-	(void)state;
-	prepare(&s, TD_FAMILY_NATIVE);
-	set_racy_version(&s, "v8.5.7");
-	script_drain(&s);
-	script_leave_nothing(&s);
-	script_until(&s, TD_STATE_EMPTY, 20000);
-	assert_false(says(&s, "v8.5"));
-}
-
 static void an_empty_pod_names_the_moves_that_ticdc_still_counts(void **state)
 {
 	static const struct {
@@ -162,12 +146,11 @@ static void an_empty_pod_names_the_moves_that_ticdc_still_counts(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_kind_needs_the_fix_or_its_own_value),
+		cmocka_unit_test(each_kind_needs_the_fix),
 		cmocka_unit_test(a_pod_does_not_wait_for_a_withheld_hand_off),
 		cmocka_unit_test(a_wave_follows_the_versions_as_they_change),
 		cmocka_unit_test(an_older_capture_that_joins_just_before_the_drain_counts),
 		cmocka_unit_test(overlooked_tables_move_in_any_version),
-		cmocka_unit_test(a_drain_that_needs_no_moves_does_not_name_the_version),
 		cmocka_unit_test(an_empty_pod_names_the_moves_that_ticdc_still_counts),
 	};
 

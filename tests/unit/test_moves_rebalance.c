@@ -40,12 +40,14 @@ static void stop(struct ticdc *ticdc)
 	ticdc_stop(ticdc);
 }
 
-/* A maintainer may return at any moment, and the tables that are still missing would follow it. */
+/* A maintainer may return at any moment, and the tables that are still missing would follow it. So no
+ * setting slows that down. */
 static void each_changefeed_gets_its_share_at_once_and_no_more(void **state)
 {
 	struct ticdc *ticdc = start_after_drain();
 
 	(void)state;
+	ticdc->cluster.config.max_batch_size = (struct td_limit){.is_set = true, .value = 0};
 	for (int i = 0; i < FEEDS_MAX; i++)
 		(void)ticdc_add_feed(ticdc, 0, 40);
 	rebalance_for(ticdc, 1000);
@@ -73,17 +75,17 @@ static void a_changefeed_that_hangs_or_lags_is_spared(void **state)
 	stop(ticdc);
 }
 
-static void ten_tables_move_every_five_seconds_if_waves_are_off(void **state)
+static void moves_without_effect_are_repeated_every_five_seconds(void **state)
 {
 	struct ticdc *ticdc = start_after_drain();
-	const struct feed *feed = ticdc_add_feed(ticdc, 0, 40);
+	struct feed *feed = ticdc_add_feed(ticdc, 0, 4);
 
 	(void)state;
-	ticdc->cluster.config.all_at_once = TD_CHOICE_FALSE;
+	feed->is_frozen = true;
 	rebalance_for(ticdc, 5000);
-	assert_int_equal(feed->requests, 10);
+	assert_int_equal(feed->requests, SHARE);
 	ticdc_run(ticdc, 5000);
-	assert_int_equal(feed->requests, 20);
+	assert_int_equal(feed->requests, 2 * SHARE);
 	stop(ticdc);
 }
 
@@ -125,8 +127,6 @@ static void nothing_moves_beside_another_drain_or_in_a_version_that_is_not_drain
 		const struct feed *feed = ticdc_add_feed(ticdc, 0, 4);
 		char request[256];
 
-		/* The setting that accepts the race in a drain does not do so here. */
-		ticdc->cluster.config.all_at_once = TD_CHOICE_TRUE;
 		ticdc->version = cases[i].version;
 		ticdc->liveness[2] = cases[i].liveness;
 		if (cases[i].request_phase) {
@@ -148,7 +148,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_changefeed_gets_its_share_at_once_and_no_more),
 		cmocka_unit_test(a_changefeed_that_hangs_or_lags_is_spared),
-		cmocka_unit_test(ten_tables_move_every_five_seconds_if_waves_are_off),
+		cmocka_unit_test(moves_without_effect_are_repeated_every_five_seconds),
 		cmocka_unit_test(with_tls_the_moves_stay_within_their_connections),
 		cmocka_unit_test(nothing_moves_beside_another_drain_or_in_a_version_that_is_not_drained),
 	};

@@ -3,7 +3,6 @@
 #include "moves_cluster.h"
 
 #include "drain/target.h"
-#include "moves/wave_plan.h"
 
 #define GRACE_MS 600000
 
@@ -20,13 +19,20 @@ static void reconcile(void *userdata)
 	td_target_sync_status(test.target, TD_IN_PROGRESS);
 }
 
-static struct ticdc *start(enum td_choice all_at_once)
+static struct ticdc *start(void)
 {
 	test.ticdc = ticdc_start(reconcile, NULL);
-	test.ticdc->cluster.config.all_at_once = all_at_once;
 	test.termination = (struct td_termination){0};
 	test.target = td_target_new(&test.ticdc->cluster.context, NULL, reconcile, NULL);
 	return test.ticdc;
+}
+
+static struct feed *add_redo_feed(int local_tables, int other_tables)
+{
+	struct feed *feed = ticdc_add_feed(test.ticdc, local_tables, other_tables);
+
+	feed->has_redo = true;
+	return feed;
 }
 
 /* Deletes the local pod, and runs until TiCDC has begun its drain. */
@@ -70,8 +76,8 @@ static void stop(void)
 /* A maintainer that has closed for its own move still lists its tables. */
 static void a_wave_outlasts_refusals_and_repeats_only_ten_requests_a_second(void **state)
 {
-	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
-	struct feed *feed = ticdc_add_feed(ticdc, 100, 0);
+	struct ticdc *ticdc = start();
+	struct feed *feed = add_redo_feed(100, 0);
 
 	(void)state;
 	ticdc->scan_ms = 3000;
@@ -87,8 +93,8 @@ static void a_wave_outlasts_refusals_and_repeats_only_ten_requests_a_second(void
 
 static void a_wave_avoids_a_pod_that_is_deleted_later(void **state)
 {
-	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
-	struct feed *feed = ticdc_add_feed(ticdc, 60, 60);
+	struct ticdc *ticdc = start();
+	struct feed *feed = add_redo_feed(60, 60);
 
 	(void)state;
 	feed->refuses_moves = true;
@@ -105,8 +111,8 @@ static void a_wave_avoids_a_pod_that_is_deleted_later(void **state)
 
 static void a_wave_requests_each_table_once_although_none_leaves(void **state)
 {
-	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
-	struct feed *feed = ticdc_add_feed(ticdc, 60, 0);
+	struct ticdc *ticdc = start();
+	struct feed *feed = add_redo_feed(60, 0);
 
 	(void)state;
 	feed->is_frozen = true;
@@ -119,8 +125,8 @@ static void a_wave_requests_each_table_once_although_none_leaves(void **state)
 
 static void a_wave_leaves_split_tables_to_ticdc(void **state)
 {
-	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
-	struct feed *feed = ticdc_add_feed(ticdc, 20, 0);
+	struct ticdc *ticdc = start();
+	struct feed *feed = add_redo_feed(20, 0);
 
 	(void)state;
 	for (int id = 0; id < 15; id++)
@@ -131,28 +137,28 @@ static void a_wave_leaves_split_tables_to_ticdc(void **state)
 	stop();
 }
 
-static void waves_keep_their_limit_and_go_on_as_their_moves_end(void **state)
+static void a_wave_that_moves_goes_on_after_ten_seconds(void **state)
 {
-	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
-	const struct feed *first = ticdc_add_feed(ticdc, TD_WAVE_MOVES_MAX + 50, 0);
-	const struct feed *second = ticdc_add_feed(ticdc, TD_WAVE_MOVES_MAX + 50, 0);
+	struct ticdc *ticdc = start();
+	struct feed *feed = add_redo_feed(20, 0);
 
 	(void)state;
-	ticdc->scan_ms = 4000;
+	feed->is_frozen = true;
 	begin_drain();
-	ticdc_run(ticdc, 20000);
-	assert_int_equal(ticdc->most_unfinished, TD_WAVE_MOVES_MAX);
-	assert_int_equal(count_tables(first, LOCAL), 0);
-	assert_int_equal(count_tables(second, LOCAL), 0);
+	for (int second = 0; second < 20; second++) {
+		feed->tables[feed->count++].capture = LOCAL;
+		ticdc_run(ticdc, 1000);
+	}
+	assert_int_equal(feed->requests, 40);
 	stop();
 }
 
 static void an_empty_pod_reports_the_unfinished_moves_of_its_wave_until_they_end(void **state)
 {
-	struct ticdc *ticdc = start(TD_CHOICE_TRUE);
+	struct ticdc *ticdc = start();
 
 	(void)state;
-	(void)ticdc_add_feed(ticdc, 30, 0);
+	(void)add_redo_feed(30, 0);
 	ticdc->scan_ms = 25000;
 	begin_drain();
 	run_until_report_says("ticdc-0 is empty: 30 tables were moved to other captures. But TiCDC still counts 30 as "
@@ -165,7 +171,7 @@ static void an_empty_pod_reports_the_unfinished_moves_of_its_wave_until_they_end
 /* Returns how long 300 tables take to leave a pod whose deadline is not at risk. */
 static int64_t measure_drain_ms(bool is_quick)
 {
-	struct ticdc *ticdc = start(TD_CHOICE_UNSET);
+	struct ticdc *ticdc = start();
 	const struct feed *feed = ticdc_add_feed(ticdc, 300, 0);
 	int64_t took_ms = 0;
 
@@ -194,7 +200,7 @@ int main(void)
 		cmocka_unit_test(a_wave_avoids_a_pod_that_is_deleted_later),
 		cmocka_unit_test(a_wave_requests_each_table_once_although_none_leaves),
 		cmocka_unit_test(a_wave_leaves_split_tables_to_ticdc),
-		cmocka_unit_test(waves_keep_their_limit_and_go_on_as_their_moves_end),
+		cmocka_unit_test(a_wave_that_moves_goes_on_after_ten_seconds),
 		cmocka_unit_test(an_empty_pod_reports_the_unfinished_moves_of_its_wave_until_they_end),
 		cmocka_unit_test(a_quick_drain_is_faster_than_ticdc),
 	};

@@ -683,7 +683,6 @@ static void assert_has_keys_of_0_16_0(const struct td_config *config, int64_t ma
 	assert_has_keys_of_first_format(config);
 	assert_limit_equal(config->max_batch_size, 8);
 	assert_true(config->quick_drain);
-	assert_int_equal(config->all_at_once, TD_CHOICE_FALSE);
 	assert_limit_equal(config->max_drain_seconds, max_drain_s);
 	assert_limit_equal(config->pause_lagging_seconds, 120);
 }
@@ -749,7 +748,6 @@ static void a_pause_that_0_17_0_has_switched_off_stays_off(void **state)
 	(void)state;
 	assert_limit_equal(config.pause_lagging_seconds, 0);
 	assert_limit_equal(config.max_batch_size, 0);
-	assert_int_equal(config.all_at_once, TD_CHOICE_TRUE);
 	td_config_done(&config);
 }
 

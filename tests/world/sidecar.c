@@ -35,7 +35,6 @@ static const char *password_file(void)
 
 static void load_options(const struct pod *pod, struct td_config *ret)
 {
-	const char *all_at_once = world.traits.has_all_at_once ? "true" : world.traits.has_waves_off ? "false" : "";
 	bool has_batch_size = world.traits.has_batches_off || world.traits.has_small_batches;
 	char *argv[] = {td_strdup("ticdc-drain-sidecar"),
 			td_asprintf("--pod-name=%s", pod->name),
@@ -46,7 +45,6 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 			has_batch_size ? td_asprintf("--max-batch-size=%d", traits_max_batch_size())
 				       : td_strdup("--max-batch-size="),
 			td_asprintf("--quick-drain=%s", world.traits.has_quick_drain ? "true" : "false"),
-			td_asprintf("--all-at-once=%s", all_at_once),
 			world.traits.has_drain_limit ? td_asprintf("--max-drain-seconds=%d", world.traits.drain_limit_s)
 						     : td_strdup("--max-drain-seconds="),
 			td_asprintf("--pause-lagging-seconds=%s", world.traits.has_pause_off ? "0" : ""),

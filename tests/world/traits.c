@@ -90,8 +90,6 @@ void traits_trace(void)
 	TRACE_TRAIT(has_batches_off);
 	TRACE_TRAIT(has_small_batches);
 	TRACE_TRAIT(has_quick_drain);
-	TRACE_TRAIT(has_all_at_once);
-	TRACE_TRAIT(has_waves_off);
 	TRACE_TRAIT(racy_pods);
 	TRACE_TRAIT(later_pods);
 	TRACE_TRAIT(has_passwords);

@@ -5,10 +5,9 @@
  *    tables after a minute in which no move has ended.
  *  - Before the drain, only the tables of the pod's own maintainers move.
  *  - A batch needs a deadline or the quick drain, and takes redo dispatchers first.
- *  - A wave needs its setting or a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
+ *  - A wave needs a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
  *    dispatchers first, and ends within a minute. Only its moves are exempt from the limits.
- *  - While a running capture has the race between moves, a wave, a batch or a hand-off needs a setting that asks for it.
- *    Without any such setting, no drain begins.
+ *  - While a running capture has the race between moves, there is no wave, no batch and no hand-off.
  *  - No move of a split table is requested where it cannot gain.
  *
  * A hand-off may burst. A daemon that restarts or takes over does not know the moves before it, so the limits are judged
@@ -76,9 +75,7 @@ static bool may_have_batches(const struct pod *pod)
 	/* TiCDC's own drain ends in time if it could move all tables of the cluster. */
 	bool may_be_late = (int64_t)PIECES / OWN_PACE * traits->scan_ms > pod->grace_ms / 2;
 
-	if (traits->arch != NATIVE || traits->has_batches_off)
-		return false;
-	if (has_racy_capture() && !traits->has_quick_drain && !traits->has_small_batches)
+	if (traits->arch != NATIVE || traits->has_batches_off || has_racy_capture())
 		return false;
 	return traits->has_quick_drain || (pod_is_terminating(pod) && may_be_late);
 }
@@ -178,11 +175,7 @@ static int count_recent_dispatchers(int feed, int source)
 
 static bool may_have_wave(const struct pod *pod, int feed)
 {
-	const struct traits *traits = &world.traits;
-
-	if (traits_max_batch_size() < BATCH_MAX || traits->has_waves_off)
-		return false;
-	if (!traits->has_all_at_once && (!world.ticdc.feeds[feed].has_redo || has_racy_capture()))
+	if (traits_max_batch_size() < BATCH_MAX || !world.ticdc.feeds[feed].has_redo || has_racy_capture())
 		return false;
 	return wave_ms[pod->capture][feed] || count_recent_dispatchers(feed, pod->capture) > OWN_PACE;
 }
@@ -223,7 +216,7 @@ static void judge_first_move(const struct pod *caller, const struct pod *pod, in
 	for (int i = 0; i < FEEDS; i++)
 		if (!world.ticdc.feeds[i].has_redo)
 			unfinished += count_single_moves(i, pod->capture);
-	if (unfinished >= limit && !world.traits.has_all_at_once && !world.ticdc.feeds[feed].has_redo)
+	if (unfinished >= limit && !world.ticdc.feeds[feed].has_redo)
 		sim_object("%s has sent %d tables ahead that have not arrived, and sends another", pod->name, unfinished);
 	judge_hand_off(caller, pod->capture);
 	followers_note_move(pod);
@@ -248,7 +241,7 @@ static void judge_handed_table(const struct pod *caller, const struct pod *pod, 
 
 	sim_count("moves: a table was handed off");
 	judge_hand_off(caller, pod->capture);
-	if (has_racy_capture() && !world.traits.has_all_at_once)
+	if (has_racy_capture())
 		sim_fail("rows: %s moves a table in v8.5.7, which can give it two writers", caller->name);
 	if (lag_ms > SECONDS(20))
 		sim_fail("rows: %s hands off a table of %s, which lags by %lld ms", caller->name, changefeed_names[feed],
@@ -265,8 +258,9 @@ void judge_single_move(const struct pod *caller, int feed, int number, int desti
 	requested_ms[feed][number] = sim_now_ms();
 	if (is_split_piece(&ticdc->feeds[feed], number) && (ticdc->arch != CLASSIC || !is_wanted))
 		sim_object("the move of a split table of %s cannot gain", changefeed_names[feed]);
-	if (ticdc->arch == UNDRAINABLE && !world.traits.has_all_at_once)
-		sim_object("a table of %s is handed off, although no setting allows that", changefeed_names[feed]);
+	if (ticdc->arch == UNDRAINABLE)
+		sim_object("a table of %s is handed off, although this version can give it two writers",
+			   changefeed_names[feed]);
 	if (ticdc->arch == NATIVE && !is_wanted && destination == caller->capture)
 		judge_rebalance(feed);
 	if (!is_wanted || piece->to != NOBODY || ticdc->arch == UNDRAINABLE)

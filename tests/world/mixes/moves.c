@@ -40,8 +40,9 @@ static void live(void)
 	traits->has_quick_drain = sim_chance(300);
 	for (int i = 0; i < FEEDS; i++)
 		draw_changefeed(&traits->feeds[i], traits->arch);
-	traits->has_all_at_once = sim_chance(200);
-	traits->has_waves_off = !traits->has_all_at_once && sim_chance(500);
+	/* These draws decide nothing. They keep each seed's life. */
+	if (!sim_chance(200))
+		(void)sim_chance(500);
 	if (traits->arch == NATIVE && sim_chance(300))
 		traits->racy_pods = (int)sim_range(1, world.owners[0].replicas);
 	world.mishap_until_ms[MISHAP_MOVES] = NEVER; /* a drain may outlast the grace period */

@@ -146,7 +146,7 @@ static void roll_with_redo_log(void)
 static void roll_without_drains(void)
 {
 	world.traits.arch = UNDRAINABLE;
-	world.traits.has_all_at_once = sim_chance(500);
+	(void)sim_chance(500); /* keeps each seed's life */
 	roll();
 }
 

@@ -16,7 +16,8 @@ static void draw_merged_sidecars(struct traits *traits)
 	world.owners[world.owner_count++] =
 		(struct owner){.name = "ticdc", .replicas = (int)sim_range(sim_chance(200) ? 2 : 3, ORDINALS_MAX)};
 	traits->arch = sim_chance(650) ? NATIVE : sim_chance(750) ? CLASSIC : UNDRAINABLE;
-	traits->has_all_at_once = traits->arch == UNDRAINABLE && sim_chance(500); /* allows the hand-off */
+	if (traits->arch == UNDRAINABLE)
+		(void)sim_chance(500); /* keeps each seed's life */
 	traits->has_merged_sidecars = true;
 	traits->has_idle_controller = is_first_rollout || sim_chance(200);
 	traits->first_version = (struct version){FIRST_VERSION, FIRST_VERSION};

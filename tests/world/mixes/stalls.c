@@ -45,7 +45,6 @@ static void draw_sick_pod(void)
 static void draw_traits(struct traits *traits)
 {
 	traits->arch = sim_chance(750) ? NATIVE : sim_chance(600) ? CLASSIC : UNDRAINABLE;
-	traits->has_all_at_once = traits->arch == UNDRAINABLE;
 	traits->has_merged_sidecars = true;
 	traits->first_version = (struct version){FIRST_VERSION, FIRST_VERSION};
 	traits->slowest_move_ms = sim_range(200, SECONDS(5));

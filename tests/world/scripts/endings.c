@@ -91,7 +91,7 @@ const struct life scripts_endings[] = {
 	{
 		.name = "a helper that cannot drain reports the last numbers of a pod that stops soon",
 		.shows = "report: its numbers were checked",
-		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true, .has_all_at_once = true, .grace_s = 120},
+		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true, .grace_s = 120},
 		.replicas = 4,
 		.incidents = {{INCIDENT_NODE_LOST, 3, AT(29)},
 			      {INCIDENT_CRASH_LOOP, 2, AT(37), .span_ms = SECONDS(90)},

@@ -28,7 +28,7 @@ const struct life scripts_hand_offs[] = {
 		.name = "no value drains a later pod",
 		.shows = HANDED_OFF,
 		.forbids = "report: Drained, by the pod's own sidecar",
-		.traits = {LATER, .has_quick_drain = true, .has_all_at_once = true},
+		.traits = {LATER, .has_small_batches = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
 	},

@@ -150,7 +150,7 @@ const struct life scripts_reports[] = {
 	{
 		.name = "a released pod that cannot be drained runs on without its kubelet",
 		.shows = "report: Undrained, by the pod's own sidecar",
-		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true, .has_all_at_once = true},
+		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, 0, AT(40)}, {INCIDENT_KUBELET_LOST, 0, AT(42), .span_ms = SECONDS(40)}},
 	},

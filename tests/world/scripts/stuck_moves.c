@@ -218,10 +218,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "no hand-off begins beside a hung sink",
 		.shows = "gate: opened because this TiCDC cannot be drained",
-		.traits = {.arch = UNDRAINABLE,
-			   .has_all_at_once = true,
-			   .has_one_downstream = true,
-			   .has_merged_sidecars = true},
+		.traits = {.later_pods = LATER_ALL, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(90)}},
@@ -229,10 +226,7 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a pod that cannot be drained outlasts the sick pod",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.arch = UNDRAINABLE,
-			   .has_all_at_once = true,
-			   .has_one_downstream = true,
-			   .has_merged_sidecars = true},
+		.traits = {.arch = UNDRAINABLE, .has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(68)},

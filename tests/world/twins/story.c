@@ -84,7 +84,8 @@ static void draw_traits(struct traits *traits, const bool *has)
 /* By default, only a redo log gets a wave, and only a drain that would miss its deadline gets batches. */
 static void draw_settings_of_moves(struct traits *traits)
 {
-	traits->has_all_at_once = traits->arch == UNDRAINABLE || sim_chance(200);
+	if (traits->arch != UNDRAINABLE)
+		(void)sim_chance(200); /* keeps each seed's life */
 	traits->has_quick_drain = sim_chance(300);
 }
 

@@ -30,7 +30,7 @@ enum feature {
 	FEATURE_PARALLEL,
 	FEATURE_NATIVE,
 	FEATURE_CLASSIC,
-	FEATURE_UNDRAINABLE, /* only in the large twins, for its hand-off */
+	FEATURE_UNDRAINABLE, /* only in the large twins */
 	FEATURE_BUDGET,
 	FEATURE_REQUESTS,
 	FEATURE_ROLLOUT,
