@@ -49,9 +49,47 @@ const struct td_ticdc_endpoint *td_relay_pick(struct td_relay *relay,
 	return &relay->endpoint;
 }
 
+/* Returns the capture of the last pick if it still serves, and otherwise the next. */
+static const char *choose_capture(const struct td_relay *relay, const struct td_strv *captures)
+{
+	for (size_t i = 0; i < captures->count; i++)
+		if (strcmp(captures->at[i], relay->capture) == 0)
+			return captures->at[(i + relay->has_capture_failed) % captures->count];
+	return captures->count ? captures->at[0] : "";
+}
+
+const struct td_ticdc_endpoint *td_relay_pick_peer(struct td_relay *relay,
+						   const struct td_context *context,
+						   const struct td_strv *captures)
+{
+	const char *capture = choose_capture(relay, captures);
+
+	if (strcmp(capture, relay->capture) != 0)
+		relay->epoch++;
+	(void)td_strlcpy_utf8(relay->capture, sizeof(relay->capture), capture);
+	relay->has_capture_failed = false;
+	if (capture[0]) {
+		relay->endpoint = (struct td_ticdc_endpoint){.name = relay->capture};
+		return &relay->endpoint;
+	}
+	if (!relay->turns)
+		td_relay_advance(relay);
+	return td_relay_pick(relay, context);
+}
+
 void td_relay_advance(struct td_relay *relay)
 {
-	relay->turns++;
+	relay->epoch++;
+	if (relay->capture[0])
+		relay->has_capture_failed = true;
+	else
+		relay->turns++;
+}
+
+void td_relay_note_failure(struct td_relay *relay, unsigned epoch)
+{
+	if (epoch == relay->epoch)
+		td_relay_advance(relay);
 }
 
 void td_relay_observe(struct td_relay *relay, const struct td_error *err)

@@ -101,8 +101,8 @@ static void serve(struct td_reader *reader)
 	release(reader->held);
 	reader->held = leave(reader);
 	reader->last = &reader->held->reading;
-	if (reader->relay)
-		td_relay_observe(reader->relay, &reader->last->err);
+	if (reader->relay && reader->last->err.code != TD_OK)
+		td_relay_note_failure(reader->relay, reader->relay_epoch);
 	if (reader->done)
 		reader->done(reader->last, reader->userdata);
 }
@@ -293,6 +293,7 @@ void td_view_demand(struct td_reader *reader, const struct td_demand *demand)
 		td_timer_arm(read->timer, 0);
 	}
 	reader->relay = demand->relay;
+	reader->relay_epoch = demand->relay ? demand->relay->epoch : 0;
 	join(reader, read);
 	free(key);
 }

@@ -81,6 +81,7 @@ struct td_reader {
 	struct td_shared_read *awaited, *held;
 	struct td_reader *next;
 	struct td_relay *relay;
+	unsigned relay_epoch;
 	bool is_due;
 };
 

@@ -2,18 +2,15 @@
 #include "drain_cluster.h"
 #include "drain_objects.h"
 
-#include "drain/forwarder.h"
+#include "view/relay.h"
 
-#define LIST TD_REQUEST_CHECKPOINTS
-#define DRAIN TD_REQUEST_DRAIN
 #define POD_AT(n)                                                                                                           \
 	"{'metadata':{'name':'ticdc-" #n "','uid':'u-" #n "'},'spec':{" BOTH_CONTAINERS "},"                                \
 	"'status':{'podIP':'127.0.1." #n "'}}"
 
 static struct cluster cluster;
-static struct td_forwarder forwarder;
-static struct td_node listed[8];
-static struct td_nodes nodes = {.at = listed};
+static struct td_relay relay;
+static struct td_strv captures;
 
 static void on_changed(void *userdata)
 {
@@ -26,49 +23,45 @@ static int set_up(void **state)
 	cluster_start(&cluster, POD_AT(1) "," POD_AT(2), "", on_changed, NULL);
 	(void)cluster_run(&cluster, 100);
 	cluster.context.process = (struct td_ticdc_endpoint){.name = "own"};
-	forwarder = (struct td_forwarder){0};
-	nodes.count = 0;
+	relay = (struct td_relay){0};
 	return 0;
 }
 
 static int tear_down(void **state)
 {
 	(void)state;
+	td_strv_done(&captures);
 	cluster_stop(&cluster);
 	return 0;
 }
 
-/* Each letter is a capture's ID and its address. The drained capture is "x". */
+/* Each letter is the address of another capture that takes work. */
 static void list(const char *letters)
 {
-	nodes.count = strlen(letters);
-	for (size_t i = 0; i < nodes.count; i++)
-		listed[i] = (struct td_node){.id = {letters[i]}, .address = {letters[i]}, .liveness = TD_ALIVE};
+	td_strv_done(&captures);
+	for (; *letters; letters++)
+		td_strv_add(&captures, (const char *[]){(char[]){*letters, 0}}, 1);
 }
 
-static const char *route_of(enum td_request_kind kind)
+/* Returns the request's epoch. */
+static unsigned succeeds_through(const char *address)
 {
-	struct td_ticdc_endpoint endpoint = td_forwarder_choose(&forwarder, &cluster.context, &nodes, "x", kind);
+	const struct td_ticdc_endpoint *endpoint = td_relay_pick_peer(&relay, &cluster.context, &captures);
 
-	return endpoint.connect_to ? endpoint.connect_to : endpoint.name;
-}
-
-static void succeeds_through(const char *address)
-{
-	assert_memory_equal(route_of(LIST), address, strlen(address));
-	td_forwarder_note_end(&forwarder, LIST, false);
+	assert_memory_equal(endpoint->connect_to ? endpoint->connect_to : endpoint->name, address, strlen(address));
+	assert_int_not_equal(relay.epoch, 0);
+	return relay.epoch;
 }
 
 static void fails_through(const char *address)
 {
-	assert_memory_equal(route_of(DRAIN), address, strlen(address));
-	td_forwarder_note_end(&forwarder, DRAIN, true);
+	td_relay_note_failure(&relay, succeeds_through(address));
 }
 
 static void a_capture_serves_until_any_request_through_it_fails(void **state)
 {
 	(void)state;
-	list("axb");
+	list("ab");
 	succeeds_through("a");
 	fails_through("a");
 	succeeds_through("b");
@@ -79,43 +72,38 @@ static void a_capture_serves_until_any_request_through_it_fails(void **state)
 
 static void requests_that_fail_together_pass_over_one_capture(void **state)
 {
+	unsigned earlier;
+
 	(void)state;
-	list("abx");
-	assert_string_equal(route_of(TD_REQUEST_CAPTURES), "a");
+	list("ab");
+	earlier = succeeds_through("a");
 	fails_through("a");
 	succeeds_through("b");
-	td_forwarder_note_end(&forwarder, TD_REQUEST_CAPTURES, true);
+	td_relay_note_failure(&relay, earlier);
 	succeeds_through("b");
-}
-
-static void a_failure_on_another_route_changes_nothing(void **state)
-{
-	(void)state;
-	list("abx");
-	succeeds_through("a");
-	td_forwarder_note_end(&forwarder, LIST, true);
-	succeeds_through("a");
 }
 
 static void a_capture_serves_while_others_join_and_leave(void **state)
 {
 	(void)state;
-	list("bcx");
+	list("bc");
 	succeeds_through("b");
-	list("abcx");
+	list("abc");
 	succeeds_through("b");
-	list("bx");
+	list("b");
 	succeeds_through("b");
 }
 
 static void a_capture_that_leaves_takes_its_failures_with_it(void **state)
 {
+	unsigned earlier;
+
 	(void)state;
-	list("abcx");
-	assert_string_equal(route_of(DRAIN), "a");
-	listed[0].liveness = TD_STOPPING;
+	list("abc");
+	earlier = succeeds_through("a");
+	list("bc");
 	succeeds_through("b");
-	td_forwarder_note_end(&forwarder, DRAIN, true);
+	td_relay_note_failure(&relay, earlier);
 	succeeds_through("b");
 }
 
@@ -126,7 +114,7 @@ static void without_a_list_a_pod_serves_until_it_fails(void **state)
 	fails_through("127.0.1.1:");
 	succeeds_through("127.0.1.2:");
 	fails_through("127.0.1.2:");
-	fails_through("own");
+	succeeds_through("own");
 	succeeds_through("127.0.1.1:");
 }
 
@@ -135,7 +123,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_capture_serves_until_any_request_through_it_fails, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(requests_that_fail_together_pass_over_one_capture, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_failure_on_another_route_changes_nothing, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_capture_serves_while_others_join_and_leave, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_capture_that_leaves_takes_its_failures_with_it, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(without_a_list_a_pod_serves_until_it_fails, set_up, tear_down),
