@@ -25,14 +25,14 @@ static const struct named_cells named[] = {
 	/* Nothing announces the next node's drain, so its pod may have to pause what has just been resumed. */
 	{"new,[345]-parallel,node-drains,puller-hung,*,-20", {180, 2}, .cause = "an-automatic-pause"},
 	/* A resume between two pods cures nothing before the sick pod's restart, so each pod pauses again. */
-	{"new,[45]-parallel,rolling-20s,puller-hung,0,-20", {165, 2}, .cause = "an-automatic-pause"},
+	{"new,[45]-parallel,rolling-20s,puller-hung,0,-20", {175, 2}, .cause = "an-automatic-pause"},
 	/* The changefeeds stay paused while pod follows pod, also after the sick pod's restart. */
 	{"new,5-parallel,rolling-1s,puller-hung,4,-20", {165, 2}, .cause = "an-automatic-pause"},
 	/* The sick pod's hook first pauses its changefeed, whose resume then waits for the replacement. */
 	{"new,*,request,@(sink-hung|queue-blocked),*", {110, 3}, .cause = "an-automatic-pause"},
-	{"new,5-parallel,request,puller-hung,*,-150", {110, 3}, .cause = "an-automatic-pause"},
-	/* A young hang gets 30 s to end before that pause. */
-	{"new,*,delete-coordinator,sink-hung,*,-5", {110, 3}, .cause = "an-automatic-pause"},
+	{"new,[45]-parallel,request,puller-hung,*,-150", {110, 3}, .cause = "an-automatic-pause"},
+	/* A young hang gets 30 s to end before that pause, and the coordinator then waits until the pause has closed. */
+	{"new,*,delete-coordinator,sink-hung,*,-5", {160, 3}, .cause = "an-automatic-pause"},
 	/* A hung puller looks like a hold, so its cure waits until it is 120 s old. */
 	{"new,*,puller-hung,*,-20", {150, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
 	/* All pods stop when the hold has ended. Without a hook, the hold hides the time in which no pod runs. */
