@@ -3,9 +3,14 @@
  * Pods of a version after v8.5.8 stop. Each seed plays its life with ticdc-drain and with no hook, and the seeds take turns
  * through the kinds of lives. A table is created whenever a maintainer moves. A run fails if ticdc-drain does more of any
  * harm than no hook, by more standard deviations than chance explains: in one kind, or in all together. A run of the usual
- * size is too short to show that for one kind, which takes about 40 lives of it. */
+ * size is too short to show that for one kind, which takes about 40 lives of it.
+ *
+ * The skipped tables of a rolling restart without gaps count only among all kinds. With no hook, the next pod stops before
+ * TiCDC's balancer has filled the last one, and any wait gives the balancer its turn. A table that a drain skips always
+ * fails its life (judges/later_versions.c). */
 #include "../changefeeds.h"
 #include "../holds.h"
+#include "../judges/truth.h"
 #include "../later_versions.h"
 #include "../new_tables.h"
 
@@ -311,14 +316,20 @@ static bool is_worse_than_chance(const struct total *total)
 	return excess > 0 && excess * excess > DEVIATIONS * DEVIATIONS * total->squared_excesses;
 }
 
+static bool meets_more_returns(const struct kind *own)
+{
+	return is_listed("versions-that-are-not-drained", own->stops == ROLLING);
+}
+
 /* Prints the totals. Returns false if ticdc-drain does more of any harm. */
-static bool compare_with_no_hook(const char *name, const struct totals *own)
+static bool compare_with_no_hook(const char *name, const struct totals *own, bool excuses_returns)
 {
 	bool has_passed = true;
 
 	for (enum harm harm = 0; harm < HARM_COUNT; harm++) {
 		const struct total *total = &own->harms[harm];
-		bool is_worse = is_worse_than_chance(total);
+		bool is_excused = excuses_returns && harm == SKIPPED_TABLES;
+		bool is_worse = !is_excused && is_worse_than_chance(total);
 
 		if (!total->with && !total->without)
 			continue;
@@ -350,7 +361,9 @@ int main(int argc, char **argv)
 	totals = sim_shared_memory((KIND_COUNT + 1) * sizeof(*totals));
 	status = sim_main(argc, argv, &simulation);
 	for (size_t index = 0; index < KIND_COUNT; index++)
-		if (!compare_with_no_hook(kinds[index].name, &totals[index]))
+		if (!compare_with_no_hook(kinds[index].name, &totals[index], meets_more_returns(&kinds[index])))
 			status = 1;
-	return compare_with_no_hook("all kinds", &totals[KIND_COUNT]) ? status : 1;
+	if (!has_one_kind && !compare_with_no_hook("all kinds", &totals[KIND_COUNT], false))
+		status = 1;
+	return status;
 }
