@@ -50,11 +50,13 @@ static void describe_restart(const struct td_target_requests *requests,
 	}
 	*status =
 		(struct td_drain_status){.phase = TD_PHASE_PENDING, .reason = "WaitingForRestart"};
+	set_message(status, "%s restarts without a drain: %s", pod, cause);
+	td_drain_append_hand_off_forecast(requests->facts->core, status);
 	set_message(status,
-		    "%s restarts without a drain: %s. The controller evicts it when all other "
-		    "pods are up. Without a controller, delete the pod yourself. If this lasts: "
-		    "kubectl get sidecartemplates,pods",
-		    pod, cause);
+		    "%s. The controller evicts it once all other pods are up, and the stop is safe "
+		    "for all changefeeds. Without a controller, delete the pod yourself. To see "
+		    "what the eviction waits for: kubectl get sidecartemplates",
+		    status->message);
 }
 
 void td_refused_request_describe(const struct td_target_requests *requests,

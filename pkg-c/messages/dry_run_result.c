@@ -113,6 +113,13 @@ static void describe_possible_drain(const struct td_core *core, const char *pod,
 		append_classic_stall(core, ret);
 }
 
+static void describe_hand_off(const struct td_core *core, const char *pod, const char *work,
+			      struct td_drain_status *ret)
+{
+	set_message(ret, "%s has %s", pod, work);
+	td_drain_append_hand_off_forecast(core, ret);
+}
+
 void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret)
 {
@@ -123,7 +130,7 @@ void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 	if (!td_work_counts_nonzero(&drain.counts))
 		describe_needless_drain(core, pod, ret);
 	else if (td_core_gets_hand_off(core))
-		set_message(ret, "%s has %s. When it stops, " TD_HAND_OFF_EFFECT, pod, work);
+		describe_hand_off(core, pod, work, ret);
 	else if (drain.family == TD_FAMILY_UNDRAINABLE)
 		set_message(ret, "%s: %s would be left in %s. " TD_SEE_VERSIONS,
 			    td_drain_undrainable_cause(core), work, pod);

@@ -1,6 +1,7 @@
 /* What people read in a status, an event and the log: always something, always whole, and what to do where there is something to do. */
 #include "core/states.h"
 #include "messages/drain_status.h"
+#include "messages/dry_run_result.h"
 
 #include "base_test.h"
 #include "core_state.h"
@@ -546,6 +547,37 @@ static void a_hand_off_says_what_came_back(void **state)
 	assert_non_null(strstr(words_for(&core, POD).message, "but TiCDC has returned at least 12 tables"));
 }
 
+static void a_hand_off_counts_only_tables(void **)
+{
+	struct td_core core = core_in(TD_STATE_HANDING_OFF);
+
+	core.counts.maintainers = 1;
+	assert_says(&core, "handing off ticdc-1: 3 tables left to move (it began with 40 tables)");
+}
+
+static void no_hand_off_is_promised_with_a_password(void **)
+{
+	struct td_core core = core_in(TD_STATE_IDLE);
+	struct td_drain_status status = {0};
+
+	core.is_drain_forgone = core.peers.have_move_fix = true;
+	td_drain_describe_dry_run(&core, POD, &status);
+	assert_non_null(strstr(status.message, "if it has no sidecar, or if TiCDC requires a password"));
+	core.hand_off.obstacle = TD_HAND_OFF_PASSWORD;
+	core.last_cause = TD_ERROR_CAUSE_LOGIN_REFUSED;
+	td_drain_describe_dry_run(&core, POD, &status);
+	assert_non_null(strstr(status.message, "It stops with its tables"));
+	assert_non_null(strstr(status.message, "refuses the sidecar's user or password"));
+}
+
+static void a_stop_with_tables_is_expected_with_a_password(void **)
+{
+	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
+
+	core.hand_off.obstacle = TD_HAND_OFF_PASSWORD;
+	assert_non_null(strstr(words_for(&core, POD).message, "This is expected"));
+}
+
 static void lost_or_stopping_peers_are_named_as_the_cause(void **state)
 {
 	struct td_core core = core_in(TD_STATE_NOWHERE_TO_GO);
@@ -715,6 +747,9 @@ int main(void)
 		cmocka_unit_test(a_dry_run_without_an_answer_has_failed),
 		cmocka_unit_test(changefeeds_that_nobody_can_move_are_named_whole),
 		cmocka_unit_test(a_hand_off_says_what_came_back),
+		cmocka_unit_test(a_hand_off_counts_only_tables),
+		cmocka_unit_test(no_hand_off_is_promised_with_a_password),
+		cmocka_unit_test(a_stop_with_tables_is_expected_with_a_password),
 		cmocka_unit_test(lost_or_stopping_peers_are_named_as_the_cause),
 		cmocka_unit_test(a_request_beside_a_mark_that_stays_names_the_restart),
 		cmocka_unit_test(a_restart_is_named_only_if_the_drain_waits_for_it),

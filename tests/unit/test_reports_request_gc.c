@@ -437,14 +437,21 @@ static void a_finished_request_says_when_its_pod_has_gone(void **state)
 	"\"phase\":\"" phase "\",\"reason\":\"" reason "\",\"podUID\":\"u-" pod                                             \
 	"\",\"completionTime\":\"2020-01-01T00:01:00Z\""
 #define FINISHED(pod, phase, reason) DRAIN("r", "\"podName\":\"" pod "\"", ENDED(pod, phase, reason))
+#define LAST_REPORT DRAIN("report", "\"podName\":\"new-0\",\"podUID\":\"u-new-0\"", ENDED("new-0", "Undrained", "TimedOut"))
 	static const struct {
 		const char *drain, *done;
 	} cases[] = {
 		{FINISHED("new-0", "Drained", "ProvenEmpty"),
 		 "close r PodGone the pod was drained, and is gone. A new pod of its name needs a new DrainRequest; "},
 		{FINISHED("new-0", "Undrained", "TimedOut"),
-		 "close r PodGone this request ended as TimedOut, and its pod is gone. To see how the pod stopped: kubectl "
-		 "-n ns get drains; "},
+		 "close r PodGone this request ended as TimedOut, and its pod is gone; "},
+		{DRAIN("r", "\"podName\":\"new-0\"",
+		       ENDED("new-0", "Undrained", "Undrainable") ",\"family\":\"undrainable\""),
+		 "close r PodGone this request ended as Undrainable on a version of TiCDC that is not drained, and its pod "
+		 "is gone; "},
+		{FINISHED("new-0", "Undrained", "TimedOut") "," LAST_REPORT,
+		 "close r PodGone this request ended as TimedOut, and its pod is gone. Its report says how the pod "
+		 "stopped: kubectl -n ns get drain report -o wide; "},
 		{FINISHED("new-0", "Drained", "PodGone"), ""},
 		{FINISHED("new-0", "DryRun", "DryRun"), ""},
 		{FINISHED("new-0", "Failed", "Duplicate"), ""},

@@ -86,11 +86,20 @@ static void expect_timeout(void *)
 	sim_count(TIMED_OUT);
 }
 
+static void expect_true_forecast(void *)
+{
+	const char *message = text_at(api_get("drainrequests", "maintenance"), "status.message");
+
+	if (!strstr(message, "its tables move") || !strstr(message, "changefeeds"))
+		sim_fail("the request omits the hand-off, or the wait for changefeeds: %s", message);
+}
+
 static void request_restart_with_timeout(void *)
 {
 	json_t *spec = json_pack("{s:s, s:i, s:i}", "podName", "ticdc-1", "restartAfterSeconds", 0, "timeoutSeconds", 30);
 
 	(void)api_create("drainrequests", json_pack("{s:{s:s}, s:o}", "metadata", "name", "maintenance", "spec", spec));
+	sim_after(SECONDS(20), expect_true_forecast, NULL);
 	sim_after(SECONDS(32), expect_timeout, NULL);
 }
 
