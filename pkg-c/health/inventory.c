@@ -139,7 +139,10 @@ static void on_list(const struct td_reading *list, void *userdata)
 void td_inventory_start_within(struct td_inventory *inventory, int64_t timeout_ms)
 {
 	const struct td_context *context = inventory->context;
-	const struct td_demand demand = {.part = TD_VIEW_CHANGEFEEDS, .relay = &inventory->relay};
+	/* A list that has begun in this same millisecond serves, as the drain's own often does. */
+	const struct td_demand demand = {.part = TD_VIEW_CHANGEFEEDS,
+					 .since_ms = td_loop_now_ms(context->loop) - 1,
+					 .relay = &inventory->relay};
 
 	td_inventory_done(inventory);
 	inventory->timeout_ms = timeout_ms;

@@ -127,6 +127,7 @@ static void end_read(struct td_shared_read *read, const struct td_error *err)
 	read->call = NULL;
 	read->reading.err = *err;
 	read->reading.ended_ms = td_loop_now_ms(read->loop);
+	read->reading.ended_wall_ms = td_loop_wall_ms(read->loop);
 	read->reading.keyspace_additions = td_ticdc_keyspaces(read->ticdc)->additions;
 	serve_readers(read);
 }
@@ -144,6 +145,18 @@ static void on_captures(const struct td_capture *captures, size_t count, const s
 	end_read(read, err);
 }
 
+static void select_normal(struct td_shared_read *read)
+{
+	struct td_reading *list = &read->reading;
+	struct td_changefeed *normal =
+		td_copy(&read->copies, list->changefeeds, list->changefeed_count * sizeof(*normal));
+
+	for (size_t i = 0; i < list->changefeed_count; i++)
+		if (!normal[i].lacks_sink && strcmp(normal[i].state, "warning") != 0)
+			normal[list->normal_count++] = normal[i];
+	list->normal = normal;
+}
+
 static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
 			   const struct td_error *err, void *userdata)
 {
@@ -153,6 +166,7 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 		read->reading.changefeeds = td_copy_changefeeds(&read->copies, changefeeds, count);
 		read->reading.changefeed_count = count;
 		read->reading.keyspaces = *td_ticdc_listed_keyspaces(read->ticdc);
+		select_normal(read);
 	}
 	end_read(read, err);
 }

@@ -45,7 +45,8 @@ struct td_demand {
  * all pointers are NULL. */
 struct td_reading {
 	/* TiCDC has produced the value between the beginning and the end of the read. */
-	int64_t began_ms, began_wall_ms, ended_ms;
+	int64_t began_ms, began_wall_ms;
+	int64_t ended_ms, ended_wall_ms;
 	struct td_error err;
 
 	/* The captures, sorted by ID. */
@@ -55,6 +56,9 @@ struct td_reading {
 	const struct td_changefeed *changefeeds;
 	size_t changefeed_count;
 	struct td_keyspaces keyspaces;
+	/* Those of them that run without a warning. */
+	const struct td_changefeed *normal;
+	size_t normal_count;
 	/* A read of the metrics has both of these. */
 	const struct td_capture_status *status;
 	const struct td_capture_load *load;

@@ -195,6 +195,18 @@ static void a_callback_may_free_a_reader_that_is_due(void **)
 	assert_int_equal(test.b.served, 0);
 }
 
+static void one_list_also_shows_which_changefeeds_are_normal(void **)
+{
+	test.rules[0].body =
+		"{'items':[{'id':'a','state':'warning','checkpoint_tso':9},"
+		"{'id':'b','state':'normal','checkpoint_tso':9},{'id':'c','state':'failed','checkpoint_tso':9}]}";
+	list(&test.a, 0);
+	(void)pass(1000);
+	assert_int_equal(test.a.reader.last->changefeed_count, 3);
+	assert_int_equal(test.a.reader.last->normal_count, 1);
+	assert_string_equal(test.a.reader.last->normal[0].name, "default/b");
+}
+
 #define view_test(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -204,6 +216,7 @@ int main(void)
 		view_test(a_read_serves_only_if_it_began_after_the_moment),
 		view_test(without_a_moment_each_demand_has_a_new_read),
 		view_test(a_reader_never_gets_the_same_reading_twice),
+		view_test(one_list_also_shows_which_changefeeds_are_normal),
 		view_test(a_failure_is_visible_and_serves_no_later_demand),
 		view_test(a_list_that_lacks_a_new_keyspace_serves_no_demand),
 		view_test(a_read_through_another_ticdc_serves_no_demand),
