@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "core/guard.h"
 #include "core/missing_metrics.h"
+#include "core/needs.h"
 #include "core/stalls.h"
 #include "core/status.h"
 #include "messages/message.h"
@@ -120,7 +121,7 @@ static json_t *stall_condition(const struct td_drainrequest_status_input *input)
 	if (!changefeeds)
 		return NULL;
 	condition = new_condition(input, "ChangefeedStalled", true, changefeeds);
-	if (td_health_shows(td_core_status(input->core).health, TD_RULE_OWN_STALL))
+	if (td_core_shows(input->core, TD_RULE_OWN_STALL))
 		(void)json_object_set_new(condition, "reason", json_string("InThisPod"));
 	return condition;
 }

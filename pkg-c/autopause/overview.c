@@ -56,6 +56,8 @@ struct td_open_pauses td_open_pauses_find(const struct td_context *context)
 		found.is_pausing |= is_pausing(pause, wall_ms);
 		found.is_resuming |= is_resuming(pause, wall_ms);
 	}
+	found.may_be_closing = td_pause_is_recent(found.paused_wall_ms,
+						  TD_PAUSE_WAIT_MS + TD_PAUSE_CLOSING_MS, wall_ms);
 	return found;
 }
 

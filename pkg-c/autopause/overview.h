@@ -4,6 +4,7 @@
 
 #include "api/context.h"
 #include "api/drainrequest.h"
+#include "core/desired.h"
 
 /* A resume is due at the latest this long after the last pod has gone. If the replacement comes
  * later, TiCDC moves tables and maintainers while the resumed changefeed may still lag. That can
@@ -14,19 +15,7 @@
 
 bool td_resume_is_stuck(const struct td_pause_summary *pause, int64_t wall_ms);
 
-/* The open pauses of the context's TiCDC cluster. */
-struct td_open_pauses {
-	bool has_any;
-	/* True if any of them is not overdue by TD_RESUME_STUCK_MS. */
-	bool may_end_soon;
-	/* When the newest was recorded. */
-	int64_t paused_wall_ms;
-	/* True if a sidecar may be about to request a pause. */
-	bool is_pausing;
-	/* True if a daemon may be requesting a resume. */
-	bool is_resuming;
-};
-
+/* Returns the open pauses of the context's TiCDC cluster. */
 struct td_open_pauses td_open_pauses_find(const struct td_context *context);
 
 /* True if the sidecar that writes this report may request its pauses: no other pod has begun its

@@ -1,4 +1,4 @@
-/* All that a drain knows of one changefeed. The record has observations, and no verdicts:
+/* All that a drain knows of one changefeed. No verdict replaces an observation in the record:
  *  - health/known_changefeeds.h keeps the records up to date.
  *  - needs.c says what a changefeed needs: a wait, a pause, or to keep running.
  *  - risks.c says whether its rows are at risk, and why.
@@ -201,17 +201,18 @@ struct td_known_changefeed {
 	struct td_changefeed_history history;
 	struct td_first_moves first;
 	struct td_changefeed_wave wave;
-	/* True if the changefeed has had its turn to be paused in this termination. */
-	bool is_chosen_for_pause;
 	/* Its checkpoint before a pause that was sent while is_compared was false, or 0. */
 	uint64_t unchecked_pause_tso;
-};
 
-static inline bool td_changefeed_closes_here(const struct td_known_changefeed *changefeed)
-{
-	return changefeed->is_stopped &&
-	       (changefeed->has_maintainer_here || changefeed->has_tables_here);
-}
+	/* ---- from the core ---- */
+
+	/* A bit for each row of needs.c whose test of a changefeed the record has last passed. */
+	uint64_t findings;
+	/* True if the changefeed has had its turn to be paused in this termination, and if the
+	 * pauser has yet to be told so. */
+	bool is_chosen_for_pause;
+	bool is_due_for_pause;
+};
 
 /* What has happened in the present drain, beside the changefeeds' histories. */
 struct td_drain_history {
@@ -256,12 +257,44 @@ struct td_known_drain {
 	/* True if a list has shown a checkpoint in the future, so this node's clock is behind PD's.
 	 */
 	bool is_clock_behind;
-	/* True once each changefeed has passed the test of sinks.h, or has had its time for that. A
-	 * later lag may be the drain's own. */
-	bool has_judged_lags;
-	/* True if any report of the cluster has an open pause. */
-	bool has_open_pause;
+	/* How often the metrics or the lists have named a keyspace that earlier lists lacked. */
+	unsigned new_keyspaces;
 	struct td_drain_history history;
+};
+
+/* The records of one drain. To initialize the struct, set drain.lag_limit_ms and drain.is_remote,
+ * and zero the rest. */
+struct td_known_changefeeds {
+	/* The records, sorted by name. Each observation can move them. */
+	struct td_known_changefeed *at;
+	size_t count;
+	struct td_known_drain drain;
+
+	/* The capture's process, and when its drain was requested. */
+	char capture[TD_ID_MAX];
+	int64_t since_ms;
+	bool is_classic;
+	/* When the last list arrived, or 0, and when a list last arrived or failed. */
+	int64_t listed_ms;
+	int64_t listed_wall_ms;
+	int64_t tried_ms;
+	/* The keyspaces that the last list covers. */
+	struct td_keyspaces keyspaces;
+	/* How many of the last lists were empty, and when the first of them arrived. */
+	unsigned empty_lists;
+	int64_t first_empty_ms;
+	/* The last inventory that has ended. The struct is zeroed before the first. */
+	struct td_last_inventory {
+		int64_t began_ms;
+		int64_t ended_ms;
+		/* True if it has had both of its lists, and has given each capture its full time.
+		 */
+		bool is_usable;
+		/* True if all captures have responded. */
+		bool has_all_captures;
+	} inventory;
+	/* When the last usable inventory ended, or 0. */
+	int64_t inventoried_ms;
 };
 
 /* The input of each rule. */
@@ -269,5 +302,12 @@ struct td_changefeed_facts {
 	const struct td_known_changefeed *changefeed;
 	const struct td_known_drain *drain;
 };
+
+static inline struct td_changefeed_facts
+td_known_facts(const struct td_known_changefeeds *known,
+	       const struct td_known_changefeed *changefeed)
+{
+	return (struct td_changefeed_facts){.changefeed = changefeed, .drain = &known->drain};
+}
 
 #endif

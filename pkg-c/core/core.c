@@ -5,7 +5,9 @@
 
 #include "core/facts.h"
 #include "core/hand_off.h"
+#include "core/needs.h"
 #include "core/observations.h"
+#include "core/pauses.h"
 #include "core/polling.h"
 #include "core/proof.h"
 #include "core/resignation.h"
@@ -41,6 +43,8 @@ static void forget_process(struct td_core *core)
 		.desired = core->desired,
 		.clock = core->clock,
 		.events = core->events,
+		.known = core->known,
+		.pauses = core->pauses,
 		.peers = core->peers,
 		.last.peer_gone_ms = core->last.peer_gone_ms,
 
@@ -165,6 +169,17 @@ void td_core_set_desired(struct td_core *core, const struct td_desired *desired,
 		forget_drain(core);
 		td_core_become(core, TD_STATE_IDENTIFYING);
 	}
+	td_pauses_run(core);
+}
+
+void td_core_observe_changefeeds(struct td_core *core, struct td_known_changefeeds *known,
+				 int64_t now_ms)
+{
+	set_clock(core, now_ms);
+	core->known = known;
+	/* The report of a drain that has ended goes on naming the changefeed. */
+	if (core->ending == TD_ENDING_NONE)
+		td_needs_judge(core);
 }
 
 /* ---- responses ---- */
@@ -328,6 +343,7 @@ bool td_core_next_request(struct td_core *core, int64_t now_ms, struct td_reques
 {
 	set_clock(core, now_ms);
 	time_out_first_attempts(core);
+	td_pauses_run(core);
 	run_states(core);
 	schedule_timeouts(core);
 	for (int i = 0; i < TD_REQUEST_COUNT; i++) {

@@ -52,6 +52,12 @@ void td_core_snapshot(const struct td_core *core, struct td_core_snapshot *ret);
  * new process. */
 void td_core_set_desired(struct td_core *core, const struct td_desired *desired, int64_t now_ms);
 
+/* Reports that an observation has changed the records of the changefeeds. Call it before the
+ * response that brought the observation. The core keeps the pointer, and writes its findings and
+ * its choice of pauses into the records. */
+void td_core_observe_changefeeds(struct td_core *core, struct td_known_changefeeds *known,
+				 int64_t now_ms);
+
 /* Reports that TiCDC's container has restarted, so another process runs in it. */
 void td_core_capture_restarted(struct td_core *core, int64_t now_ms);
 

@@ -8,6 +8,7 @@
 #define TD_CORE_CORE_STATE_H
 
 #include "base/clock.h"
+#include "core/changefeed.h"
 #include "core/desired.h"
 #include "core/requests.h"
 
@@ -192,14 +193,62 @@ struct td_guard_clocks {
 	int64_t resolved_ms;
 };
 
+/* What the table of needs has found in the records since the drain began. needs.c updates it. */
+struct td_findings {
+	/* The union of the records' findings. */
+	uint64_t any;
+	/* True if the pod was terminating then, so that they go by the moment of its deletion. */
+	bool are_of_termination;
+};
+
+/* The steps of the automatic pause. They outlast a drain and a process. pauses.c updates it. */
+struct td_pause_clocks {
+	/* When a daemon may last have been requesting a resume. */
+	int64_t resuming_ms;
+	/* When the records last began to show a changefeed that closes, and when they last did.
+	 * Only they show a user's pause. */
+	int64_t closing_since_ms;
+	int64_t closing_ms;
+	bool is_closing;
+
+	/* This struct is zeroed until the pod terminates. */
+	struct td_termination_pauses {
+		/* Only reads after this time count. It is when the pod began to terminate, or when
+		 * the sidecar woke from a suspension. */
+		int64_t since_ms;
+		int64_t updated_ms;
+		/* When the present wait began: with the termination, with any later pause, or after
+		 * the wait for TiKV or for the sinks. */
+		int64_t wait_ms;
+		/* The first list after this time decides which changefeeds lag. It is since_ms, or
+		 * the end of a resume that was then under way. */
+		int64_t lags_due_ms;
+		/* True once a list has been usable for the choice of the changefeeds, and once each
+		 * has passed the test of sinks.h, or has had its time for that. */
+		bool has_looked;
+		bool is_choice_made;
+		/* The count of td_known_drain that the choice has allowed for. */
+		unsigned new_keyspaces;
+
+		/* The time of the cluster's newest pause, and when any was last about to be sent.
+		 */
+		int64_t newest_wall_ms;
+		int64_t pausing_ms;
+		/* Since when each inventory has shown that all pauses have finished. */
+		int64_t finished_ms;
+	} termination;
+};
+
 /* The waits that a stall can end. stalls.c updates it. */
 struct td_stall_clocks {
 	/* When a list of the captures last showed no destination. */
 	int64_t alone_ms;
 	/* When such a list last showed a capture that does not respond, or that stops first. */
 	int64_t peer_leaving_ms;
-	/* Since when still checkpoints or DDLs have withheld the drain of a terminating pod. */
+	/* Since when sick changefeeds or DDLs have withheld the drain of a terminating pod. */
 	int64_t withheld_ms;
+	/* The row of needs.c that has last found such a sick changefeed. */
+	unsigned sick_rule;
 };
 
 /* The waits for other pods. turn.c updates it. */
@@ -397,6 +446,10 @@ struct td_core {
 	char hopeless_changefeeds[TD_TEXT_MAX];
 	/* What the metrics and the lists of checkpoints have shown, until the drain ended. */
 	struct td_capture_health health;
+	/* The records of the changefeeds, which the caller owns, or NULL before the first of them.
+	 */
+	const struct td_known_changefeeds *known;
+	struct td_findings findings;
 	/* True if TiCDC's enable_data_sharing is on, so other captures may read change events from
 	 * the local process. It is assumed to be on until the setting has been read. */
 	bool shares_data;
@@ -443,6 +496,7 @@ struct td_core {
 	struct td_mark_clocks marks;
 	struct td_known_metrics metrics;
 	struct td_drain_pace pace;
+	struct td_pause_clocks pauses;
 	struct td_peer_loss peer_loss;
 	struct td_proof proof;
 	struct td_resignation resignation;

@@ -14,20 +14,30 @@ struct td_restart_turn {
 	char pod_ahead[TD_NAME_MAX];
 };
 
-/* What a drain puts off for the automatic pause of lagging changefeeds (autopause/). */
-enum td_pause_wait {
-	TD_PAUSE_WAIT_NONE,
-	/* A terminating pod neither resigns, drains nor stops until it has listed the changefeeds.
-	 */
-	TD_PAUSE_WAIT_FOR_LIST,
-	/* The same, until each changefeed passes the test of sinks.h, or is due for a pause. */
-	TD_PAUSE_WAIT_FOR_SINKS,
-	/* The same, until the lagging changefeeds have the state "stopped". */
-	TD_PAUSE_WAIT_FOR_PAUSES,
-	/* The pod causes no election until the pauses have finished. */
-	TD_PAUSE_WAIT_BEFORE_ELECTION,
-	/* A request's drain does not begin until the paused changefeeds are resumed. */
-	TD_PAUSE_WAIT_FOR_RESUMES,
+/* The open pauses in the reports of the TiCDC cluster. */
+struct td_open_pauses {
+	bool has_any;
+	/* True if any of them is not overdue by TD_RESUME_STUCK_MS. */
+	bool may_end_soon;
+	/* When the newest was recorded. */
+	int64_t paused_wall_ms;
+	/* True if that was so recent that its changefeeds may still be closing. */
+	bool may_be_closing;
+	/* True if a sidecar may be about to request a pause. */
+	bool is_pausing;
+	/* True if a daemon may be requesting a resume. */
+	bool is_resuming;
+};
+
+/* What is known of the automatic pauses, while a drain is wanted (pauses.h). */
+struct td_seen_pauses {
+	struct td_open_pauses open;
+	/* The rest is set only in a terminating pod. True if its own pauser has a batch under way,
+	 * and if that has requested any pause. */
+	bool is_pauser_busy;
+	bool has_requested;
+	/* True if the cluster has no other pod that could be elected. */
+	bool is_only_pod;
 };
 
 struct td_desired {
@@ -39,7 +49,7 @@ struct td_desired {
 	/* A DrainRequest asks to drain the capture even though its pod is not terminating. */
 	bool requested;
 	struct td_restart_turn turn;
-	enum td_pause_wait pause_wait;
+	struct td_seen_pauses pauses;
 	/* A DrainRequest asks what a drain would move. Nothing is changed in TiCDC. */
 	bool dry_run;
 	bool namespace_terminating;

@@ -281,7 +281,7 @@ static bool is_new_pod_late(const struct td_core *core)
 static bool seems_alone(const struct td_core *core)
 {
 	/* The request of a sick pod stays open, so that its restart goes to the hook. */
-	if (core->desired.turn.is_needed && td_health_shows(&core->health, TD_RULE_OWN_STALL))
+	if (core->desired.turn.is_needed && td_core_shows(core, TD_RULE_OWN_STALL))
 		return false;
 	return awaits_destination(core) && core->peers.coordinator[0];
 }

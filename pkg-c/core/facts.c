@@ -65,6 +65,11 @@ bool td_core_is_coordinator(const struct td_core *core)
 	return core->status.is_coordinator;
 }
 
+bool td_core_may_need_election(const struct td_core *core)
+{
+	return td_core_is_coordinator(core) || core->peers.slot_pod_stays;
+}
+
 bool td_core_spares_blocked_owner(const struct td_core *core)
 {
 	return core->family == TD_FAMILY_CLASSIC && core->status.is_coordinator &&

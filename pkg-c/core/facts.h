@@ -89,4 +89,7 @@ bool td_core_spares_blocked_owner(const struct td_core *core);
  * moves the tables. SIGTERM then hands the ownership over without waiting for the sink. */
 bool td_core_stops_as_owner(const struct td_core *core);
 
+/* True if the drain may have to ask TiCDC's coordinator to resign. */
+bool td_core_may_need_election(const struct td_core *core);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "core/facts.h"
 #include "core/needs.h"
+#include "core/pauses.h"
 #include "core/polling.h"
 #include "core/timing.h"
 
@@ -14,7 +15,7 @@ static unsigned local_precedence(const struct td_core *core)
 
 	if (core->status.liveness == TD_DRAINING)
 		precedence |= TD_PRECEDENCE_DRAINING;
-	if (td_health_shows(&core->health, TD_RULE_OWN_STILL))
+	if (td_core_shows(core, TD_RULE_OWN_STILL))
 		precedence |= TD_PRECEDENCE_STILL;
 	return precedence;
 }
@@ -33,7 +34,7 @@ static bool has_pod_ahead(const struct td_core *core)
 
 static bool stop_risks_rows(const struct td_core *core)
 {
-	return core->desired.pod_terminating && td_health_shows(&core->health, TD_RULE_MOVES);
+	return core->desired.pod_terminating && td_core_shows(core, TD_RULE_MOVES);
 }
 
 static bool is_first_to_stop(const struct td_core *core)
@@ -73,8 +74,8 @@ bool td_guard_may_block_peer(const struct td_core *core)
 /* True if the order of the pods can decide when the local pod stops. */
 static bool depends_on_order(const struct td_core *core)
 {
-	bool is_involved = td_health_shows(&core->health, TD_RULE_MOVES) ||
-			   td_health_shows(&core->health, TD_RULE_OWN_STILL);
+	bool is_involved =
+		td_core_shows(core, TD_RULE_MOVES) || td_core_shows(core, TD_RULE_OWN_STILL);
 
 	return is_involved && core->desired.pod_terminating && !td_state_is_terminal(core->state);
 }
@@ -108,8 +109,8 @@ void td_guard_watch_sinks(struct td_core *core)
 {
 	int64_t since_ms = core->desired.since_ms;
 	bool is_long_wait = td_elapsed(core, since_ms, SINKS_WAIT_MS);
-	bool has_lag = td_health_shows(&core->health, TD_RULE_LAG) ||
-		       core->health.worst_lag.lag_ms > TD_LAG_MS;
+	bool has_lag =
+		td_core_shows(core, TD_RULE_LAG) || core->health.worst_lag.lag_ms > TD_LAG_MS;
 
 	if (!td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
 		return;
@@ -120,7 +121,7 @@ void td_guard_watch_sinks(struct td_core *core)
 	td_poll_every(core, TD_REQUEST_CHECKPOINTS,
 		      is_long_wait ? CHECKPOINTS_POLL_MS : POLL_SLOW_MS);
 	/* The pauser takes its own inventories, which give a silent capture more time. */
-	if (td_core_pause_wait(core) != TD_PAUSE_WAIT_FOR_PAUSES)
+	if (!td_pauses_have_batch(core))
 		td_poll_every(core, TD_REQUEST_INVENTORY, is_long_wait ? SINKS_WAIT_MS : RETRY_MS);
 }
 
@@ -130,14 +131,6 @@ static void watch_keyspaces(struct td_core *core)
 
 	if (is_under_way && td_core_subject(core, TD_RULE_NEW_KEYSPACE))
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_MEDIUM_MS);
-}
-
-enum td_pause_wait td_core_pause_wait(const struct td_core *core)
-{
-	bool is_concerned = core->desired.pod_terminating ? td_core_can_lose_rows(core)
-							  : td_core_may_withhold_drain(core);
-
-	return is_concerned ? core->desired.pause_wait : TD_PAUSE_WAIT_NONE;
 }
 
 void td_guard_observe_holds(struct td_core *core, bool shows_hold)
@@ -153,7 +146,7 @@ static bool needs_last_inventory(const struct td_core *core)
 	int64_t emptied_ms = core->health.emptied_ms;
 
 	if (td_core_subject(core, TD_RULE_FOLLOWED))
-		return !td_health_shows(&core->health, TD_RULE_YOUNG_HOLD) ||
+		return !td_core_shows(core, TD_RULE_YOUNG_HOLD) ||
 		       td_elapsed(core, emptied_ms, TD_YOUNG_HOLD_MS);
 	if (td_core_subject(core, TD_RULE_OLD_HOLD))
 		return td_elapsed(core, emptied_ms, LAST_JUMP_MS);
@@ -165,8 +158,7 @@ static bool needs_last_inventory(const struct td_core *core)
 static void watch_holds(struct td_core *core)
 {
 	bool has_time = td_core_has_time_for_tikv(core);
-	bool needs_signal = td_health_shows_hold(&core->health) ||
-			    td_health_shows(&core->health, TD_RULE_UNKNOWN_LAG);
+	bool needs_signal = td_core_shows_hold(core) || td_core_shows(core, TD_RULE_UNKNOWN_LAG);
 	bool may_have_passed_last_move = td_elapsed(core, core->health.emptied_ms, POLL_MEDIUM_MS);
 
 	if (!has_time || !needs_signal)
@@ -195,13 +187,8 @@ static void watch_followers(struct td_core *core)
 			 td_elapsed(core, core->entered_ms, STATUS_POLL_MS);
 	bool waits_to_stop = core->state == TD_STATE_ASKING && core->desired.pod_terminating;
 
-	if ((has_moved || waits_to_stop) && td_health_shows(&core->health, TD_RULE_FOLLOWED))
+	if ((has_moved || waits_to_stop) && td_core_shows(core, TD_RULE_FOLLOWED))
 		td_poll_every(core, TD_REQUEST_INVENTORY, STATUS_POLL_MS);
-}
-
-bool td_core_may_need_election(const struct td_core *core)
-{
-	return td_core_is_coordinator(core) || core->peers.slot_pod_stays;
 }
 
 bool td_core_needs_peer_health(const struct td_core *core)

@@ -28,14 +28,8 @@ bool td_guard_forbids_stop(const struct td_core *core);
 /* True if another pod is terminating, and the order may make it wait for the local pod. */
 bool td_guard_may_block_peer(const struct td_core *core);
 
-/* Returns desired.pause_wait if it concerns this drain, and else TD_PAUSE_WAIT_NONE. */
-enum td_pause_wait td_core_pause_wait(const struct td_core *core);
-
 /* Records the end of a TD_REQUEST_INVENTORY. */
 void td_guard_observe_holds(struct td_core *core, bool shows_hold);
-
-/* True if the drain may have to ask TiCDC's coordinator to resign. */
-bool td_core_may_need_election(const struct td_core *core);
 
 /* Returns the pod that must stop before this terminating pod may stop with its work, or NULL. */
 const char *td_core_pod_to_outlast(const struct td_core *core);

@@ -98,8 +98,7 @@ static bool has_slow_sink(struct td_changefeed_facts facts)
 /* True if the changefeed has yet to pass the test of sinks.h. */
 static bool is_behind(struct td_changefeed_facts facts)
 {
-	if (!is_running(facts) || facts.drain->has_judged_lags ||
-	    facts.changefeed->is_chosen_for_pause)
+	if (!is_running(facts) || facts.changefeed->is_chosen_for_pause)
 		return false;
 	return has_slow_sink(facts) || !td_sink_has_passed_moment(facts);
 }
@@ -128,8 +127,7 @@ static bool is_still_beyond_limit(struct td_changefeed_facts facts)
  * missed. The list then shows it as stopped, and only the pauser's own reads show that it runs. */
 static bool may_have_missed_pause(struct td_changefeed_facts facts)
 {
-	return facts.changefeed->is_stopped && facts.changefeed->has_maintainer_here &&
-	       facts.drain->has_open_pause;
+	return facts.changefeed->is_stopped && facts.changefeed->has_maintainer_here;
 }
 
 /* True if another capture executes a DDL of the changefeed, and this one is known to have neither
@@ -391,10 +389,21 @@ bool td_desired_allows_pause(const struct td_desired *desired, int64_t now_ms)
 	return !desired->stops_at_once && now_ms < desired->deadline_ms;
 }
 
-static bool may_pause(const struct td_core *core)
+bool td_core_may_pause(const struct td_core *core)
 {
 	return td_core_can_lose_rows(core) &&
 	       td_desired_allows_pause(&core->desired, core->clock.now_ms);
+}
+
+/* Once the choice is made, a lag may be the drain's own. */
+static bool may_pause_for_lag(const struct td_core *core)
+{
+	return td_core_may_pause(core) && !core->pauses.termination.is_choice_made;
+}
+
+static bool may_pause_again(const struct td_core *core)
+{
+	return td_core_may_pause(core) && core->desired.pauses.open.has_any;
 }
 
 bool td_core_may_withhold_drain(const struct td_core *core)
@@ -423,7 +432,7 @@ static bool heeds_standstill(const struct td_core *core)
 
 	if (!td_core_may_withhold_drain(core))
 		return false;
-	return !stops_alone || td_health_shows(&core->health, TD_RULE_MOVES);
+	return !stops_alone || td_core_shows(core, TD_RULE_MOVES);
 }
 
 bool td_core_heeds_lag(const struct td_core *core)
@@ -445,7 +454,7 @@ static bool have_sinks_had_time(const struct td_core *core)
  * balancers their chance. */
 static bool may_pause_late(const struct td_core *core)
 {
-	return may_pause(core) &&
+	return may_pause_for_lag(core) &&
 	       core->desired.deadline_ms - core->desired.since_ms >= SINKS_WAIT_MS;
 }
 
@@ -473,7 +482,7 @@ static bool may_send_tables_first(const struct td_core *core)
 
 static bool have_followers_had_time(const struct td_core *core)
 {
-	if (!may_send_tables_first(core) || !td_health_shows(&core->health, TD_RULE_FOLLOWERS))
+	if (!may_send_tables_first(core) || !td_core_shows(core, TD_RULE_FOLLOWERS))
 		return false;
 	return td_has_lasted(core->tables_first.since_ms, core->clock.now_ms, TD_TABLES_FIRST_MS);
 }
@@ -499,9 +508,8 @@ static bool has_begun_hand_off(const struct td_core *core)
 	return core->hand_off.begun;
 }
 
-static bool always(const struct td_core *core)
+static bool always(const struct td_core *)
 {
-	(void)core;
 	return true;
 }
 
@@ -511,11 +519,14 @@ struct need_rule {
 	bool (*changefeed_test)(struct td_changefeed_facts facts);
 	bool (*drain_test)(const struct td_core *core);
 	enum td_changefeed_need need;
+	/* For a wait that keeps a drain from beginning: what the message says of the changefeed. */
+	const char *text;
 };
 
 /* A row applies if both of its tests are true, and a changefeed without such a row needs nothing.
  * Each row that applies counts, with two exceptions: a pause is put off while a row above it
- * applies, and a changefeed that needs to keep running gets no pause. */
+ * applies, and a changefeed that needs to keep running gets no pause. A new wait goes at the end.
+ */
 /* clang-format off */
 static const struct need_rule rules[] = {
 	/* The move of a held table can make the checkpoint jump past it, and the next stop then
@@ -523,84 +534,98 @@ static const struct need_rule rules[] = {
 	 * Only a terminating pod waits, until the changefeed has had 10 s to catch up. It gives up
 	 * after half of its time, after 15 s without evidence, or when a hold without an open jump
 	 * is 120 s old. */
-	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV},
+	[TD_RULE_HOLD]        = {is_held, td_core_may_wait_for_tikv, TD_NEEDS_WAIT_FOR_TIKV, NULL},
 	[TD_RULE_UNKNOWN_LAG] = {lags_for_unknown_cause, td_core_may_wait_for_tikv,
-				 TD_NEEDS_WAIT_FOR_TIKV},
+				 TD_NEEDS_WAIT_FOR_TIKV, NULL},
 	/* A pause would make a long DDL begin again, which the stop of this pod alone does not. */
-	[TD_RULE_OTHERS_DDL]  = {runs_ddl_elsewhere, always, TD_NEEDS_TO_BE_LEFT_ALONE},
+	[TD_RULE_OTHERS_DDL]  = {runs_ddl_elsewhere, always, TD_NEEDS_TO_BE_LEFT_ALONE, NULL},
 	/* The lag of tables that the sidecar has sent away is that of their scans. */
-	[TD_RULE_GONE_FIRST]  = {has_gone_first, always, TD_NEEDS_TO_BE_LEFT_ALONE},
+	[TD_RULE_GONE_FIRST]  = {has_gone_first, always, TD_NEEDS_TO_BE_LEFT_ALONE, NULL},
 
 	/* A restart can lose rows of a changefeed that lags, and loses none of a paused one. So a
 	 * terminating pod pauses it, after any wait for TiKV: at once if its sink lags by more than
 	 * the limit, and otherwise if it is still behind (see TD_RULE_BEHIND) 30 s after the
 	 * deletion. */
-	[TD_RULE_PAUSE_LAG]   = {sink_lags_beyond_limit, may_pause, TD_NEEDS_PAUSE},
-	[TD_RULE_PAUSE_LATE]  = {is_clearly_behind, may_pause_after_wait, TD_NEEDS_PAUSE},
+	[TD_RULE_PAUSE_LAG]   = {sink_lags_beyond_limit, may_pause_for_lag, TD_NEEDS_PAUSE, NULL},
+	[TD_RULE_PAUSE_LATE]  = {is_clearly_behind, may_pause_after_wait, TD_NEEDS_PAUSE, NULL},
 	/* These two also apply once the drain has begun. */
-	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, may_pause, TD_NEEDS_PAUSE},
-	[TD_RULE_PAUSE_AGAIN] = {may_have_missed_pause, may_pause, TD_NEEDS_PAUSE},
+	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, td_core_may_pause, TD_NEEDS_PAUSE, NULL},
+	[TD_RULE_PAUSE_AGAIN] = {may_have_missed_pause, may_pause_again, TD_NEEDS_PAUSE, NULL},
 	/* But after a jump, a pause would restart the table beyond its rows. That also goes for a
 	 * jump from an earlier read or from a report, until a read of all tables shows none. */
-	[TD_RULE_JUMP]        = {has_jumped, always, TD_NEEDS_TO_KEEP_RUNNING},
+	[TD_RULE_JUMP]        = {has_jumped, always, TD_NEEDS_TO_KEEP_RUNNING, NULL},
 	/* A hold that is only presumed may be a hung sink, so it does not put off the pause. */
 	[TD_RULE_PRESUMED_HOLD] = {is_presumed_held, td_core_may_wait_for_tikv,
-				   TD_NEEDS_WAIT_FOR_TIKV},
+				   TD_NEEDS_WAIT_FOR_TIKV, NULL},
 
 	/* A table that stands still may not close. Messages name the first of these four. The only
 	 * terminating pod does not heed them, unless it has unfinished moves. */
-	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill,
-				 TD_NEEDS_WAIT_FOR_HEALTH},
-	[TD_RULE_STALL]       = {is_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH},
-	[TD_RULE_OWN_STILL]   = {own_tables_are_still, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH},
-	[TD_RULE_STILL]       = {is_still, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH},
-	/* The drain would restart the maintainer amid this work. */
-	[TD_RULE_MOVES]       = {may_have_moves, td_core_may_withhold_drain,
-				 TD_NEEDS_WAIT_FOR_GAP},
-	[TD_RULE_DDL]         = {runs_ddl, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_GAP},
+	[TD_RULE_OWN_STALL]   = {own_tables_are_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH,
+				 "stands still in this pod"},
+	[TD_RULE_STALL]       = {is_stalled, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH,
+				 "stands still"},
+	[TD_RULE_OWN_STILL]   = {own_tables_are_still, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH,
+				 "stands still in this pod"},
+	[TD_RULE_STILL]       = {is_still, heeds_standstill, TD_NEEDS_WAIT_FOR_HEALTH,
+				 "stands still"},
 	/* Each new table may land here, and follow its maintainer. If the followers have not left
 	 * after 10 s, a terminating pod stops undrained, and a request waits for a gap. */
-	[TD_RULE_NEW_TABLES]  = {creates_tables, have_followers_had_time,
-				 TD_NEEDS_WAIT_FOR_GAP},
+	[TD_RULE_NEW_TABLES]  = {creates_tables, have_followers_had_time, TD_NEEDS_WAIT_FOR_GAP,
+				 "is creating tables"},
+	/* The drain would restart the maintainer amid this work. */
+	[TD_RULE_DDL]         = {runs_ddl, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_GAP,
+				 "is replicating a DDL"},
+	[TD_RULE_MOVES]       = {may_have_moves, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_GAP,
+				 "has unfinished moves of tables"},
 	/* The restart that follows a request would have to pause the changefeed. The request waits
 	 * without a bound. */
-	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_HEALTH},
+	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_HEALTH,
+				 "lags by 10 s or more"},
 	/* No wait and no pause protects a changefeed that the lists lack, so nothing moves. If the
 	 * next list does not cover its keyspace, the drain ends, and the pod stops plainly. */
 	[TD_RULE_NO_KEYSPACE] = {runs_uncovered, td_core_may_withhold_drain,
-				 TD_NEEDS_WAIT_FOR_COVERAGE},
+				 TD_NEEDS_WAIT_FOR_COVERAGE,
+				 "is in a keyspace that cannot be listed"},
 	[TD_RULE_NEW_KEYSPACE] = {awaits_coverage, td_core_may_withhold_drain,
-				  TD_NEEDS_WAIT_FOR_COVERAGE},
+				  TD_NEEDS_WAIT_FOR_COVERAGE,
+				  "is in a keyspace that TiCDC has yet to list"},
 	/* Unless the pause is off, a drain or a stop begins only when each changefeed has
 	 * replicated past its moment, with a sink that is under 10 s behind. A lag that TiKV or a
 	 * clock explains does not count (sinks.h). */
-	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK},
+	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK, NULL},
 	/* A table that follows its maintainer can make a new table lose its first rows. */
-	[TD_RULE_FOLLOWERS]   = {has_followers, may_send_tables_first, TD_NEEDS_TABLES_FIRST},
+	[TD_RULE_FOLLOWERS]   = {has_followers, may_send_tables_first, TD_NEEDS_TABLES_FIRST, NULL},
 	/* A sink can hang just as a hand-off begins. The stop would then restart a maintainer amid
 	 * a stuck move, so the pod waits for that table, or else for the pause. */
 	[TD_RULE_UNCLOSED]    = {may_have_unclosed_table, has_begun_hand_off,
-				 TD_NEEDS_TABLES_TO_CLOSE},
+				 TD_NEEDS_TABLES_TO_CLOSE, NULL},
 
 	/* The pod's replacement would set off TiCDC's balancers, which may move the held table. */
 	[TD_RULE_YOUNG_HOLD]  = {td_changefeed_may_hide_hold, may_look_for_holds,
-				 TD_NEEDS_LOOK_BEFORE_STOP},
-	[TD_RULE_OLD_HOLD]    = {may_hide_jump, may_look_for_holds, TD_NEEDS_LOOK_BEFORE_STOP},
+				 TD_NEEDS_LOOK_BEFORE_STOP, NULL},
+	[TD_RULE_OLD_HOLD]    = {may_hide_jump, may_look_for_holds, TD_NEEDS_LOOK_BEFORE_STOP,
+				 NULL},
 	/* Only the next maintainer's metrics show whether a follower has met a new table. */
-	[TD_RULE_FOLLOWED]    = {may_hide_new_table, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP},
+	[TD_RULE_FOLLOWED]    = {may_hide_new_table, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP,
+				 NULL},
 };
 /* clang-format on */
-static_assert(sizeof(rules) / sizeof(rules[0]) == TD_RULE_COUNT, "each rule has a row");
+static constexpr unsigned RULE_COUNT = sizeof(rules) / sizeof(rules[0]);
+static_assert(RULE_COUNT >= TD_RULE_FIRST_UNNAMED, "each name has a row");
+static_assert(RULE_COUNT <= UINT64_WIDTH, "each row has a bit in a record's findings");
 
-bool td_changefeed_needs(struct td_changefeed_facts facts, const struct td_core *core,
+static uint64_t bit_of(unsigned rule)
+{
+	return UINT64_C(1) << rule;
+}
+
+bool td_changefeed_needs(const struct td_known_changefeed *changefeed, const struct td_core *core,
 			 enum td_changefeed_need need)
 {
-	for (int rule = 0; rule < TD_RULE_COUNT; rule++) {
-		const struct need_rule *row = &rules[rule];
-
-		if (!row->changefeed_test(facts) || !row->drain_test(core))
+	for (unsigned rule = 0; rule < RULE_COUNT; rule++) {
+		if (!(changefeed->findings & bit_of(rule)) || !rules[rule].drain_test(core))
 			continue;
-		if (row->need == need)
+		if (rules[rule].need == need)
 			return true;
 		if (need == TD_NEEDS_PAUSE)
 			return false;
@@ -608,53 +633,93 @@ bool td_changefeed_needs(struct td_changefeed_facts facts, const struct td_core 
 	return false;
 }
 
-void td_changefeed_add_to_subjects(struct td_changefeed_facts facts,
-				   struct td_capture_health *health)
+static void test_changefeed(const struct td_core *core, struct td_known_changefeed *changefeed)
 {
-	for (int rule = 0; rule < TD_RULE_COUNT; rule++) {
-		char *subject = health->subjects[rule];
-
-		if (!subject[0] && rules[rule].changefeed_test(facts))
-			(void)td_strlcpy_utf8(subject, TD_NAME_MAX, facts.changefeed->name);
-	}
+	changefeed->findings = 0;
+	for (unsigned rule = 0; rule < RULE_COUNT; rule++)
+		if (rules[rule].changefeed_test(td_known_facts(core->known, changefeed)))
+			changefeed->findings |= bit_of(rule);
 }
 
-bool td_health_shows_hold(const struct td_capture_health *health)
+static void excuse_standstill(struct td_checkpoint *checkpoint)
 {
-	return td_health_shows(health, TD_RULE_HOLD) ||
-	       td_health_shows(health, TD_RULE_PRESUMED_HOLD);
+	checkpoint->waited_ms = checkpoint->listed_ms;
+	checkpoint->added_lag_ms = 0;
+}
+
+/* Until the drain has begun, a hold for which the pod waits is no sign of a hang. */
+static void note_wait_for_hold(const struct td_core *core, struct td_known_changefeed *changefeed)
+{
+	if (td_core_has_begun_drain(core) || changefeed->hold.stage != TD_HOLD_LASTS)
+		return;
+	if (!td_changefeed_needs(changefeed, core, TD_NEEDS_WAIT_FOR_TIKV))
+		return;
+	changefeed->history.waited_ms = core->clock.now_ms;
+	excuse_standstill(&changefeed->listed);
+	excuse_standstill(&changefeed->own);
+	test_changefeed(core, changefeed);
+}
+
+void td_needs_judge(struct td_core *core)
+{
+	uint64_t findings = 0;
+
+	for (size_t i = 0; i < core->known->count; i++) {
+		test_changefeed(core, &core->known->at[i]);
+		note_wait_for_hold(core, &core->known->at[i]);
+		findings |= core->known->at[i].findings;
+	}
+	core->findings = (struct td_findings){.any = findings,
+					      .are_of_termination = core->desired.pod_terminating};
+}
+
+/* ---- questions ---- */
+
+struct td_finding td_core_finding_of(const struct td_core *core, unsigned rule)
+{
+	if (!(core->findings.any & bit_of(rule)))
+		return (struct td_finding){0};
+	for (size_t i = 0; i < core->known->count; i++)
+		if (core->known->at[i].findings & bit_of(rule))
+			return (struct td_finding){core->known->at[i].name, rule, rules[rule].text};
+	return (struct td_finding){0};
+}
+
+bool td_core_shows(const struct td_core *core, enum td_rule rule)
+{
+	return td_core_finding_of(core, rule).changefeed != NULL;
+}
+
+const char *td_core_shown(const struct td_core *core, enum td_rule rule)
+{
+	const char *changefeed = td_core_finding_of(core, rule).changefeed;
+
+	return changefeed ? changefeed : "";
+}
+
+bool td_core_shows_hold(const struct td_core *core)
+{
+	return td_core_shows(core, TD_RULE_HOLD) || td_core_shows(core, TD_RULE_PRESUMED_HOLD);
 }
 
 const char *td_core_subject(const struct td_core *core, enum td_rule rule)
 {
-	bool applies = td_health_shows(&core->health, rule) && rules[rule].drain_test(core);
+	const char *changefeed = td_core_finding_of(core, rule).changefeed;
 
-	return applies ? core->health.subjects[rule] : NULL;
+	return changefeed && rules[rule].drain_test(core) ? changefeed : NULL;
 }
 
-enum td_rule td_core_first_rule(const struct td_core *core, enum td_changefeed_need need)
+struct td_finding td_core_finding(const struct td_core *core, enum td_changefeed_need need)
 {
-	for (int rule = 0; rule < TD_RULE_COUNT; rule++)
+	for (unsigned rule = 0; rule < RULE_COUNT; rule++)
 		if (rules[rule].need == need && td_core_subject(core, (enum td_rule)rule))
-			return (enum td_rule)rule;
-	return TD_RULE_COUNT;
+			return td_core_finding_of(core, rule);
+	return (struct td_finding){0};
 }
 
 bool td_core_needs(const struct td_core *core, enum td_changefeed_need need)
 {
-	return td_core_first_rule(core, need) != TD_RULE_COUNT;
-}
-
-struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core)
-{
-	enum td_rule rule = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_HEALTH);
-
-	if (rule < TD_RULE_OWN_STALL || rule > TD_RULE_STILL)
-		return (struct td_still_checkpoint){0};
-	return (struct td_still_checkpoint){
-		.changefeed = core->health.subjects[rule],
-		.is_stalled = rule == TD_RULE_OWN_STALL || rule == TD_RULE_STALL,
-		.is_own = rule == TD_RULE_OWN_STALL || rule == TD_RULE_OWN_STILL};
+	return td_core_finding(core, need).changefeed != NULL;
 }
 
 bool td_core_waits_for_lag(const struct td_core *core)

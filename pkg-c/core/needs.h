@@ -1,8 +1,8 @@
 /* Says what a changefeed needs of a drain. All rules are rows of the table in needs.c.
  *
- * A row has two tests: one of the changefeed's record, and one of the drain. The core keeps no
- * records. Each response brings it the first changefeed that passes each test of the first kind,
- * and the core applies the other test whenever it is asked. */
+ * A row has two tests: one of the changefeed's record, and one of the drain. The core applies the
+ * first to each record after each observation, and the other whenever it is asked. A step of
+ * steps.c waits for each need, so a new rule is only a new row, with the words for its message. */
 #ifndef TD_CORE_NEEDS_H
 #define TD_CORE_NEEDS_H
 
@@ -31,40 +31,77 @@ enum td_changefeed_need {
 	/* Nothing is done for the changefeed, and its pause is put off. */
 	TD_NEEDS_TO_BE_LEFT_ALONE,
 	TD_NEEDS_PAUSE,
-	/* No pause is sent, even if the changefeed needs one. The report says why. */
+	/* The pauser sends no pause beside a jump (pause/steps.h), and the report says why. */
 	TD_NEEDS_TO_KEEP_RUNNING,
 };
 
+/* The rows of the table that other code asks for. A row after these needs no name. */
+enum td_rule {
+	TD_RULE_HOLD,
+	TD_RULE_UNKNOWN_LAG,
+	TD_RULE_OTHERS_DDL,
+	TD_RULE_GONE_FIRST,
+	TD_RULE_PAUSE_LAG,
+	TD_RULE_PAUSE_LATE,
+	TD_RULE_PAUSE_STILL,
+	TD_RULE_PAUSE_AGAIN,
+	TD_RULE_JUMP,
+	TD_RULE_PRESUMED_HOLD,
+	TD_RULE_OWN_STALL,
+	TD_RULE_STALL,
+	TD_RULE_OWN_STILL,
+	TD_RULE_STILL,
+	TD_RULE_NEW_TABLES,
+	TD_RULE_DDL,
+	TD_RULE_MOVES,
+	TD_RULE_LAG,
+	TD_RULE_NO_KEYSPACE,
+	TD_RULE_NEW_KEYSPACE,
+	TD_RULE_BEHIND,
+	TD_RULE_FOLLOWERS,
+	TD_RULE_UNCLOSED,
+	TD_RULE_YOUNG_HOLD,
+	TD_RULE_OLD_HOLD,
+	TD_RULE_FOLLOWED,
+	TD_RULE_FIRST_UNNAMED
+};
+
+/* What a row has found. The struct is zeroed if that is nothing. */
+struct td_finding {
+	const char *changefeed;
+	/* An enum td_rule, or the number of a later row. */
+	unsigned rule;
+	/* What a message says of the changefeed, such as "stands still", or NULL. */
+	const char *text;
+};
+
+/* Applies each row's test of a changefeed to each record. */
+void td_needs_judge(struct td_core *core);
+
 /* True if the changefeed has this need now. */
-bool td_changefeed_needs(struct td_changefeed_facts facts, const struct td_core *core,
+bool td_changefeed_needs(const struct td_known_changefeed *changefeed, const struct td_core *core,
 			 enum td_changefeed_need need);
 
-/* Names the changefeed in health->subjects, for each rule whose test it is the first to pass. */
-void td_changefeed_add_to_subjects(struct td_changefeed_facts facts,
-				   struct td_capture_health *health);
+/* Returns the first changefeed that passes the row's test of a changefeed, whatever the drain. */
+struct td_finding td_core_finding_of(const struct td_core *core, unsigned rule);
+
+/* True if there is such a changefeed. */
+bool td_core_shows(const struct td_core *core, enum td_rule rule);
+
+/* Returns its name, or "". */
+const char *td_core_shown(const struct td_core *core, enum td_rule rule);
 
 /* True if any changefeed is held, or is presumed to be. */
-bool td_health_shows_hold(const struct td_capture_health *health);
+bool td_core_shows_hold(const struct td_core *core);
 
 /* Returns the changefeed to which the rule applies now, or NULL. */
 const char *td_core_subject(const struct td_core *core, enum td_rule rule);
 
-/* Returns the first rule that gives any changefeed this need now, or else TD_RULE_COUNT. */
-enum td_rule td_core_first_rule(const struct td_core *core, enum td_changefeed_need need);
+/* Returns the finding of the first row that gives any changefeed this need now. */
+struct td_finding td_core_finding(const struct td_core *core, enum td_changefeed_need need);
 
 /* True if any changefeed has this need now. */
 bool td_core_needs(const struct td_core *core, enum td_changefeed_need need);
-
-struct td_still_checkpoint {
-	const char *changefeed;
-	bool is_stalled;
-	/* True if the capture's own tables show it. */
-	bool is_own;
-};
-
-/* Returns the still checkpoint for which the drain must not begin. It is zeroed if there is none.
- */
-struct td_still_checkpoint td_core_guarding_checkpoint(const struct td_core *core);
 
 /* True if the drain must not begin because a sink lags. */
 bool td_core_waits_for_lag(const struct td_core *core);
@@ -126,5 +163,8 @@ bool td_core_may_wait_for_tikv(const struct td_core *core);
 
 /* True if the automatic pause is on, and the pod's own sidecar has time for it. */
 bool td_desired_allows_pause(const struct td_desired *desired, int64_t now_ms);
+
+/* True if it does so now, in an architecture that can lose rows. */
+bool td_core_may_pause(const struct td_core *core);
 
 #endif

@@ -35,4 +35,18 @@
 /* Drained: this long after an election, the new coordinator has got the repeated drain request. */
 #define TD_DRAIN_REPEATED_MS 13000
 
+/* The times of a pause (pause/steps.h), in any state. */
+
+/* A coordinator that resigns responds for less than this time. Within it, a coordinator also
+ * replaces a closing maintainer that it has lost, and the last such maintainer goes. */
+#define TD_PAUSE_QUIET_MS 3000
+/* The other daemons get this long to see a record. */
+#define TD_PAUSE_SEEN_MS 1000
+#define TD_PAUSE_NOTICE_MS (TD_PAUSE_SEEN_MS + TD_PAUSE_QUIET_MS)
+/* A drain waits at most this long for its pauses, and requests none of them later. An election
+ * waits until they have closed. */
+#define TD_PAUSE_WAIT_MS 30000
+/* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
+#define TD_PAUSE_CLOSING_MS 150000
+
 #endif

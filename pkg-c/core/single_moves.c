@@ -6,6 +6,7 @@
 #include "core/facts.h"
 #include "core/marks.h"
 #include "core/move_race.h"
+#include "core/needs.h"
 #include "core/pace.h"
 #include "core/polling.h"
 #include "core/resignation.h"
@@ -44,7 +45,7 @@ static bool has_forgotten_tables(const struct td_core *core)
  */
 static bool may_be_blocked(const struct td_core *core)
 {
-	bool may_be_still = td_health_shows(&core->health, TD_RULE_STILL);
+	bool may_be_still = td_core_shows(core, TD_RULE_STILL);
 	bool has_not_advanced = core->health.has_still_tables &&
 				td_elapsed(core, core->desired.since_ms, TD_SECOND_LIST_MS);
 

@@ -3,7 +3,6 @@
 
 #include "core/facts.h"
 #include "core/guard.h"
-#include "core/needs.h"
 #include "core/pace.h"
 #include "core/polling.h"
 #include "core/timing.h"
@@ -109,6 +108,25 @@ static void watch_still_checkpoints(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 }
 
+static void follow_withheld_drain(struct td_core *core)
+{
+	const struct td_finding sick = td_core_finding(core, TD_NEEDS_WAIT_FOR_HEALTH);
+
+	if (sick.changefeed)
+		core->stalls.sick_rule = sick.rule;
+	if (!is_withheld(core) || td_core_waits_for_tikv(core))
+		core->stalls.withheld_ms = 0;
+	else if (!core->stalls.withheld_ms)
+		core->stalls.withheld_ms = core->clock.now_ms;
+}
+
+struct td_finding td_stalls_withholding_finding(const struct td_core *core)
+{
+	bool is_in_ddl = td_core_shows(core, TD_RULE_DDL);
+
+	return td_core_finding_of(core, is_in_ddl ? TD_RULE_DDL : core->stalls.sick_rule);
+}
+
 void td_stalls_watch(struct td_core *core)
 {
 	bool is_over = core->state == TD_STATE_EMPTY || core->state == TD_STATE_DRAINED ||
@@ -116,10 +134,7 @@ void td_stalls_watch(struct td_core *core)
 	bool may_release_soon = td_core_stall(core) || is_withheld(core) ||
 				added_lag_ms(core) >= TD_STALL_MS - RECOVERY_MS;
 
-	if (!is_withheld(core) || td_core_waits_for_tikv(core))
-		core->stalls.withheld_ms = 0;
-	else if (!core->stalls.withheld_ms)
-		core->stalls.withheld_ms = core->clock.now_ms;
+	follow_withheld_drain(core);
 	/* The message about a drain without progress names the changefeeds that do not advance. */
 	if (td_core_no_progress_ms(core) >= SLOW_MS)
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, CHECKPOINTS_POLL_MS);
@@ -147,8 +162,8 @@ bool td_core_has_listed_changefeeds(const struct td_core *core)
 bool td_stalls_delay_dry_run(const struct td_core *core)
 {
 	int64_t deadline_ms = core->desired.deadline_ms;
-	bool is_undecided = td_health_shows(&core->health, TD_RULE_STILL) &&
-			    !td_health_shows(&core->health, TD_RULE_STALL);
+	bool is_undecided =
+		td_core_shows(core, TD_RULE_STILL) && !td_core_shows(core, TD_RULE_STALL);
 
 	if (td_core_can_lose_rows(core) || td_core_looks_empty(core))
 		return false;
@@ -225,9 +240,8 @@ static bool must_stop_first(const struct td_core *core)
  * The moves and still checkpoints that another pod's drain has caused get time to pass. */
 static bool is_withheld_for_good(const struct td_core *core)
 {
-	bool has_stall = td_core_guarding_checkpoint(core).changefeed &&
-			 td_health_shows(&core->health, TD_RULE_STALL) &&
-			 is_current(core, TD_REQUEST_CHECKPOINTS);
+	bool has_stall =
+		td_core_subject(core, TD_RULE_STALL) && is_current(core, TD_REQUEST_CHECKPOINTS);
 
 	if (!core->stalls.withheld_ms || !is_withheld(core))
 		return false;
@@ -238,8 +252,8 @@ static bool is_withheld_for_good(const struct td_core *core)
 
 bool td_stalls_block_tables(const struct td_core *core)
 {
-	bool is_sick = td_health_shows(&core->health, TD_RULE_OWN_STALL) &&
-		       is_current(core, TD_REQUEST_COUNTS);
+	bool is_sick =
+		td_core_shows(core, TD_RULE_OWN_STALL) && is_current(core, TD_REQUEST_COUNTS);
 
 	if (!allows_release(core))
 		return is_sick && must_stop_first(core);
@@ -280,16 +294,14 @@ bool td_stalls_cost_too_much(const struct td_core *core)
 const char *td_core_stall(const struct td_core *core)
 {
 	const struct td_capture_health *health = &core->health;
-	const struct td_still_checkpoint guarding = td_core_guarding_checkpoint(core);
 
 	if (core->ending == TD_ENDING_WORK_STALLED)
 		return core->hopeless_changefeeds;
 	if (core->ending == TD_ENDING_LAG_GROWS)
 		return health->added_lag_ms >= SLOW_MS ? health->slowest : "";
-	if (td_health_shows(health, TD_RULE_OWN_STALL))
-		return health->subjects[TD_RULE_OWN_STALL];
+	if (td_core_shows(core, TD_RULE_OWN_STALL))
+		return td_core_shown(core, TD_RULE_OWN_STALL);
 	if (core->ending == TD_ENDING_TABLES_STALLED)
-		return td_health_shows(health, TD_RULE_STALL) ? health->subjects[TD_RULE_STALL]
-							      : NULL;
-	return guarding.is_stalled ? guarding.changefeed : NULL;
+		return td_core_finding_of(core, TD_RULE_STALL).changefeed;
+	return td_core_subject(core, TD_RULE_STALL);
 }

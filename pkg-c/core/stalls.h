@@ -4,7 +4,7 @@
 #ifndef TD_CORE_STALLS_H
 #define TD_CORE_STALLS_H
 
-#include "core/core_state.h"
+#include "core/needs.h"
 
 /* Records whether a new list of the captures shows a destination, or a capture that leaves. */
 void td_stalls_observe_peers(struct td_core *core);
@@ -35,6 +35,9 @@ bool td_stalls_block_all_work(const struct td_core *core);
 /* True if the capture's own tables have stalled, or the guard withholds its drain for good. Only
  * the new architecture has this ending. */
 bool td_stalls_block_tables(const struct td_core *core);
+
+/* Returns the cause of that ending. It stays the same afterwards, whatever the other pods do. */
+struct td_finding td_stalls_withholding_finding(const struct td_core *core);
 
 /* The clock: true if a changefeed's lag has grown by TD_STALL_MS while the pod waited.
  * While work keeps leaving, only changefeeds with tables on the capture count. */

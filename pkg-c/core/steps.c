@@ -8,6 +8,7 @@
 #include "core/missing_metrics.h"
 #include "core/move_race.h"
 #include "core/needs.h"
+#include "core/pauses.h"
 #include "core/polling.h"
 #include "core/tables_first.h"
 #include "core/timing.h"
@@ -31,7 +32,8 @@ static bool is_unreadable(const struct td_core *core, enum td_request_kind kind)
  * wait beside a stall or a lag for hours, and metrics are costly for TiCDC. */
 static int64_t metrics_valid_ms(const struct td_core *core)
 {
-	bool may_last = td_core_guarding_checkpoint(core).is_stalled ||
+	bool may_last = td_core_subject(core, TD_RULE_OWN_STALL) ||
+			td_core_subject(core, TD_RULE_STALL) ||
 			td_core_subject(core, TD_RULE_NEW_TABLES);
 	bool is_long_wait = may_last && !core->desired.pod_terminating;
 
@@ -121,42 +123,9 @@ static void list_captures(struct td_core *core)
 
 /* ---- the changefeeds, and other pods ---- */
 
-static bool awaits_resumes(const struct td_core *core)
-{
-	return td_core_pause_wait(core) == TD_PAUSE_WAIT_FOR_RESUMES;
-}
-
 static bool awaits_sinks(const struct td_core *core)
 {
 	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK);
-}
-
-static bool awaits_pauses(const struct td_core *core)
-{
-	return td_core_pause_wait(core) == TD_PAUSE_WAIT_FOR_PAUSES;
-}
-
-static bool awaits_choice(const struct td_core *core)
-{
-	enum td_pause_wait wait = td_core_pause_wait(core);
-
-	return wait == TD_PAUSE_WAIT_FOR_LIST || wait == TD_PAUSE_WAIT_FOR_SINKS;
-}
-
-static bool awaits_closing(const struct td_core *core)
-{
-	return td_core_pause_wait(core) == TD_PAUSE_WAIT_BEFORE_ELECTION;
-}
-
-/* True if a read has just shown a changefeed that closes. desired.pause_wait follows a read only
- * after the core's next run, and within 50 ms. */
-static bool may_miss_closing(const struct td_core *core)
-{
-	int64_t read_ms = td_max_ms(core->polls[TD_REQUEST_CHECKPOINTS].received_ms,
-				    core->polls[TD_REQUEST_COUNTS].received_ms);
-
-	return core->health.has_closing_work && td_core_can_lose_rows(core) &&
-	       core->clock.now_ms - read_ms < 50;
 }
 
 static bool awaits_other_drain(const struct td_core *core)
@@ -217,14 +186,14 @@ static const struct drain_step steps[] = {
 
 	/* A hold hides whether the sinks work, and only a sink that stays behind is paused. */
 	[TD_STEP_TIKV]         = {td_core_waits_for_tikv, ALL_CHANGES, TD_WAIT_REASON_TIKV, NULL},
-	[TD_STEP_RESUMES]      = {awaits_resumes, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
+	[TD_STEP_RESUMES]      = {td_pauses_await_resumes, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
 	[TD_STEP_SINKS]        = {awaits_sinks, BEGINNING, TD_WAIT_REASON_PAUSE, NULL},
 	/* A terminating pod chooses the changefeeds to pause, and then waits for their pauses. */
-	[TD_STEP_CHOICE]       = {awaits_choice, ALL_CHANGES, TD_WAIT_REASON_NONE, NULL},
-	[TD_STEP_PAUSES]       = {awaits_pauses, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
+	[TD_STEP_CHOICE]       = {td_pauses_await_choice, ALL_CHANGES, TD_WAIT_REASON_NONE, NULL},
+	[TD_STEP_PAUSES]       = {td_pauses_await_stops, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
 	/* The next coordinator would lose the checkpoint of a pause that closes. It would also
 	 * forget another pod's drain, and begin a second. */
-	[TD_STEP_CLOSING]      = {awaits_closing, ELECTION, TD_WAIT_REASON_PAUSE, NULL},
+	[TD_STEP_CLOSING]      = {td_pauses_await_closing, ELECTION, TD_WAIT_REASON_PAUSE, NULL},
 	[TD_STEP_OTHER_DRAIN]  = {awaits_other_drain, ELECTION, TD_WAIT_REASON_NONE, NULL},
 
 	[TD_STEP_HEALTH]       = {awaits_health, BEGINNING, TD_WAIT_REASON_GUARD, NULL},
@@ -305,7 +274,7 @@ bool td_steps_allow(const struct td_core *core, enum td_request_kind kind)
 
 bool td_steps_forbid_election(const struct td_core *core)
 {
-	return first_unfinished(core, ELECTION) != TD_STEP_COUNT || may_miss_closing(core);
+	return first_unfinished(core, ELECTION) != TD_STEP_COUNT;
 }
 
 bool td_steps_keep_pod(const struct td_core *core)

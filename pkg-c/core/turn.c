@@ -3,6 +3,7 @@
 #include "core/turn.h"
 
 #include "core/facts.h"
+#include "core/needs.h"
 #include "core/polling.h"
 #include "core/timing.h"
 
@@ -85,7 +86,7 @@ const char *td_core_pod_away(const struct td_core *core)
 	const struct td_peers *peers = &core->peers;
 
 	/* A sick pod needs no slot, and the drain that has the slot may be waiting for its cure. */
-	if (peers->slot_pod[0] && !td_health_shows(&core->health, TD_RULE_OWN_STALL))
+	if (peers->slot_pod[0] && !td_core_shows(core, TD_RULE_OWN_STALL))
 		return peers->slot_pod;
 	if (core->desired.turn.pod_away[0])
 		return core->desired.turn.pod_away;

@@ -239,49 +239,41 @@ struct td_capture_load {
 	size_t intervention_count;
 };
 
+/* Each keyspace costs a request in each list. */
+#define TD_KEYSPACES_MAX 32
+#define TD_KEYSPACE_MAX 65
+
+struct td_keyspace {
+	char name[TD_KEYSPACE_MAX];
+	/* True if its last list had no changefeed. A full set gives its place to another. */
+	bool is_empty;
+};
+
+/* A set of keyspaces beside "default" (ticdc/keyspaces.h). The struct starts zeroed. */
+struct td_keyspaces {
+	struct td_keyspace at[TD_KEYSPACES_MAX];
+	size_t count;
+	/* How many keyspaces have ever entered the set. */
+	unsigned additions;
+	/* True if a keyspace has been left out. */
+	bool is_partial;
+	/* In the set that a list has covered: true if "default" had no changefeed in any state. */
+	bool is_default_empty;
+	/* Likewise: true if all changefeeds are paused or finished. An empty list does not show
+	 * that, because they may run in a keyspace that no metrics have named yet. */
+	bool are_all_paused;
+};
+
 /* The running changefeed of the cluster that lags most. The struct is zeroed if there is none. */
 struct td_worst_lag {
 	char changefeed[TD_NAME_MAX];
 	int64_t lag_ms;
 };
 
-/* The rows of the table in needs.c, in its order. */
-enum td_rule {
-	TD_RULE_HOLD,
-	TD_RULE_UNKNOWN_LAG,
-	TD_RULE_OTHERS_DDL,
-	TD_RULE_GONE_FIRST,
-	TD_RULE_PAUSE_LAG,
-	TD_RULE_PAUSE_LATE,
-	TD_RULE_PAUSE_STILL,
-	TD_RULE_PAUSE_AGAIN,
-	TD_RULE_JUMP,
-	TD_RULE_PRESUMED_HOLD,
-	TD_RULE_OWN_STALL,
-	TD_RULE_STALL,
-	TD_RULE_OWN_STILL,
-	TD_RULE_STILL,
-	TD_RULE_MOVES,
-	TD_RULE_DDL,
-	TD_RULE_NEW_TABLES,
-	TD_RULE_LAG,
-	TD_RULE_NO_KEYSPACE,
-	TD_RULE_NEW_KEYSPACE,
-	TD_RULE_BEHIND,
-	TD_RULE_FOLLOWERS,
-	TD_RULE_UNCLOSED,
-	TD_RULE_YOUNG_HOLD,
-	TD_RULE_OLD_HOLD,
-	TD_RULE_FOLLOWED,
-	TD_RULE_COUNT
-};
-
 /* Whether replication advances around one capture. The zeroed struct means that it does. */
 struct td_capture_health {
 	/* True if the capture's metrics are those of the classic architecture. */
 	bool is_classic;
-	/* For each rule, the first changefeed that passes its test of a changefeed, or "". */
-	char subjects[TD_RULE_COUNT][TD_NAME_MAX];
 	/* When the last tables were seen to leave the capture, or 0. */
 	int64_t emptied_ms;
 	/* True if the lag of a changefeed with tables on the capture has grown by TD_STALL_MS. */
@@ -290,8 +282,6 @@ struct td_capture_health {
 	bool has_still_tables;
 	/* True if any running changefeed may be still, wherever its tables are. */
 	bool may_any_be_still;
-	/* True if a changefeed that is stopped still has work here. */
-	bool has_closing_work;
 	struct td_worst_lag worst_lag;
 	/* How many tables of TD_RULE_FOLLOWERS are left, and whether any of their changefeeds has
 	 * yet to show that its sink works. */
@@ -327,12 +317,6 @@ struct td_changefeed_states {
 
 /* Returns the name that statuses and logs use, such as "native". */
 const char *td_family_name(enum td_family family);
-
-/* True if any changefeed passes the rule's test of a changefeed. */
-static inline bool td_health_shows(const struct td_capture_health *health, enum td_rule rule)
-{
-	return health->subjects[rule][0] != '\0';
-}
 
 /* Makes the changefeed the worst, if it lags more than the worst so far. */
 void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_t lag_ms);

@@ -4,6 +4,7 @@
 #include "core/facts.h"
 #include "core/marks.h"
 #include "core/needs.h"
+#include "core/pauses.h"
 #include "core/polling.h"
 #include "core/resignation.h"
 #include "core/shared_timing.h"
@@ -121,8 +122,7 @@ static bool is_blocked_by_tikv(const struct td_core *core)
 /* The wait for healthy sinks is part of every drain's preparation, so only a long one counts. */
 static bool is_blocked_by_sinks(const struct td_core *core)
 {
-	return td_step_is_unfinished(core, TD_STEP_CHOICE) &&
-	       !td_step_is_unfinished(core, TD_STEP_PAUSES) &&
+	return core->desired.pod_terminating && !td_pauses_have_batch(core) &&
 	       td_elapsed(core, core->desired.since_ms, TD_TRANSIENT_MS);
 }
 

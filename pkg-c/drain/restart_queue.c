@@ -5,6 +5,7 @@
 #include "api/drainrequest.h"
 #include "api/pod.h"
 #include "base/hash.h"
+#include "core/needs.h"
 #include "core/wait_reason.h"
 #include "core/status.h"
 #include "core/turn.h"
@@ -156,7 +157,7 @@ static bool is_kept(const struct td_context *context, const struct td_kube_objec
 static const char *find_pod_away(const struct td_context *context, const struct td_core *core)
 {
 	/* A pod can be kept without a time limit, which must not put off a cure. */
-	bool awaits_kept_pod = !td_health_shows(td_core_status(core).health, TD_RULE_OWN_STALL);
+	bool awaits_kept_pod = !td_core_shows(core, TD_RULE_OWN_STALL);
 	const struct td_kube_object *pod;
 
 	for (size_t i = 0; (pod = td_informer_at(context->pods, i)); i++) {

@@ -4,7 +4,6 @@
 
 #include "base/memory.h"
 #include "core/facts.h"
-#include "core/needs.h"
 #include "core/risks.h"
 #include "core/status.h"
 #include "health/followers.h"
@@ -65,13 +64,6 @@ bool td_known_is_stopped(const struct td_known_changefeeds *known, const char *n
 	return changefeed ? changefeed->is_stopped : is_stopped_if_unlisted(known, name);
 }
 
-/* The lists so far have said nothing of that keyspace's sinks. */
-static void note_new_keyspace(struct td_known_changefeeds *known)
-{
-	if (!known->drain.history.has_begun)
-		known->drain.has_judged_lags = false;
-}
-
 void td_known_append(struct td_known_changefeeds *known, size_t sorted_count, const char *name)
 {
 	bool is_awaited = !td_keyspaces_cover(&known->keyspaces, name) && !known->is_classic;
@@ -79,7 +71,7 @@ void td_known_append(struct td_known_changefeeds *known, size_t sorted_count, co
 	if (find_among(known, sorted_count, name))
 		return;
 	if (is_awaited)
-		note_new_keyspace(known);
+		known->drain.new_keyspaces++;
 	known->at = td_realloc(known->at, (known->count + 1) * sizeof(*known->at));
 	known->at[known->count++] = (struct td_known_changefeed){
 		.name = td_strdup(name),
@@ -373,7 +365,7 @@ void td_known_add_keyspaces(struct td_known_changefeeds *known,
 {
 	for (size_t i = 0; i < keyspaces->count; i++)
 		if (!td_keyspaces_cover(&known->keyspaces, keyspaces->at[i].name))
-			note_new_keyspace(known);
+			known->drain.new_keyspaces++;
 	known->keyspaces = *keyspaces;
 }
 
@@ -436,30 +428,6 @@ void td_known_copy_list(const struct td_known_changefeeds *known, struct td_chec
 }
 
 /* ---- the drain ---- */
-
-static void note_wait(struct td_checkpoint *checkpoint)
-{
-	checkpoint->waited_ms = checkpoint->listed_ms;
-	checkpoint->added_lag_ms = 0;
-}
-
-void td_known_note_waits(struct td_known_changefeeds *known, const struct td_core *core,
-			 int64_t now_ms)
-{
-	if (td_core_has_begun_drain(core))
-		return;
-	for (size_t i = 0; i < known->count; i++) {
-		struct td_known_changefeed *changefeed = &known->at[i];
-		const struct td_changefeed_facts facts = td_known_facts(known, changefeed);
-
-		if (changefeed->hold.stage != TD_HOLD_LASTS ||
-		    !td_changefeed_needs(facts, core, TD_NEEDS_WAIT_FOR_TIKV))
-			continue;
-		changefeed->history.waited_ms = now_ms;
-		note_wait(&changefeed->listed);
-		note_wait(&changefeed->own);
-	}
-}
 
 void td_known_note_progress(struct td_known_changefeeds *known, const struct td_core *core,
 			    int64_t now_ms)

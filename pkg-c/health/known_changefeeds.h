@@ -1,6 +1,6 @@
 /* Keeps one drain's record of each changefeed (core/changefeed.h) up to date. It combines TiCDC's
  * lists and the capture's metrics, in whichever order they arrive. known_inventory.h adds the
- * inventories, and verdicts.h asks the rules about the records. This module does no I/O. */
+ * inventories. This module does no I/O. */
 #ifndef TD_HEALTH_KNOWN_CHANGEFEEDS_H
 #define TD_HEALTH_KNOWN_CHANGEFEEDS_H
 
@@ -8,40 +8,6 @@
 #include "health/checkpoints.h"
 
 struct td_core;
-
-/* To initialize the struct, set drain.lag_limit_ms and drain.is_remote, and zero the rest. */
-struct td_known_changefeeds {
-	/* The records, sorted by name. Each observation can move them. */
-	struct td_known_changefeed *at;
-	size_t count;
-	struct td_known_drain drain;
-
-	/* The capture's process, and when its drain was requested. */
-	char capture[TD_ID_MAX];
-	int64_t since_ms;
-	bool is_classic;
-	/* When the last list arrived, or 0, and when a list last arrived or failed. */
-	int64_t listed_ms;
-	int64_t listed_wall_ms;
-	int64_t tried_ms;
-	/* The keyspaces that the last list covers. */
-	struct td_keyspaces keyspaces;
-	/* How many of the last lists were empty, and when the first of them arrived. */
-	unsigned empty_lists;
-	int64_t first_empty_ms;
-	/* The last inventory that has ended. The struct is zeroed before the first. */
-	struct td_last_inventory {
-		int64_t began_ms;
-		int64_t ended_ms;
-		/* True if it has had both of its lists, and has given each capture its full time.
-		 */
-		bool is_usable;
-		/* True if all captures have responded. */
-		bool has_all_captures;
-	} inventory;
-	/* When the last usable inventory ended, or 0. */
-	int64_t inventoried_ms;
-};
 
 void td_known_done(struct td_known_changefeeds *known);
 
@@ -78,11 +44,6 @@ void td_known_follow_list(struct td_known_changefeeds *known,
 void td_known_append(struct td_known_changefeeds *known, size_t sorted_count, const char *name);
 void td_known_sort(struct td_known_changefeeds *known, size_t sorted_count);
 
-/* Records the holds for which the pod waits. Until the drain has begun, such a hold is no sign of a
- * hang. Call it between each observation and the questions about it. */
-void td_known_note_waits(struct td_known_changefeeds *known, const struct td_core *core,
-			 int64_t now_ms);
-
 /* Records how far the drain has got, and which changefeeds show a hang while the pod terminates.
  * Call it when the core has had a response. */
 void td_known_note_progress(struct td_known_changefeeds *known, const struct td_core *core,
@@ -99,12 +60,5 @@ bool td_known_is_stopped(const struct td_known_changefeeds *known, const char *n
 
 /* Fills *ret with copies of the listed checkpoints, for the code that the controller shares. */
 void td_known_copy_list(const struct td_known_changefeeds *known, struct td_checkpoints *ret);
-
-static inline struct td_changefeed_facts
-td_known_facts(const struct td_known_changefeeds *known,
-	       const struct td_known_changefeed *changefeed)
-{
-	return (struct td_changefeed_facts){.changefeed = changefeed, .drain = &known->drain};
-}
 
 #endif

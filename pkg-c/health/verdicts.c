@@ -2,7 +2,7 @@
 #include "health/verdicts.h"
 
 #include "core/facts.h"
-#include "core/guard.h"
+#include "core/pauses.h"
 #include "core/sinks.h"
 #include "core/stalls.h"
 #include "core/status.h"
@@ -70,31 +70,11 @@ void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_c
 	for (size_t i = 0; i < known->count; i++) {
 		const struct td_known_changefeed *changefeed = &known->at[i];
 
-		td_changefeed_add_to_subjects(td_known_facts(known, changefeed), ret);
 		add_followers(td_known_facts(known, changefeed), ret);
-		ret->has_closing_work |= td_changefeed_closes_here(changefeed);
 		if (changefeed->is_listed && !changefeed->is_stopped)
 			add_figures(td_known_facts(known, changefeed), since_wall_ms, ret);
 	}
 	add_hand_off(known, ret);
-}
-
-bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struct td_core *core,
-			   enum td_changefeed_need need)
-{
-	for (size_t i = 0; i < known->count; i++)
-		if (td_changefeed_needs(td_known_facts(known, &known->at[i]), core, need))
-			return true;
-	return false;
-}
-
-bool td_verdicts_await_coverage(const struct td_known_changefeeds *known)
-{
-	for (size_t i = 0; i < known->count; i++)
-		if (known->at[i].coverage == TD_COVERAGE_AWAITED)
-			return true;
-	return known->keyspaces.is_default_empty && !known->keyspaces.count &&
-	       !known->drain.has_load;
 }
 
 bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
@@ -113,14 +93,6 @@ bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 	return false;
 }
 
-static bool awaits_pause(const struct td_core *core)
-{
-	enum td_pause_wait wait = td_core_pause_wait(core);
-	bool is_waiting = wait == TD_PAUSE_WAIT_FOR_SINKS || wait == TD_PAUSE_WAIT_FOR_PAUSES;
-
-	return is_waiting && td_core_may_withhold_drain(core);
-}
-
 void td_verdicts_list_risks(const struct td_known_changefeeds *known, const struct td_core *core,
 			    struct td_lagging_list *ret)
 {
@@ -130,7 +102,7 @@ void td_verdicts_list_risks(const struct td_known_changefeeds *known, const stru
 							    td_core_lacks_metrics(core),
 					    .has_exited = td_core_has_stopped_listening(core),
 					    .may_wait_for_tikv = td_core_may_wait_for_tikv(core),
-					    .awaits_pause = awaits_pause(core)};
+					    .awaits_pause = td_pauses_may_precede_drain(core)};
 	/* The core forgets the architecture for a moment when its drain begins again. */
 	bool can_lose_rows = td_core_can_lose_rows(core) && !known->is_classic;
 

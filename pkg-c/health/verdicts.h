@@ -1,5 +1,5 @@
-/* Asks the rules of core/needs.c and core/risks.c about all of a drain's changefeeds, for the core,
- * the pauser and the report. This module has no rules of its own, and does no I/O. */
+/* Adds up the figures of a drain's changefeeds for the core, and their risks (core/risks.c) for the
+ * report. This module has no rules of its own, and does no I/O. */
 #ifndef TD_HEALTH_VERDICTS_H
 #define TD_HEALTH_VERDICTS_H
 
@@ -11,10 +11,6 @@
 /* Finds what the core needs to know of the changefeeds. */
 void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_capture_health *ret);
 
-/* True if any changefeed has this need now. The core's own answer can be older by one response. */
-bool td_verdicts_any_needs(const struct td_known_changefeeds *known, const struct td_core *core,
-			   enum td_changefeed_need need);
-
 /* True if any running changefeed may stand still by the fault of another capture's tables. `tables`
  * follows that capture's metrics. */
 bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
@@ -25,8 +21,5 @@ bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
  */
 void td_verdicts_list_risks(const struct td_known_changefeeds *known, const struct td_core *core,
 			    struct td_lagging_list *ret);
-
-/* True if the metrics have named a keyspace since the last list, or if they may yet do so. */
-bool td_verdicts_await_coverage(const struct td_known_changefeeds *known);
 
 #endif

@@ -61,8 +61,9 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 	bool has_high_lag = td_core_can_lose_rows(core) &&
 			    td_lag_deserves_warning(lag, drain.desired->lag_limit_ms);
 	/* A dry run sees only the checkpoint, which does not tell whose lag it is. */
-	bool may_be_explained = td_core_first_rule(core, TD_NEEDS_WAIT_FOR_HEALTH) == TD_RULE_LAG &&
-				!td_core_needs(core, TD_NEEDS_WAIT_FOR_GAP);
+	bool may_be_explained =
+		td_core_finding(core, TD_NEEDS_WAIT_FOR_HEALTH).rule == TD_RULE_LAG &&
+		!td_core_needs(core, TD_NEEDS_WAIT_FOR_GAP);
 
 	if (has_high_lag)
 		set_message(ret, "%s. Changefeed %s lags by %lld s", ret->message, lag->changefeed,
@@ -80,7 +81,7 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 /* A classic drain begins beside a stall, and waits only when the healthy tables have left. */
 static void append_classic_stall(const struct td_core *core, struct td_drain_status *ret)
 {
-	const char *stalled = td_core_status(core).health->subjects[TD_RULE_STALL];
+	const char *stalled = td_core_shown(core, TD_RULE_STALL);
 
 	if (!td_core_has_listed_changefeeds(core)) {
 		set_message(ret,

@@ -28,19 +28,9 @@
 #ifndef TD_PAUSE_STEPS_H
 #define TD_PAUSE_STEPS_H
 
+#include "core/shared_timing.h"
 #include "pause/record.h"
 
-/* A coordinator that resigns responds for less than this time. Within it, a coordinator also
- * replaces a closing maintainer that it has lost, and the last such maintainer goes. */
-#define TD_PAUSE_QUIET_MS 3000
-/* The other daemons get this long to see a record. */
-#define TD_PAUSE_SEEN_MS 1000
-#define TD_PAUSE_NOTICE_MS (TD_PAUSE_SEEN_MS + TD_PAUSE_QUIET_MS)
-/* A drain waits at most this long for its pauses, and requests none of them later. An election
- * waits until they have closed. */
-#define TD_PAUSE_WAIT_MS 30000
-/* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
-#define TD_PAUSE_CLOSING_MS 150000
 /* A request of a caller that has died is over after this time. */
 #define TD_PAUSE_CLAIM_MS (TD_CHANGEFEED_REQUEST_MS + 5000)
 

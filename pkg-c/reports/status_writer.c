@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "core/needs.h"
 #include "core/stalls.h"
 #include "core/status.h"
 #include "kube/version.h"
@@ -238,7 +239,7 @@ static struct content content_of(const struct td_status_update *update)
 		content.initial = drain.initial;
 		content.deadline_ms = drain.desired->deadline_ms;
 		content.has_stall = td_core_stall(update->core) != NULL;
-		content.has_own_stall = td_health_shows(drain.health, TD_RULE_OWN_STALL);
+		content.has_own_stall = td_core_shows(update->core, TD_RULE_OWN_STALL);
 	}
 	return content;
 }

@@ -8,30 +8,6 @@
 #include "core/types.h"
 
 #define TD_DEFAULT_KEYSPACE "default"
-/* Each keyspace costs a request in each list. */
-#define TD_KEYSPACES_MAX 32
-#define TD_KEYSPACE_MAX 65
-
-struct td_keyspace {
-	char name[TD_KEYSPACE_MAX];
-	/* True if its last list had no changefeed. A full set gives its place to another. */
-	bool is_empty;
-};
-
-/* The struct starts zeroed. */
-struct td_keyspaces {
-	struct td_keyspace at[TD_KEYSPACES_MAX];
-	size_t count;
-	/* How many keyspaces have ever entered the set. */
-	unsigned additions;
-	/* True if a keyspace has been left out. */
-	bool is_partial;
-	/* In the set that a list has covered: true if "default" had no changefeed in any state. */
-	bool is_default_empty;
-	/* Likewise: true if all changefeeds are paused or finished. An empty list does not show
-	 * that, because they may run in a keyspace that no metrics have named yet. */
-	bool are_all_paused;
-};
 
 /* Adds a keyspace, or that of a changefeed ("keyspace/name"). It is left out if the set is full, or
  * if no keyspace can have such a name. */

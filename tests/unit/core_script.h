@@ -5,6 +5,7 @@
 #define CORE_SCRIPT_H
 
 #include "core/core.h"
+#include "findings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,18 +15,6 @@
 #include <cmocka.h>
 
 #define SCRIPT_TIMEOUT_MS 10000
-
-/* Members of a struct td_capture_health, for a changefeed whose checkpoint is still or stalled. */
-#define OWN_STILL(name) .subjects[TD_RULE_OWN_STILL] = name
-#define OWN_STALL(name) OWN_STILL(name), .subjects[TD_RULE_OWN_STALL] = name
-#define STILL(name) .subjects[TD_RULE_STILL] = name
-#define STALL(name) STILL(name), .subjects[TD_RULE_STALL] = name
-
-/* Makes the changefeed the subject of the rule. With "", the rule has none. */
-static inline void set_subject(struct td_capture_health *health, enum td_rule rule, const char *changefeed)
-{
-	(void)td_strlcpy_utf8(health->subjects[rule], TD_NAME_MAX, changefeed);
-}
 
 struct script {
 	struct td_core core;
@@ -40,6 +29,7 @@ struct script {
 	bool has_wave_tables;
 	const char *stuck_changefeed, *blocked_changefeed, *hopeless_changefeeds;
 	struct td_capture_health health;
+	struct found found;
 	bool shows_hold;
 	const char *winner;
 	struct td_peers others;
@@ -65,6 +55,8 @@ struct script {
 	int64_t asked_ms[TD_REQUEST_COUNT];
 	struct td_request last[TD_REQUEST_COUNT];
 	struct td_response answers[TD_REQUEST_COUNT];
+	struct found answered[TD_REQUEST_COUNT];
+	struct found_records records;
 	int64_t due_ms[TD_REQUEST_COUNT]; /* INT64_MAX: nothing is under way */
 };
 
@@ -77,6 +69,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 	s->asked[kind]++;
 	s->asked_ms[kind] = s->now_ms;
 	s->last[kind] = *question;
+	s->answered[kind] = s->found;
 	s->due_ms[kind] = s->now_ms + (s->silent[kind] && !helped ? SCRIPT_TIMEOUT_MS : s->takes_ms[kind]);
 	s->answers[kind] = (struct td_response){
 		.kind = kind,
@@ -148,6 +141,18 @@ static inline void script_begin(struct script *s, enum td_family family)
 	script_turn(s);
 }
 
+/* The driver updates the records before it passes a response on. */
+static inline void script_observe(struct script *s, enum td_request_kind kind)
+{
+	bool observes = kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_CHECKPOINTS || kind == TD_REQUEST_INVENTORY;
+
+	if (!observes || s->answers[kind].error || s->core.ending != TD_ENDING_NONE)
+		return;
+	if (kind == TD_REQUEST_CHECKPOINTS)
+		s->records.known.listed_ms = s->now_ms;
+	give_findings(&s->core, &s->records, &s->answered[kind]);
+}
+
 static inline bool script_deliver(struct script *s)
 {
 	bool any = false;
@@ -156,6 +161,7 @@ static inline bool script_deliver(struct script *s)
 		if (s->due_ms[i] > s->now_ms)
 			continue;
 		s->due_ms[i] = INT64_MAX;
+		script_observe(s, (enum td_request_kind)i);
 		td_core_handle_response(&s->core, &s->answers[i], s->now_ms);
 		any = true;
 	}

@@ -28,11 +28,11 @@ static void arrange(struct script *s, enum td_ending ending)
 		s->stuck_changefeed = "default/orders";
 		break;
 	case TD_ENDING_NO_KEYSPACE:
-		set_subject(&s->health, TD_RULE_NO_KEYSPACE, "shop/orders");
+		s->found.by[TD_RULE_NO_KEYSPACE] = "shop/orders";
 		break;
 	case TD_ENDING_NEW_TABLES:
-		set_subject(&s->health, TD_RULE_FOLLOWERS, "default/orders");
-		set_subject(&s->health, TD_RULE_NEW_TABLES, "default/orders");
+		s->found.by[TD_RULE_FOLLOWERS] = "default/orders";
+		s->found.by[TD_RULE_NEW_TABLES] = "default/orders";
 		break;
 	case TD_ENDING_WORK_STALLED:
 		s->hopeless_changefeeds = "default/orders";
@@ -124,7 +124,7 @@ static void arrange(struct script *s, enum td_ending ending)
 		s->winner = "ticdc-2";
 		break;
 	case TD_ENDING_TABLES_STALLED:
-		s->health = (struct td_capture_health){OWN_STALL("default/orders")};
+		s->found = (struct found){OWN_STALL("default/orders")};
 		break;
 	case TD_ENDING_LAG_GROWS:
 		s->health.added_lag_ms = TD_STALL_MS;

@@ -6,21 +6,21 @@
 
 #define ORDERS "default/orders"
 
-static const struct td_capture_health healthy;
-static const struct td_capture_health moving = {.subjects[TD_RULE_MOVES] = ORDERS};
-static const struct td_capture_health in_ddl = {.subjects[TD_RULE_DDL] = ORDERS};
-static const struct td_capture_health behind = {.subjects[TD_RULE_BEHIND] = ORDERS};
-static const struct td_capture_health backlog = {.subjects[TD_RULE_BEHIND] = ORDERS, .subjects[TD_RULE_LAG] = ORDERS};
-static const struct td_capture_health still_here = {OWN_STILL(ORDERS)};
-static const struct td_capture_health still_elsewhere = {STILL(ORDERS)};
-static const struct td_capture_health stalled_elsewhere = {STALL(ORDERS)};
-static const struct td_capture_health sick = {.subjects[TD_RULE_MOVES] = ORDERS, OWN_STALL(ORDERS), STALL(ORDERS)};
-static const struct td_capture_health beside_sick_pod = {.subjects[TD_RULE_MOVES] = ORDERS, STALL(ORDERS)};
+static const struct found healthy;
+static const struct found moving = {.by[TD_RULE_MOVES] = ORDERS};
+static const struct found in_ddl = {.by[TD_RULE_DDL] = ORDERS};
+static const struct found behind = {.by[TD_RULE_BEHIND] = ORDERS};
+static const struct found backlog = {.by[TD_RULE_BEHIND] = ORDERS, .by[TD_RULE_LAG] = ORDERS};
+static const struct found still_here = {OWN_STILL(ORDERS)};
+static const struct found still_elsewhere = {STILL(ORDERS)};
+static const struct found stalled_elsewhere = {STALL(ORDERS)};
+static const struct found sick = {.by[TD_RULE_MOVES] = ORDERS, OWN_STALL(ORDERS), STALL(ORDERS)};
+static const struct found beside_sick_pod = {.by[TD_RULE_MOVES] = ORDERS, STALL(ORDERS)};
 
-static void begin(struct script *s, const struct td_capture_health *health)
+static void begin(struct script *s, const struct found *found)
 {
 	script_begin(s, TD_FAMILY_NATIVE);
-	s->health = *health;
+	s->found = *found;
 }
 
 static void request(struct script *s)
@@ -39,7 +39,7 @@ static void add_terminating_pod(struct script *s, unsigned precedence)
 
 static void no_drain_or_hand_off_begins_until_the_risk_has_passed(void **state)
 {
-	static const struct td_capture_health *const risks[] = {&moving, &in_ddl, &still_here, &still_elsewhere};
+	static const struct found *const risks[] = {&moving, &in_ddl, &still_here, &still_elsewhere};
 	struct script s;
 
 	(void)state;
@@ -53,7 +53,7 @@ static void no_drain_or_hand_off_begins_until_the_risk_has_passed(void **state)
 		script_pass(&s, 12000);
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN] + s.asked[TD_REQUEST_MOVE], 0);
 		assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_GUARD);
-		s.health = healthy;
+		s.found = healthy;
 		script_pass(&s, 1100);
 		assert_true(s.asked[is_hand_off ? TD_REQUEST_MOVE : TD_REQUEST_DRAIN]);
 	}
@@ -68,7 +68,7 @@ static void a_queued_request_is_guarded_each_time(void **state)
 	s.left = 1;
 	script_delete(&s);
 	script_pass(&s, 20000);
-	s.health = moving;
+	s.found = moving;
 	script_pass(&s, 20000);
 	assert_in_range(s.now_ms - s.asked_ms[TD_REQUEST_DRAIN], 19000, 22000);
 }
@@ -97,12 +97,12 @@ static void neither_a_stall_elsewhere_nor_old_metrics_end_a_drain_that_has_begun
 	(void)state;
 	begin(&s, &healthy);
 	script_drain(&s);
-	s.health = beside_sick_pod;
+	s.found = beside_sick_pod;
 	script_pass(&s, 10000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 	s.fails[TD_REQUEST_COUNTS] = "500";
 	script_pass(&s, 2000);
-	s.health = sick;
+	s.found = sick;
 	script_pass(&s, 10000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 	s.fails[TD_REQUEST_COUNTS] = NULL;
@@ -154,7 +154,7 @@ static void a_stall_releases_only_a_terminating_pod_without_hold(void **state)
 static void a_pod_with_moves_outlasts_each_pod_of_higher_precedence(void **state)
 {
 	static const struct {
-		const struct td_capture_health *health;
+		const struct found *found;
 		enum td_liveness liveness;
 		unsigned other;
 		bool waits;
@@ -174,7 +174,7 @@ static void a_pod_with_moves_outlasts_each_pod_of_higher_precedence(void **state
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		begin(&s, cases[i].health);
+		begin(&s, cases[i].found);
 		s.health.added_lag_ms = 100000;
 		s.status.liveness = (int)cases[i].liveness;
 		s.goal.deadline_ms = s.now_ms + 200000;
@@ -211,7 +211,7 @@ static void no_pod_is_released_before_the_captures_are_listed(void **state)
 		begin(&s, &sick);
 		s.takes_ms[TD_REQUEST_CAPTURES] = 1000;
 		if (is_last_pod) {
-			set_subject(&s.health, TD_RULE_MOVES, "");
+			s.found.by[TD_RULE_MOVES] = "";
 			s.others = (struct td_peers){.registered = true, .coordinator = "other", .starting = 1};
 		} else {
 			s.stuck_changefeed = ORDERS;
@@ -269,7 +269,7 @@ static void a_pod_stops_just_after_the_sick_pod_unless_it_has_seen_that_pod_drai
 		s.others = (struct td_peers){.registered = true, .coordinator = "other", .available = 1};
 		script_want(&s);
 		script_pass(&s, 15000);
-		s.health = healthy;
+		s.found = healthy;
 		script_until(&s, has_drained ? TD_STATE_MOVING : TD_STATE_UNDRAINABLE, 1500);
 	}
 }
@@ -309,7 +309,7 @@ static void a_coordinator_that_is_short_of_time_does_not_resign_beside_a_drain(v
 
 static void a_standstill_withholds_a_request_but_not_the_only_terminating_pod(void **state)
 {
-	static const struct td_capture_health *const standstills[] = {&still_here, &still_elsewhere, &stalled_elsewhere};
+	static const struct found *const standstills[] = {&still_here, &still_elsewhere, &stalled_elsewhere};
 	struct script s;
 
 	(void)state;
@@ -333,7 +333,7 @@ static void a_request_waits_for_a_gap_between_ddls_however_long(void **state)
 	request(&s);
 	script_pass(&s, 300000);
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-	s.health = healthy;
+	s.found = healthy;
 	script_until(&s, TD_STATE_MOVING, 1500);
 }
 
@@ -346,7 +346,7 @@ static void standstills_and_ddls_hold_a_terminating_pod_for_70_s_but_moves_alone
 	add_terminating_pod(&s, 0);
 	script_delete(&s);
 	script_pass(&s, 40000);
-	s.health = in_ddl;
+	s.found = in_ddl;
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 40000), 30000, 30200);
 	assert_int_equal(s.core.ending, TD_ENDING_TABLES_STALLED);
 	assert_null(td_core_stall(&s.core));
@@ -354,10 +354,10 @@ static void standstills_and_ddls_hold_a_terminating_pod_for_70_s_but_moves_alone
 	begin(&s, &in_ddl);
 	script_delete(&s);
 	script_pass(&s, 60000);
-	s.health = moving;
+	s.found = moving;
 	script_pass(&s, 300000);
 	assert_int_equal(s.core.ending, TD_ENDING_NONE);
-	s.health = in_ddl;
+	s.found = in_ddl;
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 80000), 70000, 71100);
 }
 
@@ -432,7 +432,7 @@ static void only_a_request_that_has_not_begun_waits_for_a_slow_sink(void **state
 	for (int i = 0; i < CASES; i++) {
 		begin(&s, &healthy);
 		s.health.worst_lag = (struct td_worst_lag){ORDERS, 60000};
-		set_subject(&s.health, TD_RULE_LAG, i == KEEPS_UP ? "" : ORDERS);
+		s.found.by[TD_RULE_LAG] = i == KEEPS_UP ? "" : ORDERS;
 		s.goal.lag_limit_ms = i == NO_LIMIT ? 0 : 30000;
 		if (i == IS_EMPTY)
 			s.counts = (struct td_work_counts){0};
@@ -448,16 +448,16 @@ static void only_a_request_that_has_not_begun_waits_for_a_slow_sink(void **state
 			assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 			assert_in_range(s.asked[TD_REQUEST_CHECKPOINTS], 50, 70);
 			assert_int_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_GUARD);
-			s.health = healthy;
+			s.found = healthy;
 		}
 		script_pass(&s, 4000);
 		assert_true(s.asked[TD_REQUEST_DRAIN]);
 	}
 }
 
-static void begin_with_pause(struct script *s, const struct td_capture_health *health)
+static void begin_with_pause(struct script *s, const struct found *found)
 {
-	begin(s, health);
+	begin(s, found);
 	s->goal.lag_limit_ms = 30000;
 	s->goal.deadline_ms = s->now_ms + 570000;
 }
@@ -476,7 +476,7 @@ static void a_drain_begins_just_after_the_changefeeds_have_passed_its_moment(voi
 		script_pass(&s, 6500);
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 		assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
-		s.health = healthy;
+		s.found = healthy;
 		script_pass(&s, 600);
 		assert_true(s.asked[TD_REQUEST_DRAIN]);
 	}
@@ -530,7 +530,7 @@ static void a_pod_leaves_the_inventories_to_its_pauser_while_that_is_busy(void *
 
 	(void)state;
 	begin_with_pause(&s, &backlog);
-	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_PAUSES;
+	s.goal.pauses.is_pauser_busy = true;
 	script_delete(&s);
 	script_pass(&s, 10000);
 	assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
@@ -542,7 +542,6 @@ static void a_short_wait_for_the_sinks_is_no_reason_to_report(void **state)
 
 	(void)state;
 	begin_with_pause(&s, &behind);
-	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_SINKS;
 	script_delete(&s);
 	script_pass(&s, 2000);
 	assert_int_not_equal(td_core_wait_reason(&s.core), TD_WAIT_REASON_PAUSE);

@@ -272,18 +272,18 @@ static void a_missing_metric_or_a_missing_hook_proves_no_hand_off(void **state)
 	}
 }
 
-static void the_times_of_a_hand_off_begin_after_the_pause(void **state)
+static void the_times_of_a_hand_off_begin_after_the_waits(void **state)
 {
 	struct script s;
 
 	(void)state;
 	begin_later(&s);
-	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_SINKS;
+	s.found.by[TD_RULE_HOLD] = "default/orders";
+	s.shows_hold = true;
 	script_delete(&s);
 	hold_tables(&s, 10, 70000);
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], 0);
-	s.goal.pause_wait = TD_PAUSE_WAIT_NONE;
-	script_want(&s);
+	s.found.by[TD_RULE_HOLD] = NULL;
 	hold_tables(&s, 10, 1500);
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], 1);
 	s.counts.dispatchers = 0;
@@ -297,7 +297,7 @@ static void a_hand_off_does_not_end_beside_a_table_that_may_not_close(void **sta
 	(void)state;
 	begin_later(&s);
 	script_delete(&s);
-	set_subject(&s.health, TD_RULE_UNCLOSED, "default/orders");
+	s.found.by[TD_RULE_UNCLOSED] = "default/orders";
 	hold_tables(&s, 1, 50000);
 	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
 	script_until(&s, TD_STATE_UNDRAINABLE, 11000);
@@ -387,10 +387,10 @@ static void a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow(void **s
 	s.goal.lag_limit_ms = 90000;
 	s.goal.deadline_ms = s.now_ms + 570000;
 	script_delete(&s);
-	set_subject(&s.health, TD_RULE_UNCLOSED, "default/orders");
+	s.found.by[TD_RULE_UNCLOSED] = "default/orders";
 	hold_tables(&s, 1, 90000);
 	assert_int_equal(s.core.state, TD_STATE_HANDING_OFF);
-	set_subject(&s.health, TD_RULE_UNCLOSED, "");
+	s.found.by[TD_RULE_UNCLOSED] = "";
 	script_until(&s, TD_STATE_UNDRAINABLE, 1500);
 }
 
@@ -400,13 +400,14 @@ static void a_hand_off_rests_on_a_read_that_follows_each_wait(void **state)
 
 	(void)state;
 	begin_later(&s);
-	s.goal.pause_wait = TD_PAUSE_WAIT_FOR_SINKS;
+	s.goal.deadline_ms = s.now_ms + 570000;
+	s.goal.pauses.is_pauser_busy = true;
 	script_delete(&s);
 	hold_tables(&s, 0, 5000);
 	while (s.now_ms != s.asked_ms[TD_REQUEST_COUNTS] + 300)
 		script_pass(&s, 10);
 	s.counts.dispatchers = 14;
-	s.goal.pause_wait = TD_PAUSE_WAIT_NONE;
+	s.goal.pauses.is_pauser_busy = false;
 	script_want(&s);
 	script_pass(&s, 50);
 	assert_int_equal(s.core.proof.proven_ms, 0);
@@ -448,7 +449,7 @@ int main(void)
 		cmocka_unit_test(a_pod_without_tables_is_handed_off_until_one_returns),
 		cmocka_unit_test(a_hand_off_that_leaves_a_table_proves_nothing),
 		cmocka_unit_test(a_missing_metric_or_a_missing_hook_proves_no_hand_off),
-		cmocka_unit_test(the_times_of_a_hand_off_begin_after_the_pause),
+		cmocka_unit_test(the_times_of_a_hand_off_begin_after_the_waits),
 		cmocka_unit_test(a_hand_off_does_not_end_beside_a_table_that_may_not_close),
 		cmocka_unit_test(a_later_version_that_refuses_the_login_stops_at_once),
 		cmocka_unit_test(no_drain_is_requested_once_a_later_version_has_joined),

@@ -8,7 +8,7 @@
 
 static struct {
 	struct td_core core;
-	struct td_known_drain drain;
+	struct td_known_changefeeds known;
 	struct td_known_changefeed changefeed;
 } test;
 
@@ -31,7 +31,7 @@ static void begin(int64_t lag_ms, int64_t still_ms)
 	test.core.clock.now_ms = NOW_MS;
 	test.core.desired = (struct td_desired){
 		.pod_terminating = true, .since_ms = NOW_MS, .deadline_ms = NOW_MS + 570000, .lag_limit_ms = LIMIT_MS};
-	test.drain = (struct td_known_drain){.lag_limit_ms = LIMIT_MS, .moment_wall_ms = NOW_MS, .has_load = true};
+	test.known.drain = (struct td_known_drain){.lag_limit_ms = LIMIT_MS, .moment_wall_ms = NOW_MS, .has_load = true};
 	test.changefeed = (struct td_known_changefeed){.name = (char *)"default/orders",
 						       .is_listed = true,
 						       .listed = checkpoint(lag_ms, still_ms),
@@ -40,12 +40,16 @@ static void begin(int64_t lag_ms, int64_t still_ms)
 
 static struct td_changefeed_facts facts(void)
 {
-	return (struct td_changefeed_facts){.changefeed = &test.changefeed, .drain = &test.drain};
+	return (struct td_changefeed_facts){.changefeed = &test.changefeed, .drain = &test.known.drain};
 }
 
 static bool needs(enum td_changefeed_need need)
 {
-	return td_changefeed_needs(facts(), &test.core, need);
+	test.known.at = &test.changefeed;
+	test.known.count = 1;
+	test.core.known = &test.known;
+	td_needs_judge(&test.core);
+	return td_changefeed_needs(&test.changefeed, &test.core, need);
 }
 
 static void a_lag_of_unknown_cause_needs_a_wait_before_its_pause(void **state)
@@ -79,7 +83,7 @@ static void a_lag_beyond_the_limit_needs_a_pause_until_the_lags_are_judged(void 
 	assert_false(needs(TD_NEEDS_PAUSE));
 	begin(LIMIT_MS + 1, 0);
 	assert_true(needs(TD_NEEDS_PAUSE));
-	test.drain.has_judged_lags = true;
+	test.core.pauses.termination.is_choice_made = true;
 	assert_false(needs(TD_NEEDS_PAUSE));
 }
 
@@ -87,7 +91,7 @@ static void a_long_standstill_needs_a_pause_even_after_the_lags_are_judged(void 
 {
 	(void)state;
 	begin(90000, 90000);
-	test.drain.has_judged_lags = true;
+	test.core.pauses.termination.is_choice_made = true;
 	assert_true(needs(TD_NEEDS_PAUSE));
 	test.changefeed.listed = checkpoint(90000, LIMIT_MS - 1);
 	assert_false(needs(TD_NEEDS_PAUSE));
@@ -111,16 +115,16 @@ static void stalled_tables_here_are_the_first_reason_to_wait(void **state)
 	test.core.desired.pod_terminating = false;
 	test.changefeed.has_own_checkpoint = true;
 	test.changefeed.own = test.changefeed.listed;
-	td_changefeed_add_to_subjects(facts(), &test.core.health);
-	assert_int_equal(td_core_first_rule(&test.core, TD_NEEDS_WAIT_FOR_HEALTH), TD_RULE_OWN_STALL);
+	assert_true(needs(TD_NEEDS_WAIT_FOR_HEALTH));
+	assert_int_equal(td_core_finding(&test.core, TD_NEEDS_WAIT_FOR_HEALTH).rule, TD_RULE_OWN_STALL);
 }
 
 static void an_emptied_pod_beside_an_old_hold_needs_a_read_after_the_last_possible_jump(void **state)
 {
 	(void)state;
 	begin(150000, 150000);
-	test.drain.emptied_ms = NOW_MS - 4000;
-	test.core.health.emptied_ms = test.drain.emptied_ms;
+	test.known.drain.emptied_ms = NOW_MS - 4000;
+	test.core.health.emptied_ms = test.known.drain.emptied_ms;
 	test.changefeed.hold = (struct td_tikv_hold){.stage = TD_HOLD_LASTS, .age_ms = 150000, .last_read_ms = NOW_MS};
 	test.changefeed.compared_ms = NOW_MS - 1001;
 	assert_true(needs(TD_NEEDS_LOOK_BEFORE_STOP));
@@ -135,8 +139,8 @@ static void the_look_before_a_stop_ends_even_if_no_inventory_does(void **state)
 {
 	(void)state;
 	begin(2000, 0);
-	test.drain.emptied_ms = NOW_MS;
-	test.drain.emptied_wall_ms = NOW_MS;
+	test.known.drain.emptied_ms = NOW_MS;
+	test.known.drain.emptied_wall_ms = NOW_MS;
 	test.core.health.emptied_ms = NOW_MS;
 	test.core.clock.now_ms = NOW_MS + 34999;
 	assert_true(needs(TD_NEEDS_LOOK_BEFORE_STOP));
@@ -151,7 +155,7 @@ static void set_age_of_moment(int64_t age_ms)
 {
 	test.core.desired.since_ms = NOW_MS - age_ms;
 	test.core.desired.deadline_ms -= age_ms;
-	test.drain.moment_wall_ms = NOW_MS - age_ms;
+	test.known.drain.moment_wall_ms = NOW_MS - age_ms;
 }
 
 static void turn_into_request(void)
@@ -192,7 +196,7 @@ static void a_young_hang_needs_a_wait_and_after_30_s_a_pause(void **state)
 	set_age_of_moment(29999);
 	assert_needs_only_wait_for_sink();
 	set_age_of_moment(30000);
-	test.drain.moment_wall_ms++;
+	test.known.drain.moment_wall_ms++;
 	assert_false(needs(TD_NEEDS_WAIT_FOR_SINK));
 	assert_true(needs(TD_NEEDS_PAUSE));
 }
@@ -212,7 +216,7 @@ static void a_backlog_below_the_limit_needs_the_same_although_it_has_passed_the_
 static void no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judged(void **state)
 {
 	bool *const reasons[] = {&test.changefeed.is_stopped, &test.changefeed.is_chosen_for_pause,
-				 &test.drain.has_judged_lags};
+				 &test.core.pauses.termination.is_choice_made};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(reasons); i++) {
@@ -266,7 +270,7 @@ static void a_lag_of_tikv_hides_neither_a_backlog_nor_a_young_hang(void **state)
 static void begin_with_slow_clock(int64_t sink_lag_ms, int64_t advance_ms)
 {
 	begin(sink_lag_ms - 300000, 0);
-	test.drain.is_clock_behind = true;
+	test.known.drain.is_clock_behind = true;
 	test.changefeed.resolved_lag_ms = -300000;
 	test.changefeed.resolved_read_ms = NOW_MS;
 	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms - advance_ms;
@@ -384,7 +388,7 @@ static void no_sink_is_awaited_or_paused_if_the_pause_is_off_or_ticdc_is_classic
 		if (i / 2)
 			test.core.family = TD_FAMILY_CLASSIC;
 		else
-			test.core.desired.lag_limit_ms = test.drain.lag_limit_ms = 0;
+			test.core.desired.lag_limit_ms = test.known.drain.lag_limit_ms = 0;
 		assert_needs_nothing();
 	}
 }
@@ -428,8 +432,8 @@ static void a_ddl_puts_off_the_pause_only_in_a_pod_that_is_known_to_have_no_part
 		test.changefeed.has_ended_ddl = i == IS_QUICK;
 		test.changefeed.has_maintainer_here = i == HAS_MAINTAINER;
 		test.changefeed.executes_ddl_here = i == EXECUTES_DDL;
-		test.drain.has_load = i != IS_UNREAD;
-		test.drain.missing_metrics = i == LACKS_METRIC ? TD_METRICS_OF_RISKS : 0;
+		test.known.drain.has_load = i != IS_UNREAD;
+		test.known.drain.missing_metrics = i == LACKS_METRIC ? TD_METRICS_OF_RISKS : 0;
 		assert_int_equal(needs(TD_NEEDS_TO_BE_LEFT_ALONE), i == NO_PART);
 		assert_int_equal(needs(TD_NEEDS_PAUSE), i != NO_PART);
 	}
@@ -438,12 +442,12 @@ static void a_ddl_puts_off_the_pause_only_in_a_pod_that_is_known_to_have_no_part
 static void a_stopped_changefeed_with_its_maintainer_here_may_have_missed_an_open_pause(void **state)
 {
 	bool *const conditions[] = {&test.changefeed.is_stopped, &test.changefeed.has_maintainer_here,
-				    &test.drain.has_open_pause};
+				    &test.core.desired.pauses.open.has_any};
 
 	(void)state;
 	for (size_t lacking = 0; lacking <= COUNT(conditions); lacking++) {
 		begin(0, 0);
-		test.drain.has_judged_lags = true;
+		test.core.pauses.termination.is_choice_made = true;
 		for (size_t i = 0; i < COUNT(conditions); i++)
 			*conditions[i] = i != lacking;
 		assert_int_equal(needs(TD_NEEDS_PAUSE), lacking == COUNT(conditions));

@@ -394,7 +394,7 @@ static void the_report_awaits_new_reads_after_a_request_but_only_for_two_seconds
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health = (struct td_capture_health){STALL("default/orders")};
+	s.found = (struct found){STALL("default/orders")};
 	s.goal = (struct td_desired){.requested = true, .since_ms = s.now_ms};
 	script_want(&s);
 	script_pass(&s, 100500);

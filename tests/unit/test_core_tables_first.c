@@ -9,7 +9,7 @@
 static void set_followers(struct script *s, uint32_t count)
 {
 	s->health.followers = count;
-	set_subject(&s->health, TD_RULE_FOLLOWERS, count ? ORDERS : "");
+	s->found.by[TD_RULE_FOLLOWERS] = count ? ORDERS : "";
 }
 
 static void begin(struct script *s, uint32_t followers)
@@ -122,14 +122,14 @@ static void a_pod_stops_beside_new_tables_only_when_no_move_is_unfinished(void *
 
 	(void)state;
 	begin(&s, 5);
-	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	s.found.by[TD_RULE_NEW_TABLES] = ORDERS;
 	script_delete(&s);
 	script_pass(&s, 9000);
-	set_subject(&s.health, TD_RULE_MOVES, ORDERS);
+	s.found.by[TD_RULE_MOVES] = ORDERS;
 	script_pass(&s, 5000);
 	assert_int_equal(s.core.state, TD_STATE_ASKING);
 	assert_int_equal(td_core_wanted_moves(&s.core), 0);
-	set_subject(&s.health, TD_RULE_MOVES, "");
+	s.found.by[TD_RULE_MOVES] = "";
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 5000), 0, 1100);
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
 }
@@ -141,7 +141,7 @@ static void a_request_waits_beside_new_tables_and_then_moves_the_tables(void **s
 
 	(void)state;
 	begin(&s, 5);
-	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	s.found.by[TD_RULE_NEW_TABLES] = ORDERS;
 	s.goal.requested = true;
 	s.goal.since_ms = s.now_ms;
 	script_want(&s);
@@ -149,7 +149,7 @@ static void a_request_waits_beside_new_tables_and_then_moves_the_tables(void **s
 	passes = s.asked[TD_REQUEST_MOVE];
 	script_pass(&s, 600000);
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], passes);
-	set_subject(&s.health, TD_RULE_NEW_TABLES, "");
+	s.found.by[TD_RULE_NEW_TABLES] = "";
 	script_pass(&s, 7000);
 	assert_true(s.asked[TD_REQUEST_MOVE] > passes);
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
@@ -162,17 +162,17 @@ static void a_sink_that_begins_to_hang_during_that_wait_keeps_its_tables(void **
 
 	(void)state;
 	begin(&s, 5);
-	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	s.found.by[TD_RULE_NEW_TABLES] = ORDERS;
 	s.goal.requested = true;
 	s.goal.since_ms = s.now_ms;
 	script_want(&s);
 	script_pass(&s, 11000);
 	passes = s.asked[TD_REQUEST_MOVE];
-	set_subject(&s.health, TD_RULE_NEW_TABLES, "");
-	set_subject(&s.health, TD_RULE_OWN_STILL, ORDERS);
+	s.found.by[TD_RULE_NEW_TABLES] = "";
+	s.found.by[TD_RULE_OWN_STILL] = ORDERS;
 	script_pass(&s, 30000);
 	assert_int_equal(s.asked[TD_REQUEST_MOVE], passes);
-	set_subject(&s.health, TD_RULE_OWN_STILL, "");
+	s.found.by[TD_RULE_OWN_STILL] = "";
 	script_pass(&s, 7000);
 	assert_true(s.asked[TD_REQUEST_MOVE] > passes);
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
@@ -184,11 +184,11 @@ static void a_long_ddl_does_not_use_up_the_time_for_the_moves(void **state)
 
 	(void)state;
 	begin(&s, 5);
-	set_subject(&s.health, TD_RULE_DDL, ORDERS);
+	s.found.by[TD_RULE_DDL] = ORDERS;
 	script_delete(&s);
 	script_pass(&s, 30000);
 	assert_false(s.asked[TD_REQUEST_MOVE]);
-	set_subject(&s.health, TD_RULE_DDL, "");
+	s.found.by[TD_RULE_DDL] = "";
 	script_pass(&s, 5000);
 	assert_true(s.asked[TD_REQUEST_MOVE]);
 	assert_false(s.asked[TD_REQUEST_DRAIN]);

@@ -7,7 +7,7 @@
 
 static void show_hold(struct script *s)
 {
-	set_subject(&s->health, TD_RULE_HOLD, "default/orders");
+	s->found.by[TD_RULE_HOLD] = "default/orders";
 	s->health.worst_lag = (struct td_worst_lag){"default/orders", 20000};
 	s->shows_hold = true;
 }
@@ -21,6 +21,7 @@ static void begin_with_hold(struct script *s)
 static void end_hold(struct script *s)
 {
 	s->health = (struct td_capture_health){0};
+	s->found = (struct found){0};
 }
 
 static void a_healthy_stop_reads_no_resolved_times(void **state)
@@ -94,14 +95,14 @@ static void an_emptied_pod_sees_the_checkpoints_advance(void **state)
 		script_begin(&s, TD_FAMILY_NATIVE);
 		script_drain(&s);
 		script_leave_nothing(&s);
-		set_subject(&s.health, TD_RULE_YOUNG_HOLD, "default/orders");
+		s.found.by[TD_RULE_YOUNG_HOLD] = "default/orders";
 		s.health.emptied_ms = s.now_ms;
 		script_until(&s, TD_STATE_PROVING, 1000);
 		script_pass(&s, 5000);
 		assert_int_equal(s.core.proof.proven_ms, 0);
 		/* Only the lists are polled meanwhile. */
 		assert_true(s.now_ms - s.asked_ms[TD_REQUEST_DRAIN] > 3000);
-		set_subject(&s.health, TD_RULE_YOUNG_HOLD, advances ? "" : "default/orders");
+		s.found.by[TD_RULE_YOUNG_HOLD] = advances ? "" : "default/orders";
 		assert_in_range(script_until(&s, TD_STATE_EMPTY, 7000), advances ? 0 : 5000, advances ? 700 : 6200);
 		/* If the lists have not decided, the resolved times get the last word. */
 		assert_int_equal(s.asked[TD_REQUEST_INVENTORY], !advances);
@@ -118,13 +119,13 @@ static void a_proof_by_duration_awaits_the_checkpoints_too(void **state)
 	script_drain(&s);
 	script_leave_nothing(&s);
 	s.left = 10;
-	set_subject(&s.health, TD_RULE_YOUNG_HOLD, "default/orders");
+	s.found.by[TD_RULE_YOUNG_HOLD] = "default/orders";
 	for (int i = 0; i < 60; i++) {
 		s.health.emptied_ms = s.now_ms;
 		script_pass(&s, 1000);
 	}
 	assert_int_equal(s.core.proof.proven_ms, 0);
-	set_subject(&s.health, TD_RULE_YOUNG_HOLD, "");
+	s.found.by[TD_RULE_YOUNG_HOLD] = "";
 	script_until(&s, TD_STATE_EMPTY, 3000);
 }
 
@@ -135,7 +136,7 @@ static void an_empty_pod_awaits_its_first_list(void **state)
 	(void)state;
 	begin_with_hold(&s);
 	script_leave_nothing(&s);
-	set_subject(&s.health, TD_RULE_HOLD, "");
+	s.found.by[TD_RULE_HOLD] = "";
 	s.shares_data = false;
 	s.takes_ms[TD_REQUEST_CHECKPOINTS] = 1500;
 	script_delete(&s);
@@ -166,10 +167,10 @@ static void the_wait_does_not_count_as_a_withheld_drain(void **state)
 	begin_with_hold(&s);
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
-	set_subject(&s.health, TD_RULE_STILL, "default/orders");
+	s.found.by[TD_RULE_STILL] = "default/orders";
 	script_delete(&s);
 	script_pass(&s, 100000);
-	set_subject(&s.health, TD_RULE_HOLD, "");
+	s.found.by[TD_RULE_HOLD] = "";
 	script_pass(&s, 10000);
 	assert_int_equal(s.core.ending, TD_ENDING_NONE);
 }
@@ -238,19 +239,21 @@ static void a_classic_pod_moves_its_tables_beside_a_still_checkpoint(void **stat
 {
 	static const struct {
 		enum td_family family;
+		const char *still;
 		struct td_capture_health health;
 		unsigned moves_at_once, moves_later;
 	} cases[] = {
-		{TD_FAMILY_CLASSIC, {STILL("default/orders")}, TD_MOVES_STEADY, TD_MOVES_STEADY},
-		{TD_FAMILY_CLASSIC, {.has_still_tables = true}, 0, TD_MOVES_STEADY},
-		{TD_FAMILY_CLASSIC, {.may_any_be_still = true}, 0, 0},
-		{TD_FAMILY_NATIVE, {.has_still_tables = true}, 0, 0},
+		{TD_FAMILY_CLASSIC, "default/orders", {0}, TD_MOVES_STEADY, TD_MOVES_STEADY},
+		{TD_FAMILY_CLASSIC, NULL, {.has_still_tables = true}, 0, TD_MOVES_STEADY},
+		{TD_FAMILY_CLASSIC, NULL, {.may_any_be_still = true}, 0, 0},
+		{TD_FAMILY_NATIVE, NULL, {.has_still_tables = true}, 0, 0},
 	};
 	struct script s;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		script_begin(&s, cases[i].family);
+		s.found.by[TD_RULE_STILL] = cases[i].still;
 		s.health = cases[i].health;
 		script_delete(&s);
 		script_until(&s, TD_STATE_MOVING, 1000);

@@ -5,6 +5,7 @@
 #include "base/date.h"
 #include "core/turn.h"
 #include "drain/restart_queue.h"
+#include "findings.h"
 
 #include <time.h>
 
@@ -16,8 +17,8 @@
 	"'spec':{" spec "'podName':'ticdc-" #n "'},'status':{" status "}}"
 #define RESTART(n, second, status) REQUEST_AT(n, second, "'restartAfterSeconds':0,", status)
 #define KEPT_IN(selector) "'phase':'Drained','keptSince':'2026-01-01T10:01:00Z','selector':'" selector "'"
-#define STALL(reason) "'conditions':[{'type':'ChangefeedStalled','status':'True','reason':'" reason "'}]"
-#define SICK STALL("InThisPod")
+#define STALLED(reason) "'conditions':[{'type':'ChangefeedStalled','status':'True','reason':'" reason "'}]"
+#define SICK STALLED("InThisPod")
 #define OWN RESTART(0, 5, "") ","
 
 struct test {
@@ -67,7 +68,7 @@ static void each_daemon_finds_the_same_order(void **state)
 		{"a kept pod", BOTH, OWN RESTART(1, 6, "'phase':'Drained'"), "", true},
 		{"a request that takes no turns", BOTH, OWN REQUEST_AT(1, 6, "", ""), "", true},
 		{"a sick coordinator", BOTH, OWN RESTART(1, 6, SICK), "ticdc-1", true},
-		{"a stall in another pod", BOTH, OWN RESTART(1, 6, STALL("WaitingForTiCDC")), "", false},
+		{"a stall in another pod", BOTH, OWN RESTART(1, 6, STALLED("WaitingForTiCDC")), "", false},
 		{"a sick pod beside a drain", BOTH, RESTART(0, 5, SICK) "," RESTART(1, 4, DRAINING), "", false},
 		{"a sick pod that is to stay", BOTH, RESTART(0, 5, SICK) "," REQUEST_AT(1, 4, "", SICK), "", false},
 		{"a dry run", BOTH, OWN REQUEST_AT(1, 4, "'dryRun':true,", ""), "", false},
@@ -190,19 +191,20 @@ static void a_pod_that_was_scaled_in_is_not_awaited(void **state)
 
 static void a_sick_pod_waits_for_a_terminating_pod_but_not_for_a_kept_pod(void **state)
 {
+	struct found_records records = {0};
 	struct test test;
 
 	(void)state;
 	start(&test, BOTH, RESTART(0, 5, SICK) "," RESTART(1, 4, KEPT_IN("app=ticdc")));
 	(void)td_strlcpy_utf8(test.core.peers.slot_pod, TD_NAME_MAX, "ticdc-1");
 	assert_string_equal(reconcile_for(&test, 1)->pod_away, "ticdc-1");
-	strcpy(test.core.health.subjects[TD_RULE_OWN_STALL], "default/orders");
+	give_findings(&test.core, &records, &(struct found){OWN_STALL("default/orders")});
 	(void)reconcile_for(&test, 1);
 	assert_null(td_core_awaited_pod(&test.core));
 	stop(&test);
 
 	start(&test, HEALTHY(0) "," POD(1, TERMINATING, RUNS, RUNS, READY), RESTART(0, 5, SICK));
-	strcpy(test.core.health.subjects[TD_RULE_OWN_STALL], "default/orders");
+	give_findings(&test.core, &records, &(struct found){OWN_STALL("default/orders")});
 	assert_string_equal(reconcile_for(&test, 1)->pod_away, "ticdc-1");
 	stop(&test);
 }

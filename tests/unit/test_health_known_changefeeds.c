@@ -2,6 +2,7 @@
 #include "health/verdicts.h"
 
 #include "base_test.h"
+#include "core/core.h"
 
 #define ORDERS "default/orders"
 
@@ -9,6 +10,7 @@ static const struct td_error no_error;
 
 static struct {
 	struct td_known_changefeeds known;
+	struct td_core core;
 	struct td_capture_health health;
 	struct td_changefeed orders;
 	/* By how much the capture's own tables are ahead of the listed checkpoint. */
@@ -32,6 +34,7 @@ static bool list(size_t count, const struct td_error *err)
 
 	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
 	is_usable = td_known_add_list(&test.known, "", &test.orders, count, err, test.now_ms, test.now_ms);
+	td_core_observe_changefeeds(&test.core, &test.known, test.now_ms);
 	td_verdicts_summarize(&test.known, &test.health);
 	return is_usable;
 }
@@ -53,6 +56,7 @@ static void read_metrics(const char *name)
 
 	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
 	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
+	td_core_observe_changefeeds(&test.core, &test.known, test.now_ms);
 	td_verdicts_summarize(&test.known, &test.health);
 }
 
@@ -69,13 +73,13 @@ static void observe(int times, int64_t step_ms)
 
 static bool shows(enum td_rule rule)
 {
-	return td_health_shows(&test.health, rule);
+	return td_core_shows(&test.core, rule);
 }
 
 static void expect(const char *still, bool is_stalled)
 {
-	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], still);
-	assert_string_equal(test.health.subjects[TD_RULE_STILL], still);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_OWN_STILL), still);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_STILL), still);
 	assert_int_equal(shows(TD_RULE_OWN_STALL), is_stalled);
 	assert_int_equal(shows(TD_RULE_STALL), is_stalled);
 }
@@ -104,7 +108,7 @@ static void a_fall_by_over_10_s_begins_a_new_history(void **state)
 	observe(1, -10001);
 	assert_int_equal(test.known.at[0].listed.value_wall_ms, test.orders.checkpoint_wall_ms);
 	observe(80, 100);
-	assert_string_equal(test.health.subjects[TD_RULE_STILL], "");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_STILL), "");
 }
 
 static void the_return_from_a_smaller_fall_is_no_advance(void **state)
@@ -168,7 +172,7 @@ static void a_lagging_table_that_arrives_and_catches_up_is_no_stall(void **state
 	observe(1, 0);
 	observe(1, -600000);
 	observe(80, 3000);
-	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], "");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_OWN_STILL), "");
 }
 
 /* This fall is too small to begin a new history, and the table stays below the earlier value. */
@@ -179,7 +183,7 @@ static void a_table_that_arrives_slightly_behind_and_advances_is_not_still(void 
 	observe(1, 0);
 	observe(1, -5000);
 	observe(20, 100);
-	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], "");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_OWN_STILL), "");
 }
 
 static void a_gap_in_the_observation_is_no_stall(void **state)
@@ -218,10 +222,10 @@ static void a_paused_or_failed_changefeed_holds_nothing_up(void **state)
 		test.orders.lacks_sink = true;
 		assert_true(list(count, &no_error));
 		expect("", false);
-		assert_string_equal(test.health.subjects[TD_RULE_MOVES], "");
+		assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVES), "");
 		test.now_ms += 1000;
 		read_metrics(ORDERS);
-		assert_string_equal(test.health.subjects[TD_RULE_DDL], "");
+		assert_string_equal(td_core_shown(&test.core, TD_RULE_DDL), "");
 		assert_int_equal(test.health.added_lag_ms, 0);
 	}
 }
@@ -241,7 +245,7 @@ static void a_list_that_cannot_show_a_changefeed_does_not_pass_it_for_paused(voi
 		assert_true(shows(TD_RULE_OWN_STALL));
 	}
 	read_metrics("tenant/orders");
-	assert_string_equal(test.health.subjects[TD_RULE_OWN_STILL], "tenant/orders");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_OWN_STILL), "tenant/orders");
 }
 
 static void only_work_that_may_be_on_the_capture_counts(void **state)
@@ -249,12 +253,12 @@ static void only_work_that_may_be_on_the_capture_counts(void **state)
 	(void)state;
 	begin(600000);
 	assert_true(list(1, &no_error));
-	assert_string_equal(test.health.subjects[TD_RULE_STILL], ORDERS);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_STILL), ORDERS);
 	read_metrics("default/search");
-	assert_string_equal(test.health.subjects[TD_RULE_STILL], "");
-	assert_string_equal(test.health.subjects[TD_RULE_MOVES], "");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_STILL), "");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVES), "");
 	read_metrics(ORDERS);
-	assert_string_equal(test.health.subjects[TD_RULE_MOVES], ORDERS);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVES), ORDERS);
 }
 
 static void the_moves_of_a_paused_changefeed_hide_no_other_moves(void **state)
@@ -269,8 +273,9 @@ static void the_moves_of_a_paused_changefeed_hide_no_other_moves(void **state)
 	begin(0);
 	assert_true(list(1, &no_error)); /* it lacks items */
 	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
+	td_core_observe_changefeeds(&test.core, &test.known, test.now_ms);
 	td_verdicts_summarize(&test.known, &test.health);
-	assert_string_equal(test.health.subjects[TD_RULE_MOVES], ORDERS);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVES), ORDERS);
 }
 
 static void a_ddl_of_a_maintainer_here_counts_for_two_seconds(void **state)
@@ -279,15 +284,15 @@ static void a_ddl_of_a_maintainer_here_counts_for_two_seconds(void **state)
 	begin(0);
 	test.runs_ddl = true;
 	read_metrics("default/search");
-	assert_string_equal(test.health.subjects[TD_RULE_DDL], "");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_DDL), "");
 	read_metrics(ORDERS);
 	test.runs_ddl = false;
 	test.now_ms += 1999;
 	read_metrics(ORDERS);
-	assert_string_equal(test.health.subjects[TD_RULE_DDL], ORDERS);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_DDL), ORDERS);
 	test.now_ms++;
 	read_metrics(ORDERS);
-	assert_string_equal(test.health.subjects[TD_RULE_DDL], "");
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_DDL), "");
 }
 
 static void tables_that_wait_at_a_barrier_do_not_make_their_pod_sick(void **state)
@@ -420,7 +425,7 @@ static void a_standstill_counts_as_unfinished_moves_while_their_metric_is_missin
 		td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
 		td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
 		assert_true(list(1, &no_error));
-		assert_string_equal(test.health.subjects[TD_RULE_MOVES], cases[i].moving);
+		assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVES), cases[i].moving);
 	}
 }
 
@@ -428,6 +433,7 @@ static void read_no_tables(void)
 {
 	td_known_begin(&test.known, test.since_ms, false, test.now_ms, test.now_ms);
 	td_known_add_load(&test.known, &(struct td_capture_load){0}, test.now_ms, test.now_ms);
+	td_core_observe_changefeeds(&test.core, &test.known, test.now_ms);
 	td_verdicts_summarize(&test.known, &test.health);
 }
 
@@ -528,19 +534,18 @@ static void a_new_keyspace_awaits_a_list_and_has_its_lags_judged(void **state)
 	(void)state;
 	begin(0);
 	assert_true(list(0, &no_error));
-	test.known.drain.has_judged_lags = true;
 	read_metrics("shop/orders");
 	assert_true(shows(TD_RULE_NEW_KEYSPACE) && !shows(TD_RULE_NO_KEYSPACE));
-	assert_false(test.known.drain.has_judged_lags);
+	assert_int_equal(test.known.drain.new_keyspaces, 1);
 	assert_true(list(0, &no_error));
 	assert_true(shows(TD_RULE_NO_KEYSPACE) && !shows(TD_RULE_NEW_KEYSPACE));
 	assert_false(td_known_is_stopped(&test.known, "shop/orders"));
 
-	test.known.drain.has_judged_lags = true;
 	td_keyspaces_add(&keyspaces, "shop");
 	td_known_add_keyspaces(&test.known, &keyspaces);
 	assert_true(list(0, &no_error));
-	assert_false(test.known.drain.has_judged_lags || shows(TD_RULE_NO_KEYSPACE));
+	assert_int_equal(test.known.drain.new_keyspaces, 2);
+	assert_false(shows(TD_RULE_NO_KEYSPACE));
 	assert_true(td_known_is_stopped(&test.known, "shop/orders"));
 
 	assert_false(list(0, &tidb_is_down));

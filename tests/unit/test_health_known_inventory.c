@@ -2,6 +2,7 @@
 #include "health/known_inventory.h"
 
 #include "base_test.h"
+#include "core/core.h"
 #include "health/verdicts.h"
 
 #define ORDERS "default/orders"
@@ -73,7 +74,8 @@ static void take(enum read read)
 
 static bool must_keep_running(void)
 {
-	return td_verdicts_any_needs(&test.known, &test.core, TD_NEEDS_TO_KEEP_RUNNING);
+	td_core_observe_changefeeds(&test.core, &test.known, 1);
+	return td_core_needs(&test.core, TD_NEEDS_TO_KEEP_RUNNING);
 }
 
 static struct td_risk_verdict verdict(void)

@@ -1,4 +1,5 @@
 /* Which changefeeds the report of a stopping pod names, and with which checkpoint. */
+#include "core/core.h"
 #include "health/history.h"
 #include "health/verdicts.h"
 
@@ -69,7 +70,7 @@ static void list(void)
 
 static void judge(void)
 {
-	td_known_note_waits(&test.known, &test.core, test.now_ms);
+	td_core_observe_changefeeds(&test.core, &test.known, test.now_ms);
 	td_known_note_progress(&test.known, &test.core, test.now_ms);
 	test.core.polls[TD_REQUEST_COUNTS].failing_ms = test.metrics_fail ? test.now_ms : 0;
 	td_verdicts_list_risks(&test.known, &test.core, &test.lagging);

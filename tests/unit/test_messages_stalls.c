@@ -30,10 +30,10 @@ static void delete_pod(struct script *s, int64_t span_ms)
 	compute_status(s);
 }
 
-static void begin_dry_run(struct script *s, enum td_family family, struct td_capture_health health)
+static void begin_dry_run(struct script *s, enum td_family family, struct found found)
 {
 	script_begin(s, family);
-	s->health = health;
+	s->found = found;
 	s->goal = (struct td_desired){.dry_run = true, .since_ms = s->now_ms};
 	script_want(s);
 }
@@ -74,10 +74,10 @@ static bool reports_stall(const struct script *s)
 static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **state)
 {
 	static const struct {
-		struct td_capture_health health;
+		struct found found;
 		const char *says;
 	} cases[] = {
-		{{.subjects[TD_RULE_MOVES] = ORDERS}, ORDERS " has unfinished moves"},
+		{{.by[TD_RULE_MOVES] = ORDERS}, ORDERS " has unfinished moves"},
 		{{OWN_STILL(ORDERS)}, ORDERS " stands still in this pod"},
 		{{STILL(ORDERS)}, ORDERS " stands still, so"},
 		{{OWN_STILL("default/search"), STALL(ORDERS)}, ORDERS " stands still, so"},
@@ -87,7 +87,7 @@ static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		script_begin(&s, TD_FAMILY_NATIVE);
-		s.health = cases[i].health;
+		s.found = cases[i].found;
 		s.goal.waits_for_hopeless = true;
 		s.goal.peers_terminating = 1;
 		s.others.has_terminating = true;
@@ -96,25 +96,28 @@ static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **
 		expect(TD_PAUSE_ADVICE);
 		assert_null(strstr(status.message, "delete"));
 		assert_string_equal(read_report(&s).awaited_changefeed, ORDERS);
-		assert_int_equal(reports_stall(&s), td_health_shows(&s.health, TD_RULE_STALL));
+		assert_int_equal(reports_stall(&s), s.found.by[TD_RULE_STALL] != NULL);
 	}
 }
 
 static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(void **state)
 {
 	static const struct {
+		struct found found;
 		struct td_capture_health health;
 		const char *says;
 	} cases[] = {
-		{{OWN_STALL(LONG_NAME)}, LONG_NAME " has stalled in this pod"},
-		{{.subjects[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)}, LONG_NAME " has stalled, so a drain"},
-		{{.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true}, LONG_NAME " grew by 70 s"},
+		{.found = {OWN_STALL(LONG_NAME)}, .says = LONG_NAME " has stalled in this pod"},
+		{.found = {.by[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)}, .says = LONG_NAME " has stalled, so a drain"},
+		{.health = {.slowest = LONG_NAME, .added_lag_ms = TD_STALL_MS, .has_added_lag_here = true},
+		 .says = LONG_NAME " grew by 70 s"},
 	};
 	struct script s;
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		script_begin(&s, TD_FAMILY_NATIVE);
+		s.found = cases[i].found;
 		s.health = cases[i].health;
 		delete_pod(&s, 5000);
 		expect(cases[i].says);
@@ -143,7 +146,7 @@ static void a_waiting_pod_names_the_pod_that_must_stop_first(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health = (struct td_capture_health){.subjects[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)};
+	s.found = (struct found){.by[TD_RULE_MOVES] = LONG_NAME, STALL(LONG_NAME)};
 	s.others.first_to_stop = (struct td_first_to_stop){TD_PRECEDENCE_STILL, "ticdc-2"};
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
@@ -157,7 +160,7 @@ static void a_timeout_beside_a_stall_does_not_blame_the_time(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health = (struct td_capture_health){OWN_STILL(ORDERS)};
+	s.found = (struct found){OWN_STILL(ORDERS)};
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
 	s.goal.deadline_ms = s.now_ms + 4000;
@@ -174,7 +177,7 @@ static void a_drain_beside_a_ddl_names_it_although_the_changefeed_stands_still(v
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health = (struct td_capture_health){.subjects[TD_RULE_DDL] = ORDERS, STILL(ORDERS)};
+	s.found = (struct found){.by[TD_RULE_DDL] = ORDERS, STILL(ORDERS)};
 	s.goal.peers_terminating = 1;
 	s.others.has_terminating = true;
 	delete_pod(&s, 5000);
@@ -197,7 +200,7 @@ static void a_release_without_a_stall_names_what_has_withheld_the_drain(void **s
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		script_begin(&s, TD_FAMILY_NATIVE);
-		set_subject(&s.health, cases[i].rule, LONG_NAME);
+		s.found.by[cases[i].rule] = LONG_NAME;
 		s.goal.peers_terminating = 1;
 		s.others.has_terminating = true;
 		delete_pod(&s, 75000);
@@ -210,10 +213,8 @@ static void a_release_without_a_stall_names_what_has_withheld_the_drain(void **s
 
 static void a_dry_run_names_the_changefeed_that_would_hold_a_request(void **state)
 {
-	static const struct td_capture_health risks[] = {{.subjects[TD_RULE_MOVES] = ORDERS},
-							 {.subjects[TD_RULE_DDL] = ORDERS},
-							 {OWN_STILL(ORDERS)},
-							 {STALL(ORDERS)}};
+	static const struct found risks[] = {
+		{.by[TD_RULE_MOVES] = ORDERS}, {.by[TD_RULE_DDL] = ORDERS}, {OWN_STILL(ORDERS)}, {STALL(ORDERS)}};
 	struct script s;
 
 	(void)state;
@@ -234,9 +235,9 @@ static void a_dry_run_names_no_risk_that_passes(void **state)
 	struct script s;
 
 	(void)state;
-	begin_dry_run(&s, TD_FAMILY_NATIVE, (struct td_capture_health){STILL(ORDERS)});
+	begin_dry_run(&s, TD_FAMILY_NATIVE, (struct found){STILL(ORDERS)});
 	script_pass(&s, 3000);
-	s.health = (struct td_capture_health){0};
+	s.found = (struct found){0};
 	script_until(&s, TD_STATE_DRY_RUN, 1100);
 	compute_status(&s);
 	assert_null(strstr(status.message, ORDERS));
@@ -247,20 +248,20 @@ static void a_classic_dry_run_names_only_a_stall(void **state)
 	struct script s;
 
 	(void)state;
-	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){STILL(ORDERS)});
+	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct found){STILL(ORDERS)});
 	script_pass(&s, 11000);
-	s.health = (struct td_capture_health){STALL(ORDERS)};
+	s.found = (struct found){STALL(ORDERS)};
 	script_until(&s, TD_STATE_DRY_RUN, 1100);
 	compute_status(&s);
 	expect("Changefeed " ORDERS " is stalled");
 	assert_string_equal(read_report(&s).awaited_changefeed, ORDERS);
 
-	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){STILL(ORDERS)});
+	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct found){STILL(ORDERS)});
 	script_until(&s, TD_STATE_DRY_RUN, 15100);
 	compute_status(&s);
 	assert_null(strstr(status.message, ORDERS));
 
-	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct td_capture_health){0});
+	begin_dry_run(&s, TD_FAMILY_CLASSIC, (struct found){0});
 	script_until(&s, TD_STATE_DRY_RUN, 100);
 	assert_int_equal(s.asked[TD_REQUEST_CHECKPOINTS], 1);
 }
@@ -285,8 +286,9 @@ static void a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is(void **s
 
 	(void)state;
 	for (int64_t limit_ms = 0; limit_ms <= 6000000; limit_ms += 3000000) {
-		begin_dry_run(&s, TD_FAMILY_NATIVE, (struct td_capture_health){.worst_lag = {ORDERS, 3600000}});
-		set_subject(&s.health, TD_RULE_LAG, limit_ms < 3600000 ? ORDERS : "");
+		begin_dry_run(&s, TD_FAMILY_NATIVE, (struct found){0});
+		s.health.worst_lag = (struct td_worst_lag){ORDERS, 3600000};
+		s.found.by[TD_RULE_LAG] = limit_ms < 3600000 ? ORDERS : "";
 		s.goal.lag_limit_ms = limit_ms;
 		script_want(&s);
 		script_until(&s, TD_STATE_DRY_RUN, 11000);

@@ -9,7 +9,7 @@ static void begin(struct script *s)
 {
 	script_begin(s, TD_FAMILY_NATIVE);
 	s->health.followers = 5;
-	set_subject(&s->health, TD_RULE_FOLLOWERS, ORDERS);
+	s->found.by[TD_RULE_FOLLOWERS] = ORDERS;
 	s->moved = true;
 }
 
@@ -34,7 +34,7 @@ static void the_sidecars_own_unfinished_moves_need_no_action(void **state)
 	script_pass(&s, 1000);
 	expect_words(&s, words);
 	s.health.has_first_moves = true;
-	set_subject(&s.health, TD_RULE_MOVES, ORDERS);
+	s.found.by[TD_RULE_MOVES] = ORDERS;
 	script_pass(&s, 6000);
 	expect_words(&s, words);
 }
@@ -45,7 +45,7 @@ static void a_pod_that_stops_beside_new_tables_names_their_changefeed(void **sta
 
 	(void)state;
 	begin(&s);
-	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	s.found.by[TD_RULE_NEW_TABLES] = ORDERS;
 	script_delete(&s);
 	script_until(&s, TD_STATE_UNDRAINABLE, 12000);
 	expect_words(&s, "stops UNDRAINED: changefeed " ORDERS " is creating tables");
@@ -57,13 +57,13 @@ static void a_request_names_the_new_tables_and_then_a_sink_that_hangs(void **sta
 
 	(void)state;
 	begin(&s);
-	set_subject(&s.health, TD_RULE_NEW_TABLES, ORDERS);
+	s.found.by[TD_RULE_NEW_TABLES] = ORDERS;
 	s.goal.requested = true;
 	s.goal.since_ms = s.now_ms;
 	script_want(&s);
 	script_pass(&s, 11000);
 	expect_words(&s, ORDERS " is creating tables");
-	set_subject(&s.health, TD_RULE_OWN_STILL, ORDERS);
+	s.found.by[TD_RULE_OWN_STILL] = ORDERS;
 	script_pass(&s, 7000);
 	expect_words(&s, ORDERS " stands still");
 }

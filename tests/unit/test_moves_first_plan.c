@@ -1,4 +1,5 @@
 /* How many tables of which changefeed each pass sends ahead, and whose moves the guard then ignores. */
+#include "core/core.h"
 #include "health/verdicts.h"
 #include "moves/first_plan.h"
 
@@ -15,6 +16,7 @@ static struct {
 	struct td_connections *connections;
 	struct td_dispatcher_counts tables[FEEDS];
 	struct td_operator_counts operators[FEEDS];
+	struct td_core core;
 	struct td_capture_health health;
 	size_t maintainers; /* this capture runs those of the first changefeeds */
 	int64_t now_ms;
@@ -35,6 +37,7 @@ static void observe(void)
 
 	(void)td_known_add_list(&test.known, "", listed, FEEDS, &no_error, test.now_ms, test.now_ms);
 	td_known_add_load(&test.known, &load, test.now_ms, test.now_ms);
+	td_core_observe_changefeeds(&test.core, &test.known, test.now_ms);
 	td_verdicts_summarize(&test.known, &test.health);
 }
 
@@ -146,7 +149,7 @@ static void a_changefeed_that_the_connections_cannot_pay_for_holds_up_no_drain(v
 	test.connections = &connections;
 	expect_pass(0, 5);
 	observe();
-	assert_false(td_health_shows(&test.health, TD_RULE_FOLLOWERS));
+	assert_false(td_core_shows(&test.core, TD_RULE_FOLLOWERS));
 }
 
 static void only_the_sidecars_closed_moves_are_harmless(void **state)
@@ -155,14 +158,14 @@ static void only_the_sidecars_closed_moves_are_harmless(void **state)
 	begin(5, 5);
 	expect_pass(5, 5);
 	observe();
-	assert_false(td_health_shows(&test.health, TD_RULE_MOVES));
+	assert_false(td_core_shows(&test.core, TD_RULE_MOVES));
 	test.tables[0].all = 1;
 	observe();
-	assert_string_equal(test.health.subjects[TD_RULE_MOVES], names[0]);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVES), names[0]);
 	test.tables[0].all = 0;
 	test.operators[1].begun += 5; /* between two reads, the moves have ended, and the balancer has begun as many */
 	observe();
-	assert_string_equal(test.health.subjects[TD_RULE_MOVES], names[1]);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVES), names[1]);
 }
 
 static void an_added_table_is_new_only_beside_a_new_ddl(void **state)
@@ -173,15 +176,15 @@ static void an_added_table_is_new_only_beside_a_new_ddl(void **state)
 	observe();
 	test.operators[0].added++;
 	observe();
-	assert_false(td_health_shows(&test.health, TD_RULE_NEW_TABLES));
+	assert_false(td_core_shows(&test.core, TD_RULE_NEW_TABLES));
 	test.operators[0].ddls++;
 	observe();
 	test.operators[0].added++;
 	observe();
-	assert_true(td_health_shows(&test.health, TD_RULE_NEW_TABLES));
+	assert_true(td_core_shows(&test.core, TD_RULE_NEW_TABLES));
 	test.now_ms += 10000;
 	observe();
-	assert_false(td_health_shows(&test.health, TD_RULE_NEW_TABLES));
+	assert_false(td_core_shows(&test.core, TD_RULE_NEW_TABLES));
 }
 
 static void tables_also_follow_a_maintainer_that_the_balancer_takes_before_the_drain(void **state)
@@ -189,10 +192,10 @@ static void tables_also_follow_a_maintainer_that_the_balancer_takes_before_the_d
 	(void)state;
 	begin(5, 5);
 	observe();
-	assert_false(td_health_shows(&test.health, TD_RULE_FOLLOWED));
+	assert_false(td_core_shows(&test.core, TD_RULE_FOLLOWED));
 	test.maintainers = 1;
 	observe();
-	assert_string_equal(test.health.subjects[TD_RULE_FOLLOWED], names[1]);
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_FOLLOWED), names[1]);
 }
 
 int main(void)

@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "core/core_state.h"
+#include "findings.h"
 #include "reports/status_writer.h"
 
 #define NAME "ticdc-0-u-0"
@@ -330,23 +331,24 @@ static const struct td_drainrequest *publish(struct test *test, enum td_phase ph
 /* The message is the same for "still" and "stalled", but the controller acts on the difference. */
 static void a_stall_is_written_under_the_same_message(void **state)
 {
+	struct found_records records = {0};
 	struct test test;
 
 	(void)state;
 	start(&test, OBJECT("r", ""), "r");
-	test.core.health = (struct td_capture_health){.subjects[TD_RULE_OWN_STILL] = "default/a",
-						      .subjects[TD_RULE_STILL] = "default/a"};
+	give_findings(&test.core, &records, &(struct found){OWN_STILL("default/a"), STILL("default/a")});
 	assert_false(publish(&test, TD_PHASE_PENDING)->has_stall);
-	strcpy(test.core.health.subjects[TD_RULE_STALL], "default/a");
+	give_findings(&test.core, &records, &(struct found){OWN_STILL("default/a"), STALL("default/a")});
 	assert_true(publish(&test, TD_PHASE_PENDING)->has_stall);
 	assert_false(td_status_writer_object(test.writer)->has_own_stall);
-	strcpy(test.core.health.subjects[TD_RULE_OWN_STALL], "default/a");
+	give_findings(&test.core, &records, &(struct found){OWN_STALL("default/a"), STALL("default/a")});
 	assert_true(publish(&test, TD_PHASE_PENDING)->has_own_stall);
 	stop(&test);
 }
 
 static void a_report_names_the_pod_that_must_stop_first_until_its_drain_ends(void **state)
 {
+	struct found_records records = {0};
 	struct test test;
 
 	(void)state;
@@ -354,7 +356,7 @@ static void a_report_names_the_pod_that_must_stop_first_until_its_drain_ends(voi
 	test.core.desired.pod_terminating = true;
 	test.core.peers.first_to_stop = (struct td_first_to_stop){TD_PRECEDENCE_DRAINING, "ticdc-1"};
 	assert_int_equal(publish(&test, TD_PHASE_PENDING)->awaited_pod, 0);
-	test.core.health = (struct td_capture_health){.subjects[TD_RULE_MOVES] = "default/a"};
+	give_findings(&test.core, &records, &(struct found){.by[TD_RULE_MOVES] = "default/a"});
 	assert_int_equal(publish(&test, TD_PHASE_DRAINING)->awaited_pod, td_hash_string("ticdc-1"));
 	assert_int_equal(publish(&test, TD_PHASE_UNDRAINED)->awaited_pod, 0);
 	stop(&test);
