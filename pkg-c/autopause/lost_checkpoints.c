@@ -1,6 +1,8 @@
 /* Implements lost_checkpoints.h. */
 #include "autopause/lost_checkpoints.h"
 
+#include "view/lookups.h"
+
 static void move_to_front(struct td_lost_checkpoints *search, struct td_pause *pause)
 {
 	struct td_pause *place = &search->record->at[search->count++];
@@ -10,26 +12,25 @@ static void move_to_front(struct td_lost_checkpoints *search, struct td_pause *p
 	*place = moved;
 }
 
-static bool shows_loss(const struct td_changefeed *changefeeds, size_t count, const char *name)
+static bool shows_loss(const struct td_reading *list, const char *name)
 {
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(changefeeds[i].name, name) == 0)
-			return td_checkpoint_is_lost(changefeeds[i].checkpoint_tso);
-	return false;
+	const struct td_changefeed *entry =
+		td_changefeed_find(list->changefeeds, list->changefeed_count, name);
+
+	return entry && td_checkpoint_is_lost(entry->checkpoint_tso);
 }
 
-static void on_list(const struct td_changefeed *changefeeds, size_t count,
-		    const struct td_error *err, void *userdata)
+static void on_list(const struct td_reading *list, void *userdata)
 {
 	struct td_lost_checkpoints *search = userdata;
 
-	td_relay_observe(&search->relay, err);
 	for (size_t i = 0; i < search->record->count; i++) {
 		struct td_pause *pause = &search->record->at[i];
 
-		if (td_pause_is_open(pause) && shows_loss(changefeeds, count, pause->changefeed))
+		if (td_pause_is_open(pause) && shows_loss(list, pause->changefeed))
 			move_to_front(search, pause);
 	}
+	td_reader_done(&search->list);
 	search->done(search->userdata);
 }
 
@@ -44,6 +45,7 @@ void td_lost_checkpoints_find(struct td_lost_checkpoints *search, struct td_paus
 		if (td_pause_is_open(&record->at[i]))
 			td_keyspaces_add(td_ticdc_keyspaces(context->ticdc),
 					 record->at[i].changefeed);
-	(void)td_ticdc_list_all_changefeeds(context->ticdc, td_relay_pick(&search->relay, context),
-					    on_list, search);
+	search->list = (struct td_reader){.context = context, .done = on_list, .userdata = search};
+	td_view_demand(&search->list, &(struct td_demand){.part = TD_VIEW_ALL_CHANGEFEEDS,
+							  .relay = &search->relay});
 }

@@ -3,8 +3,8 @@
 #ifndef TD_AUTOPAUSE_LOST_CHECKPOINTS_H
 #define TD_AUTOPAUSE_LOST_CHECKPOINTS_H
 
-#include "view/relay.h"
 #include "pause/record.h"
+#include "view/view.h"
 
 /* To initialize the struct, set the first three members, and zero the rest. */
 struct td_lost_checkpoints {
@@ -13,6 +13,7 @@ struct td_lost_checkpoints {
 	void (*done)(void *userdata);
 	void *userdata;
 	struct td_relay relay;
+	struct td_reader list;
 	struct td_pause_record *record;
 	/* How many such pauses the last search has found. It is 0 if the list has failed. */
 	size_t count;

@@ -104,7 +104,7 @@ static void find_delaying_pods(struct td_invocation *run, const struct td_change
 
 struct changefeed_table {
 	struct td_invocation *run;
-	struct td_changefeed_list list;
+	const struct td_reading *list;
 	/* The automatic pauses, if the reports could be read. */
 	bool knows_pauses;
 	struct td_pause_record automatic;
@@ -128,10 +128,10 @@ static void print_row(const struct changefeed_table *table, const struct td_chan
 	struct td_buf pods;
 
 	td_buf_init(&pods, PODS_TEXT_MAX);
-	if (td_changefeed_lags(changefeed, table->list.wall_ms))
+	if (td_changefeed_lags(table->list, changefeed))
 		find_delaying_pods(table->run, changefeed, &pods);
 	if (changefeed->checkpoint_wall_ms)
-		td_format_span(table->list.wall_ms - changefeed->checkpoint_wall_ms, lag);
+		td_format_span(table->list->ended_wall_ms - changefeed->checkpoint_wall_ms, lag);
 	td_snprintf_utf8(checkpoint, sizeof(checkpoint), "%" PRIu64, changefeed->checkpoint_tso);
 	td_say(ROW_FORMAT, table->name_width, changefeed->name, changefeed->state, lag, checkpoint,
 	       describe_pauser(table, changefeed), pods.len ? td_buf_str(&pods) : "-");
@@ -142,8 +142,8 @@ static void print_jumps(const struct changefeed_table *table)
 {
 	bool may_hide_jump = false;
 
-	for (size_t i = 0; i < table->list.count; i++) {
-		const struct td_changefeed *changefeed = &table->list.at[i];
+	for (size_t i = 0; i < table->list->changefeed_count; i++) {
+		const struct td_changefeed *changefeed = &table->list->changefeeds[i];
 		const struct td_pause_hazards hazards =
 			td_inventory_find_hazards(&table->run->inventory, changefeed->name);
 
@@ -157,10 +157,10 @@ static void print_jumps(const struct changefeed_table *table)
 		td_say("Not all pods' checkpoints could be compared, so a jump may be hidden.");
 }
 
-static bool is_any_lagging(const struct td_changefeed_list *list)
+static bool is_any_lagging(const struct td_reading *list)
 {
-	for (size_t i = 0; i < list->count; i++)
-		if (td_changefeed_lags(&list->at[i], list->wall_ms))
+	for (size_t i = 0; i < list->changefeed_count; i++)
+		if (td_changefeed_lags(list, &list->changefeeds[i]))
 			return true;
 	return false;
 }
@@ -170,18 +170,18 @@ static void print_table(struct changefeed_table *table)
 	const struct td_inventory *inventory = &table->run->inventory;
 
 	table->name_width = (int)strlen("CHANGEFEED");
-	for (size_t i = 0; i < table->list.count; i++) {
-		int width = (int)strnlen(table->list.at[i].name, TD_NAME_MAX);
+	for (size_t i = 0; i < table->list->changefeed_count; i++) {
+		int width = (int)strnlen(table->list->changefeeds[i].name, TD_NAME_MAX);
 
 		if (width > table->name_width)
 			table->name_width = width;
 	}
 	td_say(ROW_FORMAT, table->name_width, "CHANGEFEED", "STATE", "LAG", "CHECKPOINT",
 	       "PAUSED-BY", "HELD-BACK-BY");
-	for (size_t i = 0; i < table->list.count; i++)
-		print_row(table, &table->list.at[i]);
+	for (size_t i = 0; i < table->list->changefeed_count; i++)
+		print_row(table, &table->list->changefeeds[i]);
 	print_jumps(table);
-	if (!is_any_lagging(&table->list))
+	if (!is_any_lagging(table->list))
 		return;
 	if (inventory->err.code != TD_OK)
 		td_complain("TiCDC's pods could not be checked: %s", inventory->err.text);
@@ -200,16 +200,15 @@ void td_command_changefeeds(struct td_invocation *run, const struct td_arguments
 		table.automatic = td_reports_read_open_pauses(run);
 	table.list = td_invocation_list_changefeeds(run);
 	/* A changefeed need not lag just after its jump. */
-	if (is_any_lagging(&table.list))
+	if (is_any_lagging(table.list))
 		td_invocation_take_inventory(run);
 	else
 		td_invocation_look_for_hazards(run);
-	td_invocation_complete_list(run, &table.list);
-	if (table.list.count)
+	table.list = td_invocation_complete_list(run);
+	if (table.list->changefeed_count)
 		print_table(&table);
 	else
 		td_say("TiCDC lists no changefeed.");
-	td_changefeed_list_done(&table.list);
 	td_pause_record_done(&table.automatic);
 	td_reports_require(run);
 }

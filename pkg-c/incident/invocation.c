@@ -3,6 +3,7 @@
 
 #include "api/clients.h"
 #include "base/memory.h"
+#include "core/sinks.h"
 #include "health/checkpoints.h"
 #include "incident/console.h"
 #include "messages/advice.h"
@@ -106,84 +107,46 @@ void td_fail_with_advice(const struct td_error *err)
 		err->text);
 }
 
-struct ticdc_read {
-	struct td_reply reply;
-	int64_t began_ms;
-	struct td_changefeed_info info;
-	struct td_changefeed_list list;
-};
-
-/* Waits for one attempt of a read. Returns false if the caller has to try again. */
-static bool await_read(struct ticdc_read *read)
+static void on_reading(const struct td_reading *reading, void *userdata)
 {
-	struct td_invocation *run = read->reply.run;
-	const struct td_error *err = &read->reply.err;
-	bool has_time;
-
-	if (td_reply_await(&read->reply) || err->cause == TD_ERROR_CAUSE_INVALID_NAME)
-		return true;
-	has_time = td_invocation_now_ms(run) - read->began_ms < RETRY_MS &&
-		   !td_invocation_is_late(run);
-	if (!has_time || td_advice_for(err->cause, true)->blames_settings)
-		td_fail_with_advice(err);
-	td_relay_observe(&run->inventory.relay, err);
-	td_invocation_wait(run, NULL, TD_ROUND_MS);
-	return false;
+	td_reply_deliver(&reading->err, userdata);
 }
 
-static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
-			  void *userdata)
+/* Repeats the demand until reader->last has the value, or until TiCDC refuses the name. */
+static void await_reading(struct td_invocation *run, struct td_reader *reader,
+			  struct td_demand demand)
 {
-	struct ticdc_read *read = userdata;
+	int64_t began_ms = td_invocation_now_ms(run);
+	const struct td_error *err = &run->reply.err;
 
-	if (info)
-		read->info = *info;
-	td_reply_deliver(err, &read->reply);
-}
+	for (;;) {
+		bool has_time;
 
-bool td_invocation_read_changefeed(struct td_invocation *run, const char *changefeed,
-				   struct td_changefeed_info *ret, struct td_error *err)
-{
-	struct ticdc_read read = {.reply.run = run, .began_ms = td_invocation_now_ms(run)};
-
-	do {
-		(void)td_ticdc_get_changefeed(run->context.ticdc, td_invocation_relay(run),
-					      changefeed, on_changefeed, &read);
-	} while (!await_read(&read));
-	*err = read.reply.err;
-	if (err->code != TD_OK)
-		return false;
-	*ret = read.info;
-	return true;
-}
-
-static void on_list(const struct td_changefeed *changefeeds, size_t count,
-		    const struct td_error *err, void *userdata)
-{
-	struct ticdc_read *read = userdata;
-	struct td_changefeed_list *list = &read->list;
-
-	list->at = count ? td_alloc(count * sizeof(*list->at)) : NULL;
-	list->count = count;
-	for (size_t i = 0; i < count; i++) {
-		list->at[i] = changefeeds[i];
-		td_strv_add(&list->names, &changefeeds[i].name, 1);
-		list->at[i].name = list->names.at[i];
+		demand.endpoint = td_invocation_relay(run);
+		td_view_demand(reader, &demand);
+		if (td_reply_await(&run->reply) || err->cause == TD_ERROR_CAUSE_INVALID_NAME)
+			return;
+		has_time = td_invocation_now_ms(run) - began_ms < RETRY_MS &&
+			   !td_invocation_is_late(run);
+		if (!has_time || td_advice_for(err->cause, true)->blames_settings)
+			td_fail_with_advice(err);
+		td_relay_observe(&run->inventory.relay, err);
+		td_invocation_wait(run, NULL, TD_ROUND_MS);
 	}
-	td_reply_deliver(err, &read->reply);
 }
 
-struct td_changefeed_list td_invocation_list_changefeeds(struct td_invocation *run)
+const struct td_reading *td_invocation_read_changefeed(struct td_invocation *run,
+						       const char *changefeed)
 {
-	struct ticdc_read read = {.reply.run = run, .began_ms = td_invocation_now_ms(run)};
+	await_reading(run, &run->changefeed,
+		      (struct td_demand){.part = TD_VIEW_ONE_CHANGEFEED, .changefeed = changefeed});
+	return run->changefeed.last;
+}
 
-	do {
-		(void)td_ticdc_list_all_changefeeds(run->context.ticdc, td_invocation_relay(run),
-						    on_list, &read);
-	} while (!await_read(&read));
-	read.list.wall_ms = td_invocation_wall_ms(run);
-	read.list.keyspace_additions = td_ticdc_keyspaces(run->context.ticdc)->additions;
-	return read.list;
+const struct td_reading *td_invocation_list_changefeeds(struct td_invocation *run)
+{
+	await_reading(run, &run->list, (struct td_demand){.part = TD_VIEW_ALL_CHANGEFEEDS});
+	return run->list.last;
 }
 
 static const char *find_uncovered_changefeed(const struct td_inventory *inventory)
@@ -199,7 +162,7 @@ static const char *find_uncovered_changefeed(const struct td_inventory *inventor
 	return NULL;
 }
 
-void td_invocation_complete_list(struct td_invocation *run, struct td_changefeed_list *list)
+const struct td_reading *td_invocation_complete_list(struct td_invocation *run)
 {
 	const char *uncovered = find_uncovered_changefeed(&run->inventory);
 
@@ -207,25 +170,23 @@ void td_invocation_complete_list(struct td_invocation *run, struct td_changefeed
 		td_complain("%s runs, but its keyspace cannot be listed, so it is left out here. "
 			    "See docs/reference/limits.md#keyspaces",
 			    uncovered);
-	if (list->keyspace_additions == td_ticdc_keyspaces(run->context.ticdc)->additions)
-		return;
-	td_changefeed_list_done(list);
-	*list = td_invocation_list_changefeeds(run);
+	if (td_reading_lacks_new_keyspace(run->list.last, &run->context))
+		return td_invocation_list_changefeeds(run);
+	return run->list.last;
 }
 
-void td_changefeed_list_done(struct td_changefeed_list *list)
+/* A command has only one list, and no time to learn whether TiKV explains a lag. */
+bool td_changefeed_lags(const struct td_reading *list, const struct td_changefeed *changefeed)
 {
-	free(list->at);
-	td_strv_done(&list->names);
-}
-
-bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms)
-{
+	const struct td_sample sample = {.checkpoint_wall_ms = changefeed->checkpoint_wall_ms,
+					 .now_ms = list->ended_ms,
+					 .wall_ms = list->ended_wall_ms};
+	const struct td_known_changefeed record = {
+		.is_listed = true, .listed = td_checkpoint_follow(NULL, sample, false)};
 	enum td_changefeed_state state = TD_CHANGEFEED_RUNNING;
 
 	(void)td_changefeed_parse_state(changefeed->state, &state);
-	return state == TD_CHANGEFEED_RUNNING &&
-	       wall_ms - changefeed->checkpoint_wall_ms > TD_LAG_MS;
+	return state == TD_CHANGEFEED_RUNNING && td_sink_judge(&record) >= TD_SINK_MAY_BE_BEHIND;
 }
 
 static void on_inventory(void *userdata)
@@ -363,7 +324,10 @@ void td_invocation_init(struct td_invocation *run, const struct td_config *confi
 			    .namespace_ = run->namespace_,
 			    .pod_name = config->pod_name,
 			    .pod_uid = config->pod_uid},
-		.inventory = {.context = context, .done = on_inventory, .userdata = run}};
+		.inventory = {.context = context, .done = on_inventory, .userdata = run},
+		.reply.run = run,
+		.list = {.context = context, .done = on_reading, .userdata = &run->reply},
+		.changefeed = {.context = context, .done = on_reading, .userdata = &run->reply}};
 	run->began_ms = td_invocation_now_ms(run);
 	run->timer = td_timer_new(context->loop, wake, run);
 	if (td_kube_config_load(&run->kube_config, config->service_account, run->namespace_,

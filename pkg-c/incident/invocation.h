@@ -13,6 +13,13 @@
 /* Metrics are costly for TiCDC, so a command that waits reads them less often. */
 #define TD_INVENTORY_INTERVAL_MS 2000
 
+/* The result of an asynchronous call. To initialize it, set `run`, and zero the rest. */
+struct td_reply {
+	struct td_invocation *run;
+	bool has_arrived;
+	struct td_error err;
+};
+
 struct td_invocation {
 	struct td_context context;
 	/* The result of the last td_invocation_take_inventory(). */
@@ -26,15 +33,11 @@ struct td_invocation {
 	char namespace_[TD_NAMESPACE_MAX];
 	struct td_pod_endpoint local_endpoint;
 	bool has_inventory;
+	/* The readers of the view, and the reply to the demand that is under way. */
+	struct td_reader list, changefeed;
+	struct td_reply reply;
 	/* Why the pods or the reports could not be listed. */
 	struct td_error cache_error;
-};
-
-/* The result of an asynchronous call. To initialize it, set `run`, and zero the rest. */
-struct td_reply {
-	struct td_invocation *run;
-	bool has_arrived;
-	struct td_error err;
 };
 
 /* Is the callback of a call whose userdata is a struct td_reply. */
@@ -64,31 +67,19 @@ bool td_invocation_ask(struct td_invocation *run, const char *question);
 /* Returns the TiCDC that forwards the next request. */
 const struct td_ticdc_endpoint *td_invocation_relay(struct td_invocation *run);
 
-/* Returns false, and sets *err, if TiCDC does not accept the name. */
-bool td_invocation_read_changefeed(struct td_invocation *run, const char *changefeed,
-				   struct td_changefeed_info *ret, struct td_error *err);
+/* The reading has an error only if TiCDC does not accept the name. It lasts until the next call. */
+const struct td_reading *td_invocation_read_changefeed(struct td_invocation *run,
+						       const char *changefeed);
 
-/* The changefeeds, sorted by name. */
-struct td_changefeed_list {
-	struct td_changefeed *at;
-	size_t count;
-	/* The storage of their names. */
-	struct td_strv names;
-	/* When the list arrived, and how many keyspaces the client had been told of by then. */
-	int64_t wall_ms;
-	unsigned keyspace_additions;
-};
+/* Lists the changefeeds in any state. The reading lasts until the next list. */
+const struct td_reading *td_invocation_list_changefeeds(struct td_invocation *run);
 
-struct td_changefeed_list td_invocation_list_changefeeds(struct td_invocation *run);
+/* Returns the last list, or a new one if an inventory has named further keyspaces since. Complains
+ * of a changefeed in that inventory whose keyspace cannot be listed. */
+const struct td_reading *td_invocation_complete_list(struct td_invocation *run);
 
-/* Repeats the list if an inventory has named further keyspaces since. Complains of a changefeed in
- * that inventory whose keyspace cannot be listed. */
-void td_invocation_complete_list(struct td_invocation *run, struct td_changefeed_list *list);
-
-void td_changefeed_list_done(struct td_changefeed_list *list);
-
-/* True if the changefeed runs, and lags by so much that a restart could lose its rows. */
-bool td_changefeed_lags(const struct td_changefeed *changefeed, int64_t wall_ms);
+/* True if the listed changefeed runs, and lags by so much that a restart could lose its rows. */
+bool td_changefeed_lags(const struct td_reading *list, const struct td_changefeed *changefeed);
 
 /* Reads the metrics of all captures. The inventory contains any error. */
 void td_invocation_take_inventory(struct td_invocation *run);

@@ -66,16 +66,17 @@ bool td_job_read(struct td_jobs *jobs, struct td_job *job)
 {
 	const char *name = job->pause.changefeed;
 	bool is_first_read = !job->pause.paused_wall_ms;
-	struct td_error err;
+	const struct td_reading *reading = td_invocation_read_changefeed(jobs->run, name);
 
-	if (!td_invocation_read_changefeed(jobs->run, name, &job->info, &err)) {
+	if (!reading->info) {
 		td_complain(
 			"%s: TiCDC does not accept this name. The command changefeeds lists the "
 			"names, whose first part is no namespace of Kubernetes. The error: %s",
-			name, err.text);
+			name, reading->err.text);
 		job->is_finished = true;
 		return false;
 	}
+	job->info = *reading->info;
 	if (is_first_read) {
 		memcpy(job->pause.create_time, job->info.create_time, TD_CREATE_TIME_MAX);
 		job->pause.checkpoint_tso = job->info.checkpoint_tso;

@@ -51,17 +51,15 @@ static bool shows_election(const struct td_error *err)
 	       err->cause == TD_ERROR_CAUSE_COORDINATOR_STARTING;
 }
 
-static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
-			  void *userdata)
+static void on_changefeed(const struct td_reading *reading, void *userdata)
 {
 	struct td_replay_start *start = userdata;
 	const struct td_job *job = start->job;
 
-	start->call = NULL;
-	if (info)
-		td_replay_start_observe(start, info);
+	if (reading->info)
+		td_replay_start_observe(start, reading->info);
 	else if (job->request == TD_SEND_RESUME && !start->has_advanced)
-		start->has_gap |= shows_election(err);
+		start->has_gap |= shows_election(&reading->err);
 	if (!start->has_advanced && !start->has_failed && !job->is_finished)
 		td_timer_arm(start->timer, TD_ROUND_MS);
 }
@@ -69,10 +67,11 @@ static void on_changefeed(const struct td_changefeed_info *info, const struct td
 static void read_changefeed(void *userdata)
 {
 	struct td_replay_start *start = userdata;
+	const struct td_demand demand = {.part = TD_VIEW_ONE_CHANGEFEED,
+					 .changefeed = start->job->pause.changefeed,
+					 .endpoint = td_invocation_relay(start->run)};
 
-	start->call =
-		td_ticdc_get_changefeed(start->run->context.ticdc, td_invocation_relay(start->run),
-					start->job->pause.changefeed, on_changefeed, start);
+	td_view_demand(&start->reader, &demand);
 }
 
 void td_replay_start_init(struct td_replay_start *start, struct td_invocation *run,
@@ -80,6 +79,8 @@ void td_replay_start_init(struct td_replay_start *start, struct td_invocation *r
 {
 	*start = (struct td_replay_start){
 		.job = job, .run = run, .last_read_ms = td_invocation_now_ms(run)};
+	start->reader = (struct td_reader){
+		.context = &run->context, .done = on_changefeed, .userdata = start};
 	start->timer = td_timer_new(run->context.loop, read_changefeed, start);
 	td_timer_arm(start->timer, TD_ROUND_MS);
 }
@@ -93,7 +94,7 @@ void td_replay_start_init_late(struct td_replay_start *start, struct td_invocati
 
 void td_replay_start_done(struct td_replay_start *start)
 {
-	start->call = td_ticdc_cancel(start->call);
+	td_reader_done(&start->reader);
 	start->timer = td_timer_free(start->timer);
 }
 

@@ -33,7 +33,7 @@ struct td_replay_start {
 	/* Only replay_start.c uses the members from here on. */
 	struct td_invocation *run;
 	struct td_timer *timer;
-	struct td_ticdc_call *call;
+	struct td_reader reader;
 	int64_t last_read_ms;
 	/* True if TiCDC has taken the replay's request. */
 	bool is_requested;

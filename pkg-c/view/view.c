@@ -171,6 +171,16 @@ static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count
 	end_read(read, err);
 }
 
+static void on_changefeed(const struct td_changefeed_info *info, const struct td_error *err,
+			  void *userdata)
+{
+	struct td_shared_read *read = userdata;
+
+	if (err->code == TD_OK)
+		read->reading.info = td_copy(&read->copies, info, sizeof(*info));
+	end_read(read, err);
+}
+
 static void on_status(const struct td_response *response, const struct td_error *err,
 		      void *userdata)
 {
@@ -206,6 +216,9 @@ static struct td_ticdc_call *send_request(struct td_shared_read *read,
 		return td_ticdc_list_checkpoints(read->ticdc, endpoint, on_changefeeds, read);
 	case TD_VIEW_ALL_CHANGEFEEDS:
 		return td_ticdc_list_all_changefeeds(read->ticdc, endpoint, on_changefeeds, read);
+	case TD_VIEW_ONE_CHANGEFEED:
+		return td_ticdc_get_changefeed(read->ticdc, endpoint, demand->changefeed,
+					       on_changefeed, read);
 	case TD_VIEW_STATUS:
 		return td_ticdc_get_status(read->ticdc, endpoint, on_status, read);
 	case TD_VIEW_METRICS:
@@ -274,8 +287,9 @@ static struct td_ticdc_endpoint endpoint_of(const struct td_context *context,
 
 static char *new_key(const struct td_demand *demand, const struct td_ticdc_endpoint *endpoint)
 {
-	return td_asprintf("%d %s %s %s %d %d", (int)demand->part,
-			   demand->capture ? demand->capture : "", endpoint->name,
+	return td_asprintf("%d %s %s %s %s %d %d", (int)demand->part,
+			   demand->capture ? demand->capture : "",
+			   demand->changefeed ? demand->changefeed : "", endpoint->name,
 			   endpoint->connect_to ? endpoint->connect_to : "",
 			   endpoint->require_local_ip != NULL, (int)endpoint->connection);
 }

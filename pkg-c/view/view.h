@@ -13,6 +13,7 @@
 #ifndef TD_VIEW_VIEW_H
 #define TD_VIEW_VIEW_H
 
+#include "ticdc/changefeed.h"
 #include "view/relay.h"
 
 enum td_view_part {
@@ -21,6 +22,8 @@ enum td_view_part {
 	TD_VIEW_CHANGEFEEDS,
 	/* The changefeeds in any state, also those that are stopped. */
 	TD_VIEW_ALL_CHANGEFEEDS,
+	/* One changefeed. Only this shows its creation, and whether it has missed a pause. */
+	TD_VIEW_ONE_CHANGEFEED,
 	/* These two are about the process that is asked, and need no coordinator. */
 	TD_VIEW_STATUS,
 	TD_VIEW_METRICS,
@@ -33,6 +36,8 @@ struct td_demand {
 	int64_t since_ms;
 	/* For TD_VIEW_METRICS: the capture ID. The read fails if the process has another. */
 	const char *capture;
+	/* For TD_VIEW_ONE_CHANGEFEED: its name, as "keyspace/name". */
+	const char *changefeed;
 
 	/* At most one of these names the TiCDC to ask. Without any, it is the context's own. */
 	const struct td_ticdc_endpoint *endpoint;
@@ -59,6 +64,8 @@ struct td_reading {
 	/* Those of them that run without a warning. */
 	const struct td_changefeed *normal;
 	size_t normal_count;
+	/* The one changefeed. */
+	const struct td_changefeed_info *info;
 	/* A read of the metrics has both of these. */
 	const struct td_capture_status *status;
 	const struct td_capture_load *load;
