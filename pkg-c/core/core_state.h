@@ -367,16 +367,19 @@ struct td_drain_pace {
 		/* When the read arrived, or 0 if there is none. */
 		int64_t at_ms;
 		int64_t work;
+		/* The value of moving_ms then. */
+		int64_t moving_ms;
 	} first, next_first;
 	/* The step since which the pace has seemed too slow for the deadline, if any. */
 	struct td_pace_sample suspected;
-	/* TiCDC's own pace, from when it was found to need help. All 0 until then. */
-	struct {
-		/* When the drain would end without help, if that is too late. */
-		int64_t end_ms;
-		/* The mean duration of a move, if TiCDC makes ten at a time. */
-		int64_t move_ms;
-	} unaided;
+	/* The summed durations of the moves in this measurement, if TiCDC makes as many at a time
+	 * as it may, and that sum at work_left_ms. */
+	int64_t moving_ms;
+	int64_t left_moving_ms;
+	/* True while the moves are quick, in a drain that was long when they were found to be. */
+	bool is_quick;
+	/* When the drain would end without help, from when that was found too late. Else 0. */
+	int64_t unaided_end_ms;
 };
 
 /* The history of one kind of request, in the current drain. */

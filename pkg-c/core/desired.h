@@ -85,10 +85,8 @@ struct td_desired {
 	/* True if no hook will keep the pod once it is deleted, so that it may stop at any moment.
 	 */
 	bool stops_at_once;
-	/* True if the sidecar may move tables in batches to meet the deadline. */
+	/* True if the sidecar may move tables in batches. */
 	bool allows_batches;
-	/* True if such batches shall also shorten a drain that would be in time. */
-	bool is_quick;
 	/* The number of other TiCDC pods that are terminating. */
 	unsigned peers_terminating;
 	/* All TiCDC pods are terminating (a "full stop"). */

@@ -85,9 +85,10 @@ static void note_progress(struct td_core *core)
 		core->refusal.since_ms = 0;
 }
 
-static void store_counts(struct td_core *core, const struct td_work_counts *read)
+static void store_counts(struct td_core *core, const struct td_response *response)
 {
-	const struct td_work_counts completed = td_missing_metrics_complete(core, read);
+	const struct td_work_counts completed =
+		td_missing_metrics_complete(core, &response->counts);
 	const struct td_work_counts *counts = &completed;
 	uint32_t work_before = td_work_total(&core->counts);
 
@@ -98,7 +99,7 @@ static void store_counts(struct td_core *core, const struct td_work_counts *read
 		core->last.tables_changed_ms = core->clock.now_ms;
 	td_marks_observe_tables(core, counts->dispatchers);
 	td_proof_add_sample(core, counts);
-	td_pace_observe(core, work_before);
+	td_pace_observe(core, work_before, response->own_moves);
 	if (!core->initial_known)
 		core->initial = (struct td_work_counts){0};
 	td_work_counts_raise(&core->initial, counts);
@@ -275,7 +276,7 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	case TD_REQUEST_COUNTS:
 		store_status(core, &response->status);
 		core->polls[TD_REQUEST_STATUS].failing_ms = 0;
-		store_counts(core, &response->counts);
+		store_counts(core, response);
 		store_health(core, &response->health);
 		td_tables_first_observe(core);
 		/* The report of a drain that has ended goes on naming the changefeed. */

@@ -12,20 +12,22 @@
 /* These times apply in the state Moving. */
 
 /* The shortest time over which a pace is measured. An ordinary drain is over by then. */
-#define SPAN_MIN_MS (10 * SECOND)
-/* The same for a quick drain, which needs only a rough pace. */
-#define QUICK_SPAN_MS (3 * SECOND)
-/* A quick drain gets no batches if it ends within this time anyway. */
-#define NEARLY_OVER_MS (10 * SECOND)
+constexpr int64_t SPAN_MIN_MS = 10 * SECOND;
+/* The same for the test whether moves are quick, which needs only a rough pace. */
+constexpr int64_t QUICK_SPAN_MS = 3 * SECOND;
+/* A move that waits for no scan takes up to 2 s, and TiCDC begins the next within 200 ms. */
+constexpr int64_t QUICK_MOVE_MS = 2200;
+/* Quick moves bring no batches if the tables leave within this time anyway. */
+constexpr int64_t NEARLY_OVER_MS = 10 * SECOND;
 /* The start of the measurement moves forward in steps of this length. */
-#define SPAN_STEP_MS (30 * SECOND)
+constexpr int64_t SPAN_STEP_MS = 30 * SECOND;
 /* The time of the proof, after the last move has ended. */
-#define PROOF_MS (2 * SECOND)
+constexpr int64_t PROOF_MS = 2 * SECOND;
 /* An empty capture waits at most this long for its last moves (see proof.c). */
-#define LAST_MOVES_MAX_MS (13 * SECOND)
+constexpr int64_t LAST_MOVES_MAX_MS = 13 * SECOND;
 
 static_assert(USUAL_DRAIN_MS < SPAN_MIN_MS, "an ordinary drain is never too slow");
-static_assert(QUICK_SPAN_MS < SPAN_MIN_MS, "a quick drain gets its batches sooner");
+static_assert(QUICK_SPAN_MS < SPAN_MIN_MS, "quick moves bring batches sooner");
 static_assert(SPAN_MIN_MS <= SPAN_STEP_MS, "a known pace stays known when its start moves");
 
 int64_t td_core_no_progress_ms(const struct td_core *core)
@@ -39,7 +41,8 @@ int64_t td_core_no_progress_ms(const struct td_core *core)
  * the measurement. */
 static struct td_pace_sample last_step(const struct td_core *core)
 {
-	return (struct td_pace_sample){core->pace.work_left_ms, td_work_total(&core->counts)};
+	return (struct td_pace_sample){core->pace.work_left_ms, td_work_total(&core->counts),
+				       core->pace.left_moving_ms};
 }
 
 /* True if the steps since `from` span at least span_ms. */
@@ -103,7 +106,7 @@ static bool is_suspicion_confirmed(const struct td_core *core)
 
 bool td_core_is_too_slow(const struct td_core *core)
 {
-	return core->desired.deadline_ms && core->pace.unaided.end_ms > core->desired.deadline_ms;
+	return core->desired.deadline_ms && core->pace.unaided_end_ms > core->desired.deadline_ms;
 }
 
 static void add_step(struct td_drain_pace *pace, struct td_pace_sample sample)
@@ -128,23 +131,25 @@ static void judge_pace(struct td_core *core)
 	} else if (!pace->suspected.at_ms) {
 		pace->suspected = last_step(core);
 	} else if (is_suspicion_confirmed(core)) {
-		pace->unaided.end_ms = end_ms(core, pace->first);
-		pace->unaided.move_ms = leaving_ms(core, pace->suspected, BATCH_SIZE);
+		pace->unaided_end_ms = end_ms(core, pace->first);
 	}
 }
 
-/* Records TiCDC's own pace once a quick drain has shown that batches can gain something. */
-static void judge_quick_drain(struct td_core *core)
+static bool has_quick_moves(const struct td_core *core)
 {
-	struct td_drain_pace *pace = &core->pace;
+	struct td_pace_sample first = core->pace.first;
+	struct td_pace_sample last = last_step(core);
 
-	if (pace->unaided.move_ms || !is_measured_for(core, pace->first, QUICK_SPAN_MS))
-		return;
-	/* A part of TiCDC's batch can take as long as all of it, so it shows too slow a pace. */
-	if (pace->first.work - last_step(core).work < BATCH_SIZE)
-		return;
-	if (leaving_ms(core, pace->first, last_step(core).work) > NEARLY_OVER_MS)
-		pace->unaided.move_ms = leaving_ms(core, pace->first, BATCH_SIZE);
+	if (!is_measured_for(core, first, QUICK_SPAN_MS))
+		return false;
+	return last.moving_ms - first.moving_ms <= (first.work - last.work) * QUICK_MOVE_MS;
+}
+
+/* True if batches can gain something. Once they have begun, they go on to the end. */
+static bool is_long(const struct td_core *core)
+{
+	return core->pace.is_quick ||
+	       leaving_ms(core, core->pace.first, core->counts.dispatchers) > NEARLY_OVER_MS;
 }
 
 /* True if the drain waits for another pod, which is no lack of progress. TiCDC's count alone does
@@ -154,7 +159,7 @@ static bool is_queued(const struct td_core *core)
 	return td_core_waits_for_slot(core) && core->peers.has_marked;
 }
 
-void td_pace_observe(struct td_core *core, uint32_t work_before)
+void td_pace_observe(struct td_core *core, uint32_t work_before, uint32_t own_moves)
 {
 	struct td_drain_pace *pace = &core->pace;
 	uint32_t work = td_work_total(&core->counts);
@@ -163,20 +168,23 @@ void td_pace_observe(struct td_core *core, uint32_t work_before)
 	bool expects_moves = is_moving || core->state == TD_STATE_TIMED_OUT;
 	/* A time without progress, or a wave, would distort the pace. */
 	bool is_distorted = lacks_progress(core) || td_wave_is_wanted(core);
+	int64_t unread_ms = core->clock.now_ms - core->polls[TD_REQUEST_COUNTS].received_ms;
 	bool restarts = !is_moving || work > work_before || is_distorted;
 
 	if (work < work_before || !expects_moves || !core->pace.work_left_ms)
 		core->pace.work_left_ms = core->clock.now_ms;
 	if (restarts) {
 		*pace = (struct td_drain_pace){.work_left_ms = pace->work_left_ms,
-					       .unaided = pace->unaided};
+					       .unaided_end_ms = pace->unaided_end_ms};
 		return;
 	}
-	if (work < work_before)
+	pace->moving_ms += unread_ms * (own_moves > BATCH_SIZE ? own_moves : BATCH_SIZE);
+	if (work < work_before) {
+		pace->left_moving_ms = pace->moving_ms;
 		add_step(pace, last_step(core));
+		pace->is_quick = has_quick_moves(core) && is_long(core);
+	}
 	judge_pace(core);
-	if (core->desired.is_quick)
-		judge_quick_drain(core);
 }
 
 int64_t td_core_expected_end_ms(const struct td_core *core)
@@ -193,5 +201,5 @@ bool td_pace_wants_batches(const struct td_core *core)
 		return false;
 	if (!core->desired.allows_batches)
 		return false;
-	return td_core_is_too_slow(core) || (core->desired.is_quick && core->pace.unaided.move_ms);
+	return td_core_is_too_slow(core) || core->pace.is_quick;
 }

@@ -1,12 +1,14 @@
-/* Measures how fast tables leave the capture, and decides whether the drain needs help to meet its
- * deadline. */
+/* Measures how fast tables leave the capture, and decides whether the drain gets batches. A long
+ * drain gets them while its moves are quick. Slow moves wait for TiKV's scans, and more of them can
+ * raise the lag, so those get batches only to meet the deadline. */
 #ifndef TD_CORE_PACE_H
 #define TD_CORE_PACE_H
 
 #include "core/core_state.h"
 
-/* Adds the read of the metrics in core->counts. work_before is the total of the read before it. */
-void td_pace_observe(struct td_core *core, uint32_t work_before);
+/* Adds the read of the metrics in core->counts. work_before is the total of the read before it.
+ * own_moves is that of struct td_response. */
+void td_pace_observe(struct td_core *core, uint32_t work_before, uint32_t own_moves);
 
 /* True while batches should speed up TiCDC's drain. */
 bool td_pace_wants_batches(const struct td_core *core);

@@ -180,6 +180,8 @@ struct td_response {
 	struct td_capture_status status;
 	/* The result of TD_REQUEST_COUNTS: the work that the capture's metrics show. */
 	struct td_work_counts counts;
+	/* For TD_REQUEST_COUNTS: how many of those tables TiCDC's own drain moves at a time. */
+	uint32_t own_moves;
 	/* For TD_REQUEST_COUNTS: the metrics that the read lacks. */
 	struct td_metric_gaps gaps;
 	/* For TD_REQUEST_COUNTS and TD_REQUEST_MOVE: the capture has tables of a changefeed whose

@@ -73,7 +73,7 @@ unsigned td_core_wanted_moves(const struct td_core *core)
 	if (td_marks_are_two(core))
 		kinds |= TD_MOVES_REPEATED;
 	if (td_pace_wants_batches(core) && td_move_race_allows(core))
-		kinds |= TD_MOVES_BATCH;
+		kinds |= TD_MOVES_BATCH | (td_core_is_too_slow(core) ? TD_MOVES_URGENT : 0);
 	return kinds;
 }
 

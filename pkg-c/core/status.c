@@ -96,8 +96,3 @@ int64_t td_core_work_left_ms(const struct td_core *core)
 {
 	return core->pace.work_left_ms;
 }
-
-int64_t td_core_unaided_move_ms(const struct td_core *core)
-{
-	return core->pace.unaided.move_ms;
-}

@@ -89,7 +89,4 @@ int64_t td_core_unlisted_since_ms(const struct td_core *core);
 /* Returns when work last left the capture, or the drain last waited for its turn. */
 int64_t td_core_work_left_ms(const struct td_core *core);
 
-/* Returns the mean duration of TiCDC's own moves, or 0 until the drain is found to need help. */
-int64_t td_core_unaided_move_ms(const struct td_core *core);
-
 #endif

@@ -132,10 +132,14 @@ enum td_move_kind {
 	TD_MOVES_QUEUED = 32,
 	/* The tables of the capture's maintainers leave before TiCDC's drain begins. */
 	TD_MOVES_FIRST = 64,
-	/* The kinds in which a plan gives each changefeed a quota. */
+	/* Beside TD_MOVES_BATCH: the drain would miss its deadline, so slow moves are worth it. */
+	TD_MOVES_URGENT = 128,
+	/* A new pod's capture gets its share of the tables. */
+	TD_MOVES_FETCH = 256,
+	/* The kinds in which a drain sends all of a plan's moves to their maintainers at once. */
 	TD_MOVES_PLANNED = TD_MOVES_WAVE | TD_MOVES_FIRST,
 	/* The kinds whose requests do not wait for earlier moves. */
-	TD_MOVES_BURST = TD_MOVES_HAND_OFF | TD_MOVES_PLANNED | TD_MOVES_QUEUED,
+	TD_MOVES_BURST = TD_MOVES_HAND_OFF | TD_MOVES_PLANNED | TD_MOVES_QUEUED | TD_MOVES_FETCH,
 };
 
 /* Why a hand-off moves no table at all. */

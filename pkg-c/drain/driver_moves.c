@@ -32,8 +32,6 @@ static void ensure_executor(struct td_driver *driver, const struct td_request *r
 		.capture = request->capture,
 		.family = is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
 		.connections = td_driver_limited_connections(driver),
-		.first_plan = &driver->first_plan,
-		.known = driver->known,
 		.pass_settled = td_driver_on_pass_settled,
 		.userdata = driver};
 
@@ -43,7 +41,9 @@ static void ensure_executor(struct td_driver *driver, const struct td_request *r
 	driver->executor = td_executor_new(&options);
 }
 
-static void plan_first_moves(struct td_driver *driver, struct td_strv *ret_names)
+/* ---- the tables that leave first ---- */
+
+static void choose_first(struct td_driver *driver, struct td_strv *ret_names)
 {
 	int64_t since_ms = td_core_status(&driver->core).tables_first_ms;
 
@@ -51,11 +51,58 @@ static void plan_first_moves(struct td_driver *driver, struct td_strv *ret_names
 		driver->first_plan = (struct td_first_plan){.known = driver->known,
 							    .config = driver->context->config,
 							    .since_ms = since_ms};
-	td_first_plan_begin_pass(&driver->first_plan, td_driver_limited_connections(driver),
+	td_first_plan_begin_pass(&driver->first_plan, td_executor_limit(driver->executor),
+				 td_driver_limited_connections(driver),
 				 td_loop_now_ms(driver->context->loop), ret_names);
 }
 
-static void plan_hand_off(const struct td_driver *driver, struct td_strv *ret_names)
+/* A table that is listed while its changefeed has no unfinished move has come back, or its request
+ * has failed, so it gets another. */
+static bool on_first_listed(const char *changefeed, struct td_table_list *, const struct td_error *,
+			    void *userdata)
+{
+	const struct td_driver *driver = userdata;
+
+	return td_first_plan_is_at_rest(&driver->first_plan, changefeed);
+}
+
+static size_t take_first(const char *changefeed, size_t queued, size_t split, void *userdata)
+{
+	struct td_driver *driver = userdata;
+
+	return td_first_plan_take(&driver->first_plan, changefeed, queued, split);
+}
+
+static bool on_first_move(const struct td_move *move, const struct td_error *, void *userdata)
+{
+	struct td_driver *driver = userdata;
+
+	if (move->state == TD_MOVE_ACCEPTED)
+		td_first_plan_add_move(&driver->first_plan, move->changefeed);
+	return true;
+}
+
+/* ---- waves ---- */
+
+static void choose_waves(struct td_driver *driver, struct td_strv *ret_names)
+{
+	td_wave_plan_begin_pass(driver->known, driver->context->config,
+				td_loop_now_ms(driver->context->loop), ret_names);
+}
+
+static bool on_wave_move(const struct td_move *move, const struct td_error *, void *userdata)
+{
+	struct td_driver *driver = userdata;
+	struct td_known_changefeed *found = td_known_find(driver->known, move->changefeed);
+
+	if (found && move->state == TD_MOVE_ACCEPTED)
+		found->wave.moved_ms = td_loop_now_ms(driver->context->loop);
+	return true;
+}
+
+/* ---- the hand-off ---- */
+
+static void choose_hand_off(struct td_driver *driver, struct td_strv *ret_names)
 {
 	const struct td_strv *names = &driver->changefeeds[TD_WORK_DISPATCHERS];
 
@@ -68,6 +115,37 @@ static void plan_hand_off(const struct td_driver *driver, struct td_strv *ret_na
 	}
 }
 
+static bool on_hand_off_move(const struct td_move *move, const struct td_error *, void *userdata)
+{
+	struct td_driver *driver = userdata;
+	struct td_known_changefeed *found = td_known_find(driver->known, move->changefeed);
+
+	if (found && move->state == TD_MOVE_ACCEPTED)
+		found->history.handed_off_wall_ms = td_loop_wall_ms(driver->context->loop);
+	return true;
+}
+
+/* ---- passes ---- */
+
+/* The kinds of moves that take only some changefeeds. Any other kind takes all. */
+static const struct selection {
+	enum td_move_kind kind;
+	void (*choose)(struct td_driver *driver, struct td_strv *ret_names);
+	struct td_move_plan plan;
+} selections[] = {
+	{TD_MOVES_FIRST, choose_first, {on_first_listed, take_first, on_first_move}},
+	{TD_MOVES_WAVE, choose_waves, {.responded = on_wave_move}},
+	{TD_MOVES_HAND_OFF, choose_hand_off, {.responded = on_hand_off_move}},
+};
+
+static const struct selection *find_selection(unsigned kinds)
+{
+	for (size_t i = 0; i < sizeof(selections) / sizeof(selections[0]); i++)
+		if (kinds & selections[i].kind)
+			return &selections[i];
+	return NULL;
+}
+
 void td_driver_begin_pass(struct td_driver *driver, const struct td_request *request,
 			  const struct td_ticdc_endpoint *through)
 {
@@ -75,6 +153,7 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 	const struct td_core_status drain = td_core_status(core);
 	struct td_capture_load load = {.counts = drain.counts};
 	unsigned kinds = td_core_wanted_moves(core);
+	const struct selection *selection = find_selection(kinds);
 	struct td_strv planned = {0};
 	struct td_response no_pass = {.kind = TD_REQUEST_MOVE};
 
@@ -88,18 +167,12 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 		load.changefeeds[work] = (const char *const *)driver->changefeeds[work].at;
 		load.changefeed_counts[work] = driver->changefeeds[work].count;
 	}
-	if (kinds & TD_MOVES_WAVE)
-		td_wave_plan_begin_pass(driver->known, driver->context->config,
-					td_loop_now_ms(driver->context->loop), &planned);
-	if (kinds & TD_MOVES_FIRST)
-		plan_first_moves(driver, &planned);
-	if (kinds & TD_MOVES_HAND_OFF)
-		plan_hand_off(driver, &planned);
-	if (kinds & (TD_MOVES_PLANNED | TD_MOVES_HAND_OFF)) {
+	ensure_executor(driver, request);
+	if (selection) {
+		selection->choose(driver, &planned);
 		load.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)planned.at;
 		load.changefeed_counts[TD_WORK_DISPATCHERS] = planned.count;
 	}
-	ensure_executor(driver, request);
 	/* Each round of a hand-off moves each table once. */
 	if (request->round != driver->round)
 		td_executor_restrict(driver->executor, 0);
@@ -107,7 +180,7 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 	driver->move_endpoint = *through;
 	td_executor_observe(driver->executor, &load);
 	td_strv_done(&planned);
-	td_executor_begin_pass(driver->executor, kinds, td_core_unaided_move_ms(core));
+	td_executor_begin_pass(driver->executor, kinds, selection ? &selection->plan : NULL);
 	td_executor_set_destinations(driver->executor, driver->nodes.at, driver->nodes.count);
 }
 
@@ -133,6 +206,6 @@ void td_driver_steer_moves(struct td_driver *driver)
 	if (!driver->executor)
 		return;
 	td_executor_restrict(driver->executor, td_core_wanted_moves(&driver->core));
-	if (td_core_wanted_moves(&driver->core) & (TD_MOVES_PLANNED | TD_MOVES_HAND_OFF))
+	if (find_selection(td_core_wanted_moves(&driver->core)))
 		update_destinations(driver);
 }

@@ -6,6 +6,8 @@
  * Each table gets one request. Only if TiCDC will not move it does a later pass try again, with a
  * backoff while no work leaves. A wave also repeats the requests that TiCDC has refused.
  *
+ * A rebalance turns that around. Its plan supplies the tables, and it has one destination.
+ *
  * The other schedulers (managed/) use it for their moves. The balance scheduler leaves the source
  * its fair share. The basic scheduler reports absent maintainers as the source's work, because a
  * move request makes TiCDC start them. */
@@ -19,7 +21,7 @@
 #include "moves/shares.h"
 #include "ticdc/client.h"
 
-#define TD_LISTS_MAX (TD_BATCH_MAX / TD_BATCH_PART)
+#define TD_LISTS_MAX (TD_MOVES_MAX / TD_OWN_PACE)
 
 /* The tables of a changefeed that wait for their moves. */
 struct td_list {
@@ -49,6 +51,8 @@ struct td_drain_scheduler {
 	uint32_t keep[TD_WORK_COUNT];
 	struct td_schedulable destinations;
 	struct td_limiter limiter;
+	/* True to list a changefeed only when the tables of the last have had their requests. */
+	bool lists_singly;
 
 	/* The source's maintainers and tables when it was last read, and their changefeeds. */
 	uint32_t counts[TD_WORK_COUNT];
@@ -93,7 +97,14 @@ void td_drain_scheduler_observe(struct td_drain_scheduler *scheduler,
 /* Starts again with the first changefeed, and drops the pending listings. `kinds` is a set of enum
  * td_move_kind. Without any, the pass only lists tables until it finds some. */
 void td_drain_scheduler_begin_pass(struct td_drain_scheduler *scheduler, unsigned kinds,
-				   int64_t unaided_move_ms, int64_t now_ms);
+				   int64_t now_ms);
+
+/* Lets the pass go on with the changefeeds that were last observed, and begin again after the last
+ * of them. It keeps its lists, so a slow changefeed holds up no other. */
+void td_drain_scheduler_extend_pass(struct td_drain_scheduler *scheduler);
+
+/* Leaves the changefeed's tables that still wait for their moves to a later list. */
+void td_drain_scheduler_drop_list(struct td_drain_scheduler *scheduler, const char *changefeed);
 
 /* Ends the pass, and forgets which tables were tried. Moves in progress keep their places. */
 void td_drain_scheduler_stop(struct td_drain_scheduler *scheduler);

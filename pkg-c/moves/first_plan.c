@@ -2,12 +2,7 @@
 #include "moves/first_plan.h"
 
 #include "core/needs.h"
-#include "moves/batch.h"
 #include "moves/wave_plan.h"
-
-/* As many moves may be unfinished as have lately finished in this time. So if TiKV's scans are
- * scarce, a table waits about this long for its scan. */
-#define QUEUE_MS 4000
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -31,19 +26,21 @@ static bool has_redo_wave(const struct td_first_plan *plan,
 	return td_wave_is_allowed(plan->config, changefeed);
 }
 
-/* Returns how many moves may be unfinished, going by the moves that have finished. */
-static size_t earned_limit(const struct td_first_plan *plan, size_t unfinished, int64_t now_ms)
+/* The requests do not wait for their moves, so only the maintainers' metrics show their ends. */
+static void count_finished(struct td_first_plan *plan, struct td_move_limit *limit,
+			   size_t unfinished, int64_t now_ms)
 {
-	size_t finished = excess(plan->accepted, unfinished);
-	size_t elapsed_ms = (size_t)td_max_ms(now_ms - plan->began_ms, 1);
+	size_t count = excess(plan->accepted, unfinished + plan->finished);
 
-	return smaller(finished * QUEUE_MS / elapsed_ms,
-		       (size_t)td_config_batch_size(plan->config));
+	if (!plan->accepted)
+		td_move_limit_begin(limit, false, now_ms);
+	td_move_limit_add_counted(limit, count, now_ms);
+	plan->finished += count;
 }
 
 /* Returns how many further moves may be requested now. The other changefeeds' tables rest until the
  * drain begins, so their part of TiCDC's pace is free. */
-static size_t find_room(const struct td_first_plan *plan, int64_t now_ms)
+static size_t find_room(struct td_first_plan *plan, struct td_move_limit *limit, int64_t now_ms)
 {
 	size_t unfinished = 0;
 	size_t own_pace = 0;
@@ -54,9 +51,10 @@ static size_t find_room(const struct td_first_plan *plan, int64_t now_ms)
 		size_t moves = takes_part ? changefeed->operators.unfinished : 0;
 
 		unfinished += moves;
-		own_pace += smaller(changefeed->first.unsent + moves, TD_BATCH_PART);
+		own_pace += smaller(changefeed->first.unsent + moves, TD_OWN_PACE);
 	}
-	own_pace += excess(earned_limit(plan, unfinished, now_ms), own_pace);
+	count_finished(plan, limit, unfinished, now_ms);
+	own_pace += excess(td_move_limit_at(limit, now_ms), own_pace);
 	return excess(own_pace, unfinished);
 }
 
@@ -121,11 +119,12 @@ static size_t quota_of(const struct td_first_plan *plan,
 	return excess(changefeed->first.unsent, plan->level);
 }
 
-void td_first_plan_begin_pass(struct td_first_plan *plan, const struct td_connections *connections,
-			      int64_t now_ms, struct td_strv *names)
+void td_first_plan_begin_pass(struct td_first_plan *plan, struct td_move_limit *limit,
+			      const struct td_connections *connections, int64_t now_ms,
+			      struct td_strv *names)
 {
 	leave_out_unaffordable(plan, connections, now_ms);
-	plan->level = find_level(plan, find_room(plan, now_ms));
+	plan->level = find_level(plan, find_room(plan, limit, now_ms));
 	for (size_t i = 0; i < plan->known->count; i++) {
 		const struct td_known_changefeed *changefeed = &plan->known->at[i];
 		const char *name = changefeed->name;
@@ -156,12 +155,11 @@ size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, si
 	return quota;
 }
 
-void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed, int64_t now_ms)
+void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed)
 {
 	struct td_known_changefeed *found = td_known_find(plan->known, changefeed);
 
-	if (!plan->accepted++)
-		plan->began_ms = now_ms;
+	plan->accepted++;
 	if (!found)
 		return;
 	found->first.has_begun = true;

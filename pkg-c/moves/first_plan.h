@@ -2,7 +2,7 @@
  * module does no I/O.
  *
  * At first as many tables move as in TiCDC's own drain, which takes ten of each changefeed. If they
- * are quick, up to --max-batch-size may be unfinished. Changefeeds that would get a wave keep it.
+ * are quick, limit.h allows more. Changefeeds that would get a wave keep it.
  *
  * TiCDC's balancer returns the tables of a changefeed that has no unfinished move. So each pass
  * takes from the changefeeds with the most tables, and all of them end in the same pass. */
@@ -11,6 +11,7 @@
 
 #include "health/known_changefeeds.h"
 #include "moves/connections.h"
+#include "moves/limit.h"
 
 /* To begin an attempt, set the first three members, and zero the rest. */
 struct td_first_plan {
@@ -18,17 +19,19 @@ struct td_first_plan {
 	const struct td_config *config;
 	/* When the attempt began. */
 	int64_t since_ms;
-	/* When its first move was accepted, and how many have been accepted since. */
-	int64_t began_ms;
+	/* How many of its moves TiCDC has accepted, and how many have been seen to finish. */
 	size_t accepted;
+	size_t finished;
 	/* The present pass leaves at most this many tables of each changefeed without a request. */
 	size_t level;
 };
 
 /* Adds the changefeeds that get moves in this pass to `names`. Those whose moves the connections
- * cannot pay for are left to TiCDC's drain. `connections` may be NULL. */
-void td_first_plan_begin_pass(struct td_first_plan *plan, const struct td_connections *connections,
-			      int64_t now_ms, struct td_strv *names);
+ * cannot pay for are left to TiCDC's drain. `connections` may be NULL. The limit learns of the
+ * moves that have finished. */
+void td_first_plan_begin_pass(struct td_first_plan *plan, struct td_move_limit *limit,
+			      const struct td_connections *connections, int64_t now_ms,
+			      struct td_strv *names);
 
 /* True if the changefeed has no unfinished move, so that each of its tables needs a request. */
 bool td_first_plan_is_at_rest(const struct td_first_plan *plan, const char *changefeed);
@@ -39,6 +42,6 @@ size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, si
 			  size_t unmovable);
 
 /* Records that TiCDC has accepted a move. */
-void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed, int64_t now_ms);
+void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed);
 
 #endif

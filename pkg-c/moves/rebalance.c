@@ -1,6 +1,5 @@
-/* Implements rebalance.h. Each "look" probes the captures, and then lists the checkpoints. Several
- * "turns" run side by side, so that a silent maintainer holds up only its own changefeed. A turn
- * lists a changefeed's tables, and requests their moves without waiting for their end. */
+/* Implements rebalance.h. Each "look" surveys the captures, lists the checkpoints, and gives the
+ * mover the changefeeds that are due. */
 #include "moves/rebalance.h"
 
 #include "api/drainrequest.h"
@@ -10,57 +9,47 @@
 #include "base/text.h"
 #include "core/shared_timing.h"
 #include "health/lag_watch.h"
-#include "moves/connections.h"
+#include "moves/executor.h"
 #include "moves/rebalance_plan.h"
 #include "ticdc/versions.h"
+#include "view/survey.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* TiCDC's balancer looks this often, begins at most so many moves of a changefeed at once, and is
  * paused for this long by a drain (maintainer/scheduler/balance.go and drain_common.go). */
-#define BALANCE_PERIOD_MS 5000
-#define BALANCE_BATCH 1024
-#define BALANCE_PAUSE_MS 120000
+constexpr int64_t BALANCE_PERIOD_MS = 5000;
+constexpr size_t BALANCE_BATCH = 1024;
+constexpr int64_t BALANCE_PAUSE_MS = 120000;
 /* No move begins after this time, because the maintainers have then returned. */
-#define REBALANCE_MS 30000
+constexpr int64_t REBALANCE_MS = 30000;
 /* The pause between two looks. It grows by 1 ms for so many changefeeds, whose list takes CPU. */
-#define LOOK_MS 500
-#define CHANGEFEEDS_PER_MS 4
-#define TURNS_MAX 10
+constexpr int64_t LOOK_MS = 500;
+constexpr size_t CHANGEFEEDS_PER_MS = 4;
 /* The drains' shares of the connections leave room for this fraction of them. */
-#define CONNECTIONS_DIVISOR 4
-
-struct turn {
-	struct td_rebalance *rebalance;
-	/* The request in flight, or NULL if no changefeed has this turn. */
-	struct td_ticdc_call *call;
-	char changefeed[TD_NAME_MAX];
-	/* The chosen tables, as an array of struct td_table, and how many have had a request. */
-	struct td_buf tables;
-	size_t requested;
-};
+constexpr unsigned CONNECTIONS_DIVISOR = 4;
 
 struct td_rebalance {
 	const struct td_context *context;
 	char capture[TD_ID_MAX];
 	int64_t until_ms;
 	struct td_timer *look_timer;
-	/* The account of the connections, and a pointer to it that is NULL if they are free. */
-	struct td_connections account;
-	struct td_connections *connections;
+	struct td_survey survey;
+	struct td_reader changefeeds;
+	struct td_lag_watch watch;
 	/* The local capture's address and place in the last look. */
 	char address[TD_ADDRESS_MAX];
 	struct td_rebalance_place place;
-	struct td_lag_watch watch;
-	/* The search for the next changefeed goes on at this index, modulo their number. */
-	size_t cursor;
-	/* When each changefeed that has had a turn may get the next, by its name. INT64_MAX means
+	/* NULL once the rebalance has ended. */
+	struct td_executor *executor;
+	struct td_connections connections;
+	/* The tables that were last chosen, as an array of struct td_table. */
+	struct td_buf tables;
+	/* When each changefeed that has been listed is due again, by its name. INT64_MAX means
 	 * never. */
 	json_t *due_ms;
-	struct turn turns[TURNS_MAX];
 };
-
-static void begin_turns(struct td_rebalance *rebalance);
 
 static int64_t now(const struct td_rebalance *rebalance)
 {
@@ -115,105 +104,16 @@ static bool may_move(const struct td_rebalance *rebalance)
 	return has_drain_paused_balance(context) && !is_any_pod_leaving(context);
 }
 
-/* ---- the turns ---- */
+/* ---- the plan ---- */
 
-static bool try_to_pay(struct td_rebalance *rebalance, unsigned cost)
+static void set_due(struct td_rebalance *rebalance, const char *changefeed, int64_t due_ms)
 {
-	if (!td_connections_suffice(rebalance->connections, cost, now(rebalance)))
-		return false;
-	td_connections_spend(rebalance->connections, cost, now(rebalance));
-	return true;
+	json_object_set_new(rebalance->due_ms, changefeed, json_integer(due_ms));
 }
 
-static void set_due(const struct turn *turn, int64_t due_ms)
+static int64_t due_ms_of(const struct td_rebalance *rebalance, const char *changefeed)
 {
-	json_object_set_new(turn->rebalance->due_ms, turn->changefeed, json_integer(due_ms));
-}
-
-static int64_t due_ms_of(const struct td_rebalance *rebalance,
-			 const struct td_known_changefeed *changefeed)
-{
-	return json_integer_value(json_object_get(rebalance->due_ms, changefeed->name));
-}
-
-/* A changefeed that needed moves gets a further turn, because a move can fail, and a new table can
- * raise the share. */
-static void end_turn(struct turn *turn)
-{
-	turn->call = NULL;
-	if (turn->tables.len)
-		set_due(turn, now(turn->rebalance) + BALANCE_PERIOD_MS);
-	td_buf_done(&turn->tables);
-	begin_turns(turn->rebalance);
-}
-
-/* A maintainer that moves refuses requests for a moment, so a failure is no warning. */
-static void log_failure(const struct turn *turn, const struct td_error *err)
-{
-	td_log(TD_LOG_INFO, "rebalance_failed", "changefeed", turn->changefeed, "error", err->text,
-	       NULL);
-}
-
-static void on_move(const struct td_response *response, const struct td_error *err, void *userdata);
-
-static void move_next_table(struct turn *turn)
-{
-	struct td_rebalance *rebalance = turn->rebalance;
-	const struct td_context *context = rebalance->context;
-	const struct td_table *tables = (const void *)turn->tables.data;
-	bool has_table = turn->requested < turn->tables.len / sizeof(*tables);
-
-	if (!has_table || !may_move(rebalance) || !try_to_pay(rebalance, TD_COST_FORWARDED)) {
-		end_turn(turn);
-		return;
-	}
-	turn->call = td_ticdc_post_move_table(context->ticdc, TD_FAMILY_NATIVE, &context->process,
-					      turn->changefeed, tables[turn->requested++],
-					      rebalance->capture, on_move, turn);
-}
-
-static void on_move(const struct td_response *response, const struct td_error *err, void *userdata)
-{
-	struct turn *turn = userdata;
-
-	(void)response;
-	if (err->code == TD_OK) {
-		move_next_table(turn);
-		return;
-	}
-	log_failure(turn, err);
-	end_turn(turn);
-}
-
-static void on_tables(const struct td_table_list *list, const struct td_error *err, void *userdata)
-{
-	struct turn *turn = userdata;
-	struct td_rebalance *rebalance = turn->rebalance;
-	/* A maintainer that has come here balances its tables itself. */
-	bool has_returned = strcmp(list->maintainer, rebalance->address) == 0;
-
-	if (err->code != TD_OK) {
-		log_failure(turn, err);
-		set_due(turn, now(rebalance) + BALANCE_PERIOD_MS);
-	} else if (!has_returned) {
-		td_rebalance_choose_tables(list, rebalance->place, &turn->tables);
-	}
-	if (turn->tables.len)
-		td_log(TD_LOG_INFO, "rebalance", "changefeed", turn->changefeed, "message",
-		       "the sidecar asks TiCDC for this pod's share of the tables", NULL);
-	move_next_table(turn);
-}
-
-static void begin_turn(struct td_rebalance *rebalance, struct turn *turn, const char *changefeed)
-{
-	const struct td_context *context = rebalance->context;
-
-	*turn = (struct turn){.rebalance = rebalance};
-	(void)td_strlcpy_utf8(turn->changefeed, sizeof(turn->changefeed), changefeed);
-	td_buf_init(&turn->tables, BALANCE_BATCH * sizeof(struct td_table));
-	set_due(turn, INT64_MAX);
-	turn->call = td_ticdc_get_tables(context->ticdc, TD_FAMILY_NATIVE, &context->process,
-					 changefeed, rebalance->capture, on_tables, turn);
+	return json_integer_value(json_object_get(rebalance->due_ms, changefeed));
 }
 
 /* A look that fails adds no list, so each changefeed soon fails this test. */
@@ -226,63 +126,118 @@ static bool is_healthy(const struct td_known_changefeed *changefeed, int64_t now
 	return has_just_advanced && td_sink_judge(changefeed) == TD_SINK_KEEPS_UP;
 }
 
-static bool is_due(const struct td_rebalance *rebalance,
-		   const struct td_known_changefeed *changefeed)
+static bool is_due(const struct td_rebalance *rebalance, const char *name)
 {
-	return due_ms_of(rebalance, changefeed) <= now(rebalance) &&
-	       is_healthy(changefeed, now(rebalance));
+	const struct td_known_changefeed *changefeed = td_known_find(&rebalance->watch.known, name);
+
+	if (!changefeed || due_ms_of(rebalance, name) > now(rebalance))
+		return false;
+	return is_healthy(changefeed, now(rebalance));
 }
 
-/* Limited connections allow one turn at a time, because the lists would otherwise use them up. */
-static struct turn *find_free_turn(struct td_rebalance *rebalance)
+/* A maintainer that moves refuses requests for a moment, so a failure is no warning. */
+static void log_failure(const char *changefeed, const struct td_error *err)
 {
-	size_t count = rebalance->connections ? 1 : TURNS_MAX;
-
-	for (size_t i = 0; i < count; i++)
-		if (!rebalance->turns[i].call)
-			return &rebalance->turns[i];
-	return NULL;
+	td_log(TD_LOG_INFO, "rebalance_failed", "changefeed", changefeed, "error", err->text, NULL);
 }
 
-static void begin_turns(struct td_rebalance *rebalance)
+/* A changefeed that needs moves is listed again, because a move can fail, and a new table can raise
+ * the share. */
+static void choose_tables(struct td_rebalance *rebalance, const char *changefeed,
+			  const struct td_table_list *list)
 {
-	const struct td_known_changefeeds *known = &rebalance->watch.known;
-	size_t count = known->count;
-
-	if (!may_move(rebalance))
+	/* A maintainer that has come here balances its tables itself. */
+	if (strcmp(list->maintainer, rebalance->address) != 0)
+		td_rebalance_choose_tables(list, rebalance->place, &rebalance->tables);
+	if (!rebalance->tables.len) {
+		set_due(rebalance, changefeed, INT64_MAX);
 		return;
-	for (size_t i = 0; i < count; i++) {
-		struct turn *turn = find_free_turn(rebalance);
-		const struct td_known_changefeed *changefeed;
-
-		if (!turn)
-			return;
-		changefeed = &known->at[rebalance->cursor++ % count];
-		if (is_due(rebalance, changefeed) && try_to_pay(rebalance, TD_COST_LISTING))
-			begin_turn(rebalance, turn, changefeed->name);
 	}
+	set_due(rebalance, changefeed, now(rebalance) + BALANCE_PERIOD_MS);
+	td_log(TD_LOG_INFO, "rebalance", "changefeed", changefeed, "message",
+	       "the sidecar asks TiCDC for this pod's share of the tables", NULL);
+}
+
+static bool on_listed(const char *changefeed, struct td_table_list *list,
+		      const struct td_error *err, void *userdata)
+{
+	struct td_rebalance *rebalance = userdata;
+
+	td_buf_clear(&rebalance->tables);
+	if (err->code != TD_OK) {
+		log_failure(changefeed, err);
+		set_due(rebalance, changefeed, now(rebalance) + BALANCE_PERIOD_MS);
+	} else if (may_move(rebalance) && is_due(rebalance, changefeed)) {
+		choose_tables(rebalance, changefeed, list);
+	}
+	*list = (struct td_table_list){.tables = (const void *)rebalance->tables.data,
+				       .count = rebalance->tables.len / sizeof(*list->tables)};
+	return true;
+}
+
+static bool on_move(const struct td_move *move, const struct td_error *err, void *userdata)
+{
+	struct td_rebalance *rebalance = userdata;
+
+	set_due(rebalance, move->changefeed, now(rebalance) + BALANCE_PERIOD_MS);
+	if (err->code != TD_OK)
+		log_failure(move->changefeed, err);
+	return err->code == TD_OK && may_move(rebalance);
+}
+
+static void fetch_due_changefeeds(struct td_rebalance *rebalance)
+{
+	static const struct td_move_plan plan = {.listed = on_listed, .responded = on_move};
+	const struct td_known_changefeeds *known = &rebalance->watch.known;
+	struct td_strv names = {0};
+
+	for (size_t i = 0; i < known->count; i++) {
+		const char *name = known->at[i].name;
+
+		if (is_due(rebalance, name))
+			td_strv_add(&names, &name, 1);
+	}
+	td_executor_fetch(rebalance->executor, &names, &plan);
+	td_strv_done(&names);
 }
 
 /* ---- the looks ---- */
 
 static void schedule_look(struct td_rebalance *rebalance)
 {
-	int64_t list_ms = (int64_t)rebalance->watch.known.count / CHANGEFEEDS_PER_MS;
+	int64_t list_ms = (int64_t)(rebalance->watch.known.count / CHANGEFEEDS_PER_MS);
 
 	td_timer_arm(rebalance->look_timer, LOOK_MS + list_ms);
 }
 
-static void on_changefeeds(const struct td_changefeed *changefeeds, size_t count,
-			   const struct td_error *err, void *userdata)
+/* A changefeed in any other state has no maintainer, or is about to restart. */
+static bool is_normal(const struct td_changefeed *changefeed)
+{
+	return !changefeed->lacks_sink && strcmp(changefeed->state, "warning") != 0;
+}
+
+static void follow_normal_changefeeds(struct td_rebalance *rebalance, const struct td_reading *list)
+{
+	struct td_changefeed *normal = td_alloc(list->changefeed_count * sizeof(*normal));
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->changefeed_count; i++)
+		if (is_normal(&list->changefeeds[i]))
+			normal[count++] = list->changefeeds[i];
+	td_known_follow_list(&rebalance->watch.known, normal, count, now(rebalance),
+			     td_loop_wall_ms(rebalance->context->loop));
+	free(normal);
+}
+
+static void on_changefeeds(const struct td_reading *list, void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
-	bool is_partial = td_ticdc_listed_keyspaces(rebalance->context->ticdc)->is_partial;
 
-	if (err->code == TD_OK && !is_partial) {
-		td_known_follow_list(&rebalance->watch.known, changefeeds, count, now(rebalance),
-				     td_loop_wall_ms(rebalance->context->loop));
+	if (list->err.code == TD_OK && !list->keyspaces.is_partial) {
+		follow_normal_changefeeds(rebalance, list);
 		td_lag_watch_explain(&rebalance->watch);
-		begin_turns(rebalance);
+		if (may_move(rebalance))
+			fetch_due_changefeeds(rebalance);
 	}
 	schedule_look(rebalance);
 }
@@ -326,54 +281,68 @@ static bool locate_capture(struct td_rebalance *rebalance, const struct td_probe
 	return td_strlcpy_utf8(rebalance->address, sizeof(rebalance->address), address);
 }
 
-static void on_captures(struct td_probed_capture *captures, size_t count,
-			const struct td_strv *maintained, const struct td_error *err,
-			void *userdata)
+static void on_captures(struct td_survey *survey, void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
-	const struct td_context *context = rebalance->context;
-	bool is_at_rest = err->code == TD_OK && are_in_order(captures, count);
+	bool is_at_rest =
+		survey->err.code == TD_OK && are_in_order(survey->captures, survey->count);
 
-	(void)maintained;
-	if (is_at_rest && locate_capture(rebalance, captures, count))
-		(void)td_ticdc_list_normal_changefeeds(context->ticdc, &context->process,
-						       on_changefeeds, rebalance);
+	if (is_at_rest && locate_capture(rebalance, survey->captures, survey->count))
+		td_view_demand(&rebalance->changefeeds,
+			       &(struct td_demand){.part = TD_VIEW_CHANGEFEEDS});
 	else
 		schedule_look(rebalance);
 }
 
-/* True if each changefeed has had a turn in which it needed no move. */
+/* True if each changefeed has had a list that showed no need for a move. */
 static bool is_balanced(const struct td_rebalance *rebalance)
 {
 	const struct td_known_changefeeds *known = &rebalance->watch.known;
 
-	for (size_t i = 0; i < TURNS_MAX; i++)
-		if (rebalance->turns[i].call)
-			return false;
 	for (size_t i = 0; i < known->count; i++)
-		if (due_ms_of(rebalance, &known->at[i]) != INT64_MAX)
+		if (due_ms_of(rebalance, known->at[i].name) != INT64_MAX)
 			return false;
 	return known->count > 0;
+}
+
+static void end(struct td_rebalance *rebalance)
+{
+	rebalance->executor = td_executor_free(rebalance->executor);
+	td_survey_done(&rebalance->survey);
+	td_reader_done(&rebalance->changefeeds);
+	td_lag_watch_done(&rebalance->watch);
+	td_buf_done(&rebalance->tables);
+	json_object_clear(rebalance->due_ms);
 }
 
 static void look(void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
-	const struct td_context *context = rebalance->context;
-	const struct td_captures_probe_options options = {.ticdc = context->ticdc,
-							  .loop = context->loop,
-							  .through = &context->process,
-							  .except = "",
-							  .timeout_ms = TD_PROBE_MS};
 
 	if (now(rebalance) >= rebalance->until_ms || is_balanced(rebalance)) {
-		td_lag_watch_done(&rebalance->watch);
-		json_object_clear(rebalance->due_ms);
+		end(rebalance);
 	} else if (may_move(rebalance)) {
-		(void)td_captures_probe_start(&options, on_captures, rebalance);
+		td_survey_start(&rebalance->survey,
+				&(struct td_survey_demand){.timeout_ms = TD_PROBE_MS});
 	} else {
+		td_executor_restrict(rebalance->executor, 0);
 		schedule_look(rebalance);
 	}
+}
+
+static struct td_executor *executor_new(struct td_rebalance *rebalance)
+{
+	const struct td_context *context = rebalance->context;
+	bool is_limited = td_connections_are_limited(context, TD_FAMILY_NATIVE);
+
+	rebalance->connections.share = td_connections_share(context) / CONNECTIONS_DIVISOR;
+	return td_executor_new(&(struct td_executor_options){
+		.context = context,
+		.process = &context->process,
+		.capture = rebalance->capture,
+		.family = TD_FAMILY_NATIVE,
+		.connections = is_limited ? &rebalance->connections : NULL,
+		.userdata = rebalance});
 }
 
 struct td_rebalance *td_rebalance_start(const struct td_context *context, const char *capture)
@@ -383,10 +352,13 @@ struct td_rebalance *td_rebalance_start(const struct td_context *context, const 
 	rebalance->context = context;
 	(void)td_strlcpy_utf8(rebalance->capture, sizeof(rebalance->capture), capture);
 	rebalance->until_ms = now(rebalance) + REBALANCE_MS;
-	rebalance->account.share = td_connections_share(context) / CONNECTIONS_DIVISOR;
-	if (td_connections_are_limited(context, TD_FAMILY_NATIVE))
-		rebalance->connections = &rebalance->account;
+	rebalance->survey =
+		(struct td_survey){.context = context, .done = on_captures, .userdata = rebalance};
+	rebalance->changefeeds = (struct td_reader){
+		.context = context, .done = on_changefeeds, .userdata = rebalance};
 	td_lag_watch_init(&rebalance->watch, context, NULL, NULL);
+	rebalance->executor = executor_new(rebalance);
+	td_buf_init(&rebalance->tables, BALANCE_BATCH * sizeof(struct td_table));
 	rebalance->due_ms = json_object();
 	rebalance->look_timer = td_timer_new(context->loop, look, rebalance);
 	td_timer_arm(rebalance->look_timer, 0);

@@ -4,8 +4,9 @@
  * But a drain pauses the balance of tables for two minutes, and a maintainer that moves forgets
  * that pause. So tables would follow each maintainer that returns, which can cost a new table its
  * first rows (core/tables_first.h). This module stands in for the paused balancers, at their pace.
+ * No limit and no setting slows it, because a maintainer can return at any moment.
  *
- * A table that cannot close must not move. So a changefeed gets a turn only if its checkpoint has
+ * A table that cannot close must not move. So a changefeed gets moves only if its checkpoint has
  * just advanced, and it keeps up (core/sinks.h). Nothing moves while a pod terminates or is
  * drained. That drain fills this capture anyway, and must find no unfinished moves. */
 #ifndef TD_MOVES_REBALANCE_H

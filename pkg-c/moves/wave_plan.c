@@ -1,7 +1,7 @@
 /* Implements wave_plan.h. */
 #include "moves/wave_plan.h"
 
-#include "moves/batch.h"
+#include "moves/limit.h"
 
 /* A wave looks at least this long for tables that are left. A maintainer that has closed refuses
  * moves, and the new maintainer lists only some tables while it starts. */
@@ -17,10 +17,10 @@ bool td_wave_is_allowed(const struct td_config *config,
 			const struct td_known_changefeed *changefeed)
 {
 	/* A user who has lowered the batch size wants fewer moves at a time. */
-	if (td_config_batch_size(config) < TD_BATCH_MAX)
+	if ((size_t)td_config_batch_size(config) < TD_MOVES_MAX)
 		return false;
 	/* TiCDC's own drain moves a few dispatchers at once anyway. */
-	return changefeed->has_redo && changefeed->tables > TD_BATCH_PART;
+	return changefeed->has_redo && changefeed->tables > TD_OWN_PACE;
 }
 
 static bool is_due(const struct td_config *config, const struct td_known_changefeed *changefeed)

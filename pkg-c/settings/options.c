@@ -99,8 +99,6 @@ const struct td_option td_options[] = {
 	LIMIT(DAEMON, "max-batch-size", max_batch_size, 0, TD_OPTION_BATCH_SIZE_MAX,
 	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "
 	      "off, and tables that TiCDC will not move still go ten at a time"),
-	SWITCH(DAEMON, "quick-drain", quick_drain, 0,
-	       "move tables in batches in each long drain, not only if it would miss its deadline"),
 	NUMBER(DAEMON, "replication-wait-seconds", replication_wait_seconds, 0, "300", 0, 300,
 	       "longest time that a new pod waits for the changefeeds to catch up before it "
 	       "becomes Ready; 0 means no wait"),

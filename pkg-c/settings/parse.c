@@ -74,7 +74,8 @@ static const char *name_of(const yaml_node_t *key)
 static bool is_removed_key(const char *name)
 {
 	/* The search needs them sorted. */
-	static const char *const removed[] = {"all-at-once", "replication-lag-seconds"};
+	static const char *const removed[] = {"all-at-once", "quick-drain",
+					      "replication-lag-seconds"};
 
 	return td_strv_contains(removed, sizeof(removed) / sizeof(removed[0]), name);
 }

@@ -65,7 +65,9 @@ def start_cluster(way, trouble, seed):
     if way in hooks:
         return Hooked(hooks[way], trouble.family, **options)
     reserve = ("--shutdown-reserve-seconds", str(trouble.reserve_s))
-    return Cluster(trouble.family, mode="release", sidecar_args=reserve + trouble.sidecar_args, **options)
+    builds = {f"ticdc-{index}": trouble.build for index in range(trouble.pods) if trouble.build}
+    return Cluster(trouble.family, mode="release", sidecar_args=reserve + trouble.sidecar_args, builds=builds,
+                   **options)
 
 
 def has_recovered(cluster, caught_up_ms=CAUGHT_UP_MS):

@@ -24,6 +24,7 @@ class Trouble:
     tables: int = 600  # in all
     sim_args: tuple[str, ...] = ()
     sidecar_args: tuple[str, ...] = ()
+    build: str = ""  # the folder of the sidecars' program, if it is not build/release
     tls: bool = False
     grace_s: int = 120
     reserve_s: int = 5  # of the grace period, for TiCDC's own shutdown

@@ -6,7 +6,7 @@ The sidecar prevents each kind of false finish in this way:
 
 - A drain call only counts calls. The family is then undrainable or managed. While it is unknown, the next rule applies.
 - An older build is in the cluster, so TiCDC says 0 at once, and moves nothing. The process must say Draining or
-  Stopping. After 11 to 15 s a terminating pod stops as Undrainable, and only allAtOnce=true moves its tables first.
+  Stopping. After 11 to 15 s a terminating pod stops as Undrainable.
 - An error's body, or a 404, could be read as 0. Only the status 202 with a number counts.
 - The list of captures is empty. That is an error, because the process that responds is itself a capture.
 - Another process responds at the old address. The ID must be the same before and after the metrics.

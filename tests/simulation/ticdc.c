@@ -357,13 +357,14 @@ static void meet_ddl(struct ticdc *t, struct piece *maintainer, struct feed *fee
 	maintainer->move_ms = feed->is_stuck ? NEVER : maintainer->move_ms + t->ddl_ms;
 }
 
-static void move_off(struct ticdc *t, int capture)
+/* Keeps a batch of the pieces from `first` up to `end` on their way off the capture. */
+static void move_batch_off(struct ticdc *t, int capture, int first, int end)
 {
 	int busy = 0;
 
-	for (int i = 0; i < PIECES; i++)
+	for (int i = first; i < end; i++)
 		busy += t->pieces[i].at == capture && t->pieces[i].to != NOBODY && !t->pieces[i].is_held;
-	for (int i = 0; i < PIECES && busy < BATCH; i++) {
+	for (int i = first; i < end && busy < BATCH; i++) {
 		struct piece *piece = &t->pieces[i], *maintainer = &t->pieces[i - i % (1 + TABLES)];
 
 		if (piece->at != capture || has_operator(piece) || feed_of(t, i)->is_paused)
@@ -380,6 +381,14 @@ static void move_off(struct ticdc *t, int capture)
 			meet_ddl(t, piece, feed_of(t, i));
 		busy++;
 	}
+}
+
+static void move_off(struct ticdc *t, int capture)
+{
+	int span = t->has_batch_for_each_feed ? 1 + TABLES : PIECES;
+
+	for (int first = 0; first < PIECES; first += span)
+		move_batch_off(t, capture, first, first + span);
 }
 
 /* Only the native family has a target here: classic.c schedules the classic one, and the fake drain begins nothing. */

@@ -18,6 +18,7 @@
 #define OWN_PACE 10	  /* TiCDC's drain keeps so many moves of a changefeed unfinished */
 #define WAIT_STEP_MS 2000 /* claim_a_waiting_move_responds_in_steps_of_two_seconds */
 #define STEP_MS 100
+#define SCAN_SLOTS_MAX 20
 
 struct table {
 	int capture;
@@ -35,8 +36,9 @@ struct feed {
 	bool hangs;	/* its checkpoint stands still */
 	bool is_frozen; /* it accepts moves, but no table leaves */
 	bool refuses_moves;
-	bool has_redo; /* the metrics count its tables as redo dispatchers */
-	int requests;  /* for moves, with those that were refused */
+	bool lists_nothing; /* a request for its tables gets no response */
+	bool has_redo;	    /* the metrics count its tables as redo dispatchers */
+	int requests;	    /* for moves, with those that were refused */
 };
 
 struct ticdc {
@@ -47,6 +49,11 @@ struct ticdc {
 	struct feed feeds[FEEDS_MAX];
 	int feed_count;
 	int64_t scan_ms;
+	/* What a move takes before its scan. */
+	int64_t timers_ms;
+	/* How many scans TiKV runs at a time, or 0 for any number, and when each of those slots is free. */
+	int scan_slots;
+	int64_t slot_free_ms[SCAN_SLOTS_MAX];
 	bool moves_tables_in_drain; /* otherwise only the sidecar's requests move them */
 
 	int64_t began_wall_ms;
@@ -54,6 +61,7 @@ struct ticdc {
 	int accepted_moves[CAPTURES]; /* by their destination */
 	int listings;
 	int most_unfinished;
+	int64_t longest_move_ms;
 };
 
 static inline int64_t ticdc_now_ms(const struct ticdc *ticdc)
@@ -82,12 +90,28 @@ static inline int count_unfinished(const struct ticdc *ticdc, const struct feed 
 	return count;
 }
 
+/* Queues the scan of a move that begins now, and returns when it ends. */
+static inline int64_t book_scan(struct ticdc *ticdc)
+{
+	int64_t due_ms = ticdc_now_ms(ticdc) + ticdc->timers_ms;
+	int64_t *free_ms = ticdc->slot_free_ms;
+
+	if (!ticdc->scan_slots)
+		return due_ms + ticdc->scan_ms;
+	for (int slot = 1; slot < ticdc->scan_slots; slot++)
+		if (ticdc->slot_free_ms[slot] < *free_ms)
+			free_ms = &ticdc->slot_free_ms[slot];
+	*free_ms = td_max_ms(*free_ms, due_ms) + ticdc->scan_ms;
+	return *free_ms;
+}
+
 static inline void begin_move(struct ticdc *ticdc, struct table *table, int destination)
 {
 	int unfinished = 0;
 
 	table->capture = destination;
-	table->scanned_ms = ticdc_now_ms(ticdc) + ticdc->scan_ms;
+	table->scanned_ms = book_scan(ticdc);
+	ticdc->longest_move_ms = td_max_ms(ticdc->longest_move_ms, table->scanned_ms - ticdc_now_ms(ticdc));
 	for (int i = 0; i < ticdc->feed_count; i++)
 		unfinished += count_unfinished(ticdc, &ticdc->feeds[i]);
 	if (unfinished > ticdc->most_unfinished)
@@ -257,11 +281,14 @@ static inline void serve_move(struct ticdc *ticdc, const struct peer_request *re
 		return;
 	}
 	ticdc->accepted_moves[destination]++;
-	if (!feed->is_frozen)
+	/* A request for a table that is moving joins that move. */
+	if (!feed->is_frozen && table->scanned_ms <= ticdc_now_ms(ticdc))
 		begin_move(ticdc, table, destination);
 	if (strstr(request->uri, "wait=true")) {
+		int64_t left_ms = td_max_ms(table->scanned_ms - ticdc_now_ms(ticdc), 0);
+
 		table->waiter = request->http;
-		table->response_ms = ticdc_now_ms(ticdc) + (ticdc->scan_ms / WAIT_STEP_MS + 1) * WAIT_STEP_MS;
+		table->response_ms = ticdc_now_ms(ticdc) + (left_ms / WAIT_STEP_MS + 1) * WAIT_STEP_MS;
 	} else {
 		peer_reply(request, 200, "{}");
 	}
@@ -276,7 +303,8 @@ static inline void serve_changefeed(struct ticdc *ticdc, const struct peer_reque
 		serve_move(ticdc, request, feed);
 	} else if (strstr(request->uri, "/tables?")) {
 		ticdc->listings++;
-		peer_reply_json(request, 200, tables_new(feed));
+		if (!feed->lists_nothing)
+			peer_reply_json(request, 200, tables_new(feed));
 	} else {
 		peer_reply_json(request, 200,
 				json_pack("{s:o, s:s, s:{}}", "id", json_sprintf("feed-%d", number), "maintainer_addr",

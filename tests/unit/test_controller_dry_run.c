@@ -364,7 +364,7 @@ static void the_note_on_a_version_says_what_it_gets(void **state)
 	assert_result(TD_STATUS_TRUE, "HandsOff", "TiCDC v8.5.9 gets a hand-off");
 	assert_null(strstr(td_dry_run_condition(test.run)->message, "v8.5.8"));
 	assert_result(TD_STATUS_TRUE, "HandsOff", "if TiCDC requires the release's password");
-	test.config.quick_drain = true;
+	test.config.max_batch_size = (struct td_limit){.is_set = true, .value = 20};
 	td_dry_run_note_version(test.run, "v8.5.7");
 	assert_result(TD_STATUS_FALSE, "Undrainable", "See docs/evaluate.md#versions");
 }

@@ -46,7 +46,6 @@ static void a_drain_that_misses_its_deadline_gets_help_until_it_is_empty(void **
 	move(&s, 4, 10);
 	assert_true(td_pace_wants_batches(&s.core));
 	assert_true(says(&s, "needs about 572 s more, which does NOT fit into the 53"));
-	assert_in_range(s.core.pace.unaided.move_ms, 5800, 6200);
 	move(&s, 9, 100);
 	assert_true(td_pace_wants_batches(&s.core));
 	assert_true(says(&s, "which fits"));
@@ -203,7 +202,7 @@ static void help_is_claimed_only_while_ticdc_accepts_moves(void **state)
 	assert_true(says(&s, "cannot move the split tables of default/orders"));
 }
 
-static void a_quick_drain_gets_batches_unless_it_is_nearly_over_or_they_are_off(void **state)
+static void quick_moves_bring_batches_unless_the_drain_is_nearly_over_or_they_are_off(void **state)
 {
 	static const struct {
 		uint32_t tables;
@@ -214,7 +213,6 @@ static void a_quick_drain_gets_batches_unless_it_is_nearly_over_or_they_are_off(
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		begin(&s, TD_FAMILY_NATIVE, cases[i].tables, 0);
-		s.goal.is_quick = true;
 		s.goal.allows_batches = cases[i].allows_batches;
 		script_want(&s);
 		for (int step = 0; step < 4; step++) {
@@ -226,19 +224,18 @@ static void a_quick_drain_gets_batches_unless_it_is_nearly_over_or_they_are_off(
 	}
 }
 
-static void a_quick_drain_measures_a_whole_batch_of_ticdc(void **state)
+static void those_batches_last_until_the_end_or_until_the_moves_slow_down(void **)
 {
 	struct script s;
 
-	(void)state;
-	begin(&s, TD_FAMILY_NATIVE, 500, 0);
-	s.goal.is_quick = true;
-	script_want(&s);
-	move(&s, 1, 10);
-	move(&s, 1, 6);
-	assert_false(td_pace_wants_batches(&s.core));
-	move(&s, 1, 4);
-	assert_true(td_pace_wants_batches(&s.core));
+	for (int slows_down = 0; slows_down <= 1; slows_down++) {
+		begin(&s, TD_FAMILY_NATIVE, 200, 0);
+		for (int step = 0; step < 15; step++) {
+			s.counts.dispatchers -= 10;
+			script_pass(&s, slows_down && step > 5 ? 6000 : 1600);
+		}
+		assert_int_equal(td_core_wanted_moves(&s.core), slows_down ? 0 : TD_MOVES_BATCH);
+	}
 }
 
 static void a_standstill_causes_no_moves(void **state)
@@ -335,8 +332,8 @@ int main(void)
 		cmocka_unit_test(help_can_be_switched_off),
 		cmocka_unit_test(a_classic_drain_that_does_not_fit_names_the_setting),
 		cmocka_unit_test(help_is_claimed_only_while_ticdc_accepts_moves),
-		cmocka_unit_test(a_quick_drain_gets_batches_unless_it_is_nearly_over_or_they_are_off),
-		cmocka_unit_test(a_quick_drain_measures_a_whole_batch_of_ticdc),
+		cmocka_unit_test(quick_moves_bring_batches_unless_the_drain_is_nearly_over_or_they_are_off),
+		cmocka_unit_test(those_batches_last_until_the_end_or_until_the_moves_slow_down),
 		cmocka_unit_test(a_standstill_causes_no_moves),
 		cmocka_unit_test(uncounted_tables_get_moves_until_the_last_has_left),
 		cmocka_unit_test(a_standstill_after_quick_moves_causes_no_moves),

@@ -48,7 +48,7 @@ static void begin(struct world *world, uint64_t seed, const uint32_t *keep)
 		for (int t = 1; t <= TABLES; t++)
 			world->tables[c][t].at = (int)rng_below(&world->random, NODES);
 	}
-	td_drain_scheduler_init(&world->scheduler, TD_FAMILY_MANAGED, keep, TD_BATCH_MAX);
+	td_drain_scheduler_init(&world->scheduler, TD_FAMILY_MANAGED, keep, TD_MOVES_MAX);
 }
 
 static uint32_t count(const struct world *world, enum td_work_kind work, int node)
@@ -94,7 +94,7 @@ static void see(struct world *world, int source)
 	load.counts.dispatchers = count(world, TD_WORK_DISPATCHERS, source);
 	td_drain_scheduler_observe(&world->scheduler, &load, world->now_ms);
 	if (td_drain_scheduler_is_pass_due(&world->scheduler, world->now_ms))
-		td_drain_scheduler_begin_pass(&world->scheduler, TD_MOVES_STEADY, 0, world->now_ms);
+		td_drain_scheduler_begin_pass(&world->scheduler, TD_MOVES_STEADY, world->now_ms);
 }
 
 static struct item *item_of(struct world *world, const struct td_move *move)
@@ -401,7 +401,7 @@ static void what_is_entrusted_to_ticdc_is_not_waited_for(void **state)
 		world.maintainers[c].at = 1;
 	(void)place(&world, 0);
 	see(&world, 0);
-	td_drain_scheduler_begin_pass(&world.scheduler, TD_MOVES_HAND_OFF, 0, world.now_ms);
+	td_drain_scheduler_begin_pass(&world.scheduler, TD_MOVES_HAND_OFF, world.now_ms);
 	while (td_drain_scheduler_next(&world.scheduler, world.now_ms, &order)) {
 		if (!order.move) {
 			list(&world, 0, &order);
@@ -446,7 +446,7 @@ static void changefeeds_are_listed_side_by_side(void **state)
 	}
 	(void)place(&world, 0);
 	see(&world, 0);
-	for (int i = 0; i < TD_LISTS_MAX; i++)
+	for (size_t i = 0; i < TD_LISTS_MAX; i++)
 		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &listings[i]) && !listings[i].move);
 	assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
 	assert_true(world.scheduler.pass.is_open);
@@ -455,7 +455,7 @@ static void changefeeds_are_listed_side_by_side(void **state)
 	assert_non_null(order.move);
 	assert_string_equal(order.move->changefeed, listings[3].list->changefeed);
 	obey(&world, 0, order.move);
-	for (int i = 0; i < TD_LISTS_MAX; i++)
+	for (size_t i = 0; i < TD_LISTS_MAX; i++)
 		if (i != 3)
 			list(&world, 0, &listings[i]);
 	(void)run(&world, 0, 100000);
@@ -469,7 +469,7 @@ static void without_batches_ten_tables_move_in_all(void **state)
 
 	(void)state;
 	begin(&world, 9, NULL);
-	world.scheduler.limiter.size_max = 0;
+	world.scheduler.limiter.limit.max = 0;
 	(void)place(&world, 0);
 	(void)run(&world, 0, 100000);
 	assert_int_equal(world.most[TD_WORK_DISPATCHERS], 10);
@@ -495,7 +495,7 @@ static int seconds_in_limiter(bool may_split)
 	do {
 		world.now_ms += 1000;
 		td_drain_scheduler_observe(&world.scheduler, &load, world.now_ms);
-		td_drain_scheduler_begin_pass(&world.scheduler, TD_MOVES_STEADY, 0, world.now_ms);
+		td_drain_scheduler_begin_pass(&world.scheduler, TD_MOVES_STEADY, world.now_ms);
 		while (td_drain_scheduler_next(&world.scheduler, world.now_ms, &order))
 			if (order.move)
 				td_drain_scheduler_responded(&world.scheduler, order.move, TD_MOVE_ACCEPTED, world.now_ms);

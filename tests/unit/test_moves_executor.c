@@ -14,7 +14,6 @@ struct run {
 	int move_status;
 	int seconds;
 	struct td_connections *connections;
-	struct td_first_plan *first_plan;
 	const char *address;	/* that the capture advertises */
 	const char *changefeed; /* default/orders, if NULL */
 	const char *maintainer; /* the peer itself, if NULL */
@@ -59,7 +58,6 @@ static void run_passes(struct peer *peer, struct run *run)
 						    .capture = ID,
 						    .family = run->is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
 						    .connections = run->connections,
-						    .first_plan = run->first_plan,
 						    .pass_settled = on_settled,
 						    .userdata = run};
 	const struct td_capture_load load = {.changefeeds = {&changefeed, &changefeed},
@@ -71,7 +69,7 @@ static void run_passes(struct peer *peer, struct run *run)
 		(void)snprintf(nodes[0].address, sizeof(nodes[0].address), "%s", run->address);
 	for (int second = 0; second < run->seconds; second++) {
 		td_executor_observe(executor, &load);
-		td_executor_begin_pass(executor, run->kinds, 0);
+		td_executor_begin_pass(executor, run->kinds, NULL);
 		td_executor_set_destinations(executor, nodes, 3);
 		td_timer_arm(timer, 1000);
 		td_loop_run(peer->loop);
@@ -107,7 +105,8 @@ static size_t count_moves(struct peer *peer, struct run *run)
 
 static struct run batch(int move_status, int seconds)
 {
-	return (struct run){.kinds = TD_MOVES_BATCH, .size_max = 100, .move_status = move_status, .seconds = seconds};
+	return (struct run){
+		.kinds = TD_MOVES_BATCH | TD_MOVES_URGENT, .size_max = 100, .move_status = move_status, .seconds = seconds};
 }
 
 static struct run classic(int seconds)
@@ -180,24 +179,21 @@ static void moves_stop_when_the_connections_are_spent(void **state)
 
 static void an_unsent_request_costs_neither_connections_nor_size(void **state)
 {
-	struct td_connections connections = {.share = 3 * TD_COST_LISTING + 10 * TD_COST_FORWARDED};
+	struct td_connections connections = {.share = 3 * TD_COST_LISTING + 5 * TD_COST_FORWARDED};
 	struct run run = batch(NO_RESPONSE, 2);
 
+	run.kinds = TD_MOVES_BATCH;
 	run.connections = &connections;
 	run.maintainer = "127.0.0.1:1";
-	assert_int_equal(count_moves(*state, &run), 10);
+	assert_int_equal(count_moves(*state, &run), 5);
 }
 
 /* Returns how many of a pass's first moves reach the pod's process, if nothing listens at the maintainer's address. */
 static size_t count_first_moves(struct peer *peer, const char *capture_address)
 {
-	struct td_known_changefeed orders = {.name = (char *)"default/orders", .first.unsent = 5};
-	struct td_known_changefeeds known = {.at = &orders, .count = 1};
-	struct td_first_plan plan = {.known = &known};
 	struct run run = batch(200, 1);
 
 	run.kinds = TD_MOVES_FIRST;
-	run.first_plan = &plan;
 	run.address = capture_address;
 	run.maintainer = "127.0.0.1:1";
 	return count_moves(peer, &run);
@@ -206,7 +202,7 @@ static size_t count_first_moves(struct peer *peer, const char *capture_address)
 /* The pod's process would forward a move for a maintainer that has left, at more than the cost that was paid. */
 static void first_moves_skip_the_maintainers_address_only_if_it_is_the_pods(void **state)
 {
-	assert_int_equal(count_first_moves(*state, "127.0.0.1:1"), 5);
+	assert_int_equal(count_first_moves(*state, "127.0.0.1:1"), 14);
 	assert_int_equal(count_first_moves(*state, "127.0.0.1:2"), 0);
 }
 

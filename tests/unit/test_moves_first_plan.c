@@ -13,6 +13,7 @@ static struct {
 	struct td_known_changefeeds known;
 	struct td_config config;
 	struct td_first_plan plan;
+	struct td_move_limit limit;
 	struct td_connections *connections;
 	struct td_dispatcher_counts tables[FEEDS];
 	struct td_operator_counts operators[FEEDS];
@@ -47,6 +48,7 @@ static void begin(uint32_t large, uint32_t small)
 	memset(&test, 0, sizeof(test));
 	test.now_ms = 1000000;
 	test.maintainers = FEEDS;
+	test.limit.max = TD_MOVES_MAX;
 	test.plan = (struct td_first_plan){.known = &test.known, .config = &test.config};
 	test.tables[0].all = large;
 	test.tables[1].all = small;
@@ -62,13 +64,13 @@ static void expect_pass(uint32_t large, uint32_t small)
 	struct td_strv chosen = {0};
 
 	observe();
-	td_first_plan_begin_pass(&test.plan, test.connections, test.now_ms, &chosen);
+	td_first_plan_begin_pass(&test.plan, &test.limit, test.connections, test.now_ms, &chosen);
 	for (size_t i = 0; i < chosen.count; i++) {
 		int feed = strcmp(chosen.at[i], names[0]) != 0;
 
 		moved[feed] = (uint32_t)td_first_plan_take(&test.plan, names[feed], test.tables[feed].all, 0);
 		for (uint32_t move = 0; move < moved[feed]; move++)
-			td_first_plan_add_move(&test.plan, names[feed], test.now_ms);
+			td_first_plan_add_move(&test.plan, names[feed]);
 		test.tables[feed].all -= moved[feed];
 		test.operators[feed].unfinished += moved[feed];
 		test.operators[feed].begun += moved[feed];
@@ -118,7 +120,7 @@ static void the_batch_size_limits_quick_moves(void **state)
 {
 	(void)state;
 	begin(100, 100);
-	test.config.max_batch_size = (struct td_limit){.is_set = true, .value = 0};
+	test.limit.max = 0;
 	expect_pass(10, 10);
 	finish_moves_after(100);
 	expect_pass(10, 10);

@@ -89,6 +89,51 @@ static void moves_without_effect_are_repeated_every_five_seconds(void **state)
 	stop(ticdc);
 }
 
+static void a_refusal_ends_the_requests_for_its_changefeed_until_the_next_list(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+	struct feed *refusing = ticdc_add_feed(ticdc, 0, 40);
+	const struct feed *other = ticdc_add_feed(ticdc, 0, 40);
+
+	refusing->refuses_moves = true;
+	rebalance_for(ticdc, 4000);
+	assert_in_range(refusing->requests, 1, OWN_PACE);
+	assert_int_equal(count_tables(other, LOCAL), 30);
+	refusing->refuses_moves = false;
+	ticdc_run(ticdc, 3000);
+	assert_int_equal(count_tables(refusing, LOCAL), 30);
+	stop(ticdc);
+}
+
+/* Each further request with a stale password would be another failed login. */
+static void with_a_password_the_first_move_goes_alone(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+	struct feed *feed = ticdc_add_feed(ticdc, 0, 40);
+
+	ticdc->cluster.config.ticdc_password_file = (char *)"password"; /* the client exists already, and sends none */
+	feed->refuses_moves = true;
+	rebalance_for(ticdc, 4000);
+	assert_int_equal(feed->requests, 1);
+	stop(ticdc);
+}
+
+static void a_silent_maintainer_holds_up_only_its_own_changefeed(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+	struct feed *silent = ticdc_add_feed(ticdc, 0, 4);
+	struct feed *late = ticdc_add_feed(ticdc, 0, 4);
+
+	silent->lists_nothing = true;
+	late->hangs = true;
+	rebalance_for(ticdc, 3000);
+	late->hangs = false;
+	ticdc_run(ticdc, 2000);
+	assert_int_equal(late->requests, SHARE);
+	assert_int_equal(ticdc->listings, 2);
+	stop(ticdc);
+}
+
 /* A quarter of the second pod's 133 connections pays for three lists and their nine moves. */
 static void with_tls_the_moves_stay_within_their_connections(void **state)
 {
@@ -149,6 +194,9 @@ int main(void)
 		cmocka_unit_test(each_changefeed_gets_its_share_at_once_and_no_more),
 		cmocka_unit_test(a_changefeed_that_hangs_or_lags_is_spared),
 		cmocka_unit_test(moves_without_effect_are_repeated_every_five_seconds),
+		cmocka_unit_test(a_refusal_ends_the_requests_for_its_changefeed_until_the_next_list),
+		cmocka_unit_test(with_a_password_the_first_move_goes_alone),
+		cmocka_unit_test(a_silent_maintainer_holds_up_only_its_own_changefeed),
 		cmocka_unit_test(with_tls_the_moves_stay_within_their_connections),
 		cmocka_unit_test(nothing_moves_beside_another_drain_or_in_a_version_that_is_not_drained),
 	};

@@ -52,7 +52,7 @@ static int run_pass(struct cluster *cluster, size_t source, int moves_max)
 	struct td_drain_action action;
 	int moves = 0;
 
-	td_drain_scheduler_begin_pass(scheduler, TD_MOVES_WAVE, 0, 0);
+	td_drain_scheduler_begin_pass(scheduler, TD_MOVES_WAVE, 0);
 	while (moves < moves_max) {
 		struct td_move *move;
 
@@ -80,7 +80,7 @@ static void run_wave(struct cluster *cluster, size_t source, int moves_per_pass)
 	for (size_t pod = 0; pod < cluster->pods; pod++)
 		cluster->nodes[pod].id[0] = (char)('0' + pod);
 	memset(cluster->arriving, 0, sizeof(cluster->arriving));
-	td_drain_scheduler_init(&cluster->scheduler, TD_FAMILY_NATIVE, NULL, TD_BATCH_MAX);
+	td_drain_scheduler_init(&cluster->scheduler, TD_FAMILY_NATIVE, NULL, TD_MOVES_MAX);
 	td_drain_scheduler_observe(&cluster->scheduler, &load, 0);
 	while (run_pass(cluster, source, moves_per_pass))
 		continue;

@@ -36,19 +36,24 @@ static struct feed *add_redo_feed(int local_tables, int other_tables)
 }
 
 /* Deletes the local pod, and runs until TiCDC has begun its drain. */
-static void begin_drain(void)
+static void begin_drain_with_grace(int64_t grace_ms)
 {
 	int64_t now_ms;
 
 	ticdc_run(test.ticdc, STEP_MS);
 	now_ms = ticdc_now_ms(test.ticdc);
 	test.termination = (struct td_termination){
-		.is_terminating = true, .since_ms = now_ms, .deadline_ms = now_ms + GRACE_MS, .until_ms = now_ms + GRACE_MS};
+		.is_terminating = true, .since_ms = now_ms, .deadline_ms = now_ms + grace_ms, .until_ms = now_ms + grace_ms};
 	ticdc_delete_pod(test.ticdc, "ticdc-0");
 	while (test.ticdc->liveness[LOCAL] == TD_ALIVE) {
 		assert_true(ticdc_now_ms(test.ticdc) < now_ms + 5000);
 		ticdc_run(test.ticdc, STEP_MS);
 	}
+}
+
+static void begin_drain(void)
+{
+	begin_drain_with_grace(GRACE_MS);
 }
 
 static const char *report_field(const char *path)
@@ -168,29 +173,84 @@ static void an_empty_pod_reports_the_unfinished_moves_of_its_wave_until_they_end
 	stop();
 }
 
-/* Returns how long 300 tables take to leave a pod whose deadline is not at risk. */
-static int64_t measure_drain_ms(bool is_quick)
-{
-	struct ticdc *ticdc = start();
-	const struct feed *feed = ticdc_add_feed(ticdc, 300, 0);
-	int64_t took_ms = 0;
+/* Changefeeds whose tables TiCDC's drain moves, at the times of a real TiCDC. */
+struct large_drain {
+	int feeds, tables;
+	int64_t scan_ms;
+	int scan_slots;
+	int64_t grace_ms;
+};
 
-	ticdc->cluster.config.quick_drain = is_quick;
-	ticdc->scan_ms = 1600;
-	ticdc->moves_tables_in_drain = true;
-	begin_drain();
-	for (; count_tables(feed, LOCAL) && took_ms < GRACE_MS; took_ms += STEP_MS)
-		ticdc_run(ticdc, STEP_MS);
-	ticdc_run(ticdc, 2 * WAIT_STEP_MS); /* the last requests get their responses */
-	assert_int_equal(feed->requests > 0, is_quick);
-	stop();
-	return took_ms;
+struct outcome {
+	int64_t took_ms;
+	int64_t longest_move_ms;
+	int requests;
+};
+
+static bool has_local_tables(const struct ticdc *ticdc)
+{
+	for (int i = 0; i < ticdc->feed_count; i++)
+		if (count_tables(&ticdc->feeds[i], LOCAL))
+			return true;
+	return false;
 }
 
-static void a_quick_drain_is_faster_than_ticdc(void **state)
+static struct outcome play(struct large_drain drain, int64_t max_batch_size)
 {
-	(void)state;
-	assert_in_range(measure_drain_ms(true), 1, measure_drain_ms(false) * 8 / 10);
+	struct ticdc *ticdc = start();
+	struct outcome outcome = {0};
+
+	ticdc->cluster.config.max_batch_size = (struct td_limit){.is_set = true, .value = max_batch_size};
+	for (int i = 0; i < drain.feeds; i++)
+		(void)ticdc_add_feed(ticdc, drain.tables, 0);
+	ticdc->timers_ms = 1500;
+	ticdc->scan_ms = drain.scan_ms;
+	ticdc->scan_slots = drain.scan_slots;
+	ticdc->moves_tables_in_drain = true;
+	begin_drain_with_grace(drain.grace_ms);
+	for (; has_local_tables(ticdc) && outcome.took_ms < drain.grace_ms; outcome.took_ms += STEP_MS)
+		ticdc_run(ticdc, STEP_MS);
+	ticdc_run(ticdc, 2 * WAIT_STEP_MS); /* the last requests get their responses */
+	outcome.longest_move_ms = ticdc->longest_move_ms;
+	for (int i = 0; i < drain.feeds; i++)
+		outcome.requests += ticdc->feeds[i].requests;
+	stop();
+	return outcome;
+}
+
+/* TiCDC alone needs 78 s and 30 s. */
+static void with_quick_scans_a_large_drain_is_faster_than_ticdc(void **)
+{
+	assert_in_range(play((struct large_drain){1, 500, 5, 6, GRACE_MS}, 100).took_ms, 1, 23000);
+	assert_in_range(play((struct large_drain){3, 200, 5, 6, GRACE_MS}, 100).took_ms, 1, 21000);
+}
+
+static void a_short_drain_gets_no_request(void **)
+{
+	assert_int_equal(play((struct large_drain){3, 60, 5, 6, GRACE_MS}, 100).requests, 0);
+}
+
+/* TiCDC moves ten tables of each changefeed, so several changefeeds leave quickly although each move is slow. */
+static void with_slow_scans_a_drain_in_time_is_left_to_ticdc(void **)
+{
+	assert_int_equal(play((struct large_drain){1, 150, 1000, 6, GRACE_MS}, 100).requests, 0);
+	assert_int_equal(play((struct large_drain){3, 100, 1000, 6, GRACE_MS}, 100).requests, 0);
+}
+
+/* These scans are just quick enough for batches, until the batches make them wait. */
+static void batches_do_not_slow_the_moves_down(void **)
+{
+	const struct large_drain drain = {1, 200, 500, 6, GRACE_MS};
+	const struct outcome helped = play(drain, 100);
+
+	assert_true(helped.requests > 0);
+	assert_in_range(helped.longest_move_ms, 1, play(drain, 0).longest_move_ms);
+}
+
+/* TiCDC alone needs 206 s. */
+static void slow_moves_get_batches_for_the_deadline(void **)
+{
+	assert_in_range(play((struct large_drain){1, 600, 2000, 0, 100000}, 100).took_ms, 1, 55000);
 }
 
 int main(void)
@@ -202,7 +262,11 @@ int main(void)
 		cmocka_unit_test(a_wave_leaves_split_tables_to_ticdc),
 		cmocka_unit_test(a_wave_that_moves_goes_on_after_ten_seconds),
 		cmocka_unit_test(an_empty_pod_reports_the_unfinished_moves_of_its_wave_until_they_end),
-		cmocka_unit_test(a_quick_drain_is_faster_than_ticdc),
+		cmocka_unit_test(with_quick_scans_a_large_drain_is_faster_than_ticdc),
+		cmocka_unit_test(a_short_drain_gets_no_request),
+		cmocka_unit_test(with_slow_scans_a_drain_in_time_is_left_to_ticdc),
+		cmocka_unit_test(batches_do_not_slow_the_moves_down),
+		cmocka_unit_test(slow_moves_get_batches_for_the_deadline),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,7 +35,7 @@ static void options_stand_under_their_roles(void **state)
 		"\n  --listen ",     "\nOptions of the sidecar and the controller:",
 		"\n  --ticdc-user ", "\nOptions of the sidecar:",
 		"\n  --gate-port ",  "\nKeys of the settings file:",
-		" quick-drain",
+		" max-batch-size",
 	};
 	const char *rest = help();
 

@@ -38,7 +38,7 @@ static void what_people_write_means_what_they_mean(void **state)
 		{TEXT("{}"), "warn", "app=ticdc", 20},
 		{TEXT("log-level:\nnode-shutdown-seconds: ~\npod-selector: null\n"), "warn", "app=ticdc", 20},
 		/* a key that has been removed */
-		{TEXT("replication-lag-seconds: 15\nall-at-once: true\n"), "warn", "app=ticdc", 20},
+		{TEXT("replication-lag-seconds: 15\nall-at-once: true\nquick-drain: true\n"), "warn", "app=ticdc", 20},
 		{TEXT("replication-lag-seconds: [any]\nlog-level: debug\n"), "debug", "app=ticdc", 20},
 		/* all of them */
 		{TEXT("log-level: debug\npod-selector: a=b,c=d\nnode-shutdown-seconds: 10\n"), "debug", "a=b,c=d", 10},

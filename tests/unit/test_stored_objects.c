@@ -682,7 +682,6 @@ static void assert_has_keys_of_0_16_0(const struct td_config *config, int64_t ma
 {
 	assert_has_keys_of_first_format(config);
 	assert_limit_equal(config->max_batch_size, 8);
-	assert_true(config->quick_drain);
 	assert_limit_equal(config->max_drain_seconds, max_drain_s);
 	assert_limit_equal(config->pause_lagging_seconds, 120);
 }

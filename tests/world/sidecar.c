@@ -44,7 +44,6 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 			td_asprintf("--listen=0.0.0.0:%d", metrics_port(pod)),
 			has_batch_size ? td_asprintf("--max-batch-size=%d", traits_max_batch_size())
 				       : td_strdup("--max-batch-size="),
-			td_asprintf("--quick-drain=%s", world.traits.has_quick_drain ? "true" : "false"),
 			world.traits.has_drain_limit ? td_asprintf("--max-drain-seconds=%d", world.traits.drain_limit_s)
 						     : td_strdup("--max-drain-seconds="),
 			td_asprintf("--pause-lagging-seconds=%s", world.traits.has_pause_off ? "0" : ""),

@@ -89,8 +89,8 @@ void traits_trace(void)
 	TRACE_TRAIT(has_foreign_capture);
 	TRACE_TRAIT(has_batches_off);
 	TRACE_TRAIT(has_small_batches);
-	TRACE_TRAIT(has_quick_drain);
 	TRACE_TRAIT(racy_pods);
+	TRACE_TRAIT(has_batch_for_each_feed);
 	TRACE_TRAIT(later_pods);
 	TRACE_TRAIT(has_passwords);
 	TRACE_TRAIT(creates_tables_at_moves);

@@ -4,7 +4,7 @@
  *  - A table that TiCDC's drain is going to move gets a request only in a wave, in a batch, or beside forgotten
  *    tables after a minute in which no move has ended.
  *  - Before the drain, only the tables of the pod's own maintainers move.
- *  - A batch needs a deadline or the quick drain, and takes redo dispatchers first.
+ *  - A batch needs a deadline or quick moves, and takes redo dispatchers first.
  *  - A wave needs a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
  *    dispatchers first, and ends within a minute. Only its moves are exempt from the limits.
  *  - While a running capture has the race between moves, there is no wave, no batch and no hand-off.
@@ -19,8 +19,9 @@
 #define STANDSTILL_MS SECONDS(60)
 #define SPLIT_MS SECONDS(120) /* a classic table that has moved for so long looks like a split table */
 #define WAVE_MS SECONDS(60)
-#define FIXED_RELEASE 8	       /* v8.5.8 has no race between moves */
-#define LIST_AGE_MS SECONDS(6) /* the sidecar uses a list of tables for at most this long */
+#define SLOW_SCAN_MS SECONDS(4) /* even the quickest of such moves takes 2 s */
+#define FIXED_RELEASE 8		/* v8.5.8 has no race between moves */
+#define LIST_AGE_MS SECONDS(6)	/* the sidecar uses a list of tables for at most this long */
 
 static int64_t requested_ms[FEEDS][1 + TABLES]; /* of the last request, or 0 */
 static bool is_in_wave[FEEDS][1 + TABLES];
@@ -77,7 +78,7 @@ static bool may_have_batches(const struct pod *pod)
 
 	if (traits->arch != NATIVE || traits->has_batches_off || has_racy_capture())
 		return false;
-	return traits->has_quick_drain || (pod_is_terminating(pod) && may_be_late);
+	return traits->scan_ms < SLOW_SCAN_MS || (pod_is_terminating(pod) && may_be_late);
 }
 
 static void judge_limits(const struct pod *pod, int feed)

@@ -23,10 +23,22 @@ static void draw_batch_size(struct traits *traits)
 	traits->has_small_batches = permille > 850;
 }
 
+/* Only quick moves get batches without a need, and only if TiCDC alone would take long. So one of two pods has the
+ * tables. With small batches, a redo log gets those in place of its wave. */
+static void make_long_and_quick(struct traits *traits, bool has_small_batches)
+{
+	world.owners[0].replicas = 2;
+	traits->scan_ms = 1800;
+	traits->has_batch_for_each_feed = true;
+	traits->has_batches_off = false;
+	traits->has_small_batches = has_small_batches;
+}
+
 static void live(void)
 {
 	struct traits *traits = &world.traits;
 	enum incident_kind first = sim_chance(500) ? INCIDENT_DELETION : INCIDENT_REQUEST;
+	bool is_quick, has_small_batches;
 
 	world.owners[world.owner_count++] = (struct owner){.name = "ticdc", .replicas = (int)sim_range(3, 4)};
 	traits->arch = sim_chance(600) ? NATIVE : CLASSIC;
@@ -37,14 +49,14 @@ static void live(void)
 	traits->latency_ms = 20;
 	traits->grace_s = sim_chance(500) ? sim_range(60, 200) : 600;
 	draw_batch_size(traits);
-	traits->has_quick_drain = sim_chance(300);
+	is_quick = sim_chance(300);
 	for (int i = 0; i < FEEDS; i++)
 		draw_changefeed(&traits->feeds[i], traits->arch);
-	/* These draws decide nothing. They keep each seed's life. */
-	if (!sim_chance(200))
-		(void)sim_chance(500);
+	has_small_batches = !sim_chance(200) && sim_chance(500);
 	if (traits->arch == NATIVE && sim_chance(300))
 		traits->racy_pods = (int)sim_range(1, world.owners[0].replicas);
+	if (is_quick && traits->arch == NATIVE && !traits->racy_pods)
+		make_long_and_quick(traits, has_small_batches);
 	world.mishap_until_ms[MISHAP_MOVES] = NEVER; /* a drain may outlast the grace period */
 	incidents_add((struct incident){.kind = first, .at_ms = FIRST_MS, .span_ms = REQUEST_SPAN_MS});
 	if (traits->arch == CLASSIC)

@@ -81,12 +81,12 @@ static void draw_traits(struct traits *traits, const bool *has)
 	}
 }
 
-/* By default, only a redo log gets a wave, and only a drain that would miss its deadline gets batches. */
-static void draw_settings_of_moves(struct traits *traits)
+/* These draws decide nothing. They keep each seed's life. */
+static void skip_draws(const struct traits *traits)
 {
 	if (traits->arch != UNDRAINABLE)
-		(void)sim_chance(200); /* keeps each seed's life */
-	traits->has_quick_drain = sim_chance(300);
+		(void)sim_chance(200);
+	(void)sim_chance(300);
 }
 
 static int draw_ordinal(void)
@@ -242,7 +242,7 @@ void story_draw(void)
 	draw_features(story.has);
 	draw_traits(&story.traits, story.has);
 	if (IS_LARGE)
-		draw_settings_of_moves(&story.traits);
+		skip_draws(&story.traits);
 
 	story.stops_ms = BEGIN_MS + (story.has[FEATURE_FAULT_IN_DRAIN] ? sim_range(SECOND, FIRST_STOP_MS) : 0);
 	draw_action(&story.requests);
