@@ -7,6 +7,7 @@
 #include "controller/plan/snapshot.h"
 #include "controller/queue/queue.h"
 #include "health/stuck_probe.h"
+#include "view/view.h"
 
 /* To initialize the struct, set `queue`, and zero the rest. */
 struct td_draining_watch {
@@ -15,7 +16,7 @@ struct td_draining_watch {
 	char pod[TD_NAME_MAX], capture[TD_ID_MAX];
 	struct td_stuck_probe probe;
 	struct td_checkpoints own;
-	struct td_ticdc_call *call;
+	struct td_reader metrics;
 	/* When the last read was sent, and when the last successful read arrived. */
 	int64_t sent_ms, read_ms;
 	/* True if the last read showed no maintainers. */

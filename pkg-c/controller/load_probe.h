@@ -10,15 +10,17 @@
 #include "controller/ticdc_probe.h"
 #include "messages/remaining_work.h"
 
-/* To initialize the struct, set the first two members, and zero the rest. */
 struct td_load_probe {
 	struct td_queue *queue;
 	const struct td_ticdc_probe *surveys;
 
 	/* Identifies the proof or the drain for which the load is read, or is 0. */
 	uint64_t key;
-	struct td_ticdc_call *call;
-	struct td_probe_endpoint endpoint;
+	struct td_reader metrics;
+	/* The pod's TiCDC, and the repeated drain request that is in flight, or NULL. */
+	struct td_pod_endpoint storage;
+	struct td_ticdc_endpoint endpoint;
+	struct td_ticdc_call *count_call;
 	int64_t sent_ms;
 	enum td_load_state load;
 	struct td_query_time time;
@@ -28,6 +30,9 @@ struct td_load_probe {
 	struct td_remaining_work remaining;
 	int64_t drain_wall_ms;
 };
+
+void td_load_probe_init(struct td_load_probe *probe, struct td_queue *queue,
+			const struct td_ticdc_probe *surveys);
 
 /* Starts a read if one is due. At most one is in flight, and its result queues a reconcile. */
 void td_load_probe_run(struct td_load_probe *probe, const struct td_probe_scope *scope,

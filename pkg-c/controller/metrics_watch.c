@@ -1,7 +1,6 @@
 /* Implements metrics_watch.h. */
 #include "controller/metrics_watch.h"
 
-#include "api/pod_endpoint.h"
 #include "base/memory.h"
 
 #include <stdlib.h>
@@ -35,26 +34,38 @@ static struct td_watched_metrics *find(const struct td_metrics_watch *watch, con
 	return NULL;
 }
 
-static void on_load(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+static void record(struct td_watched_metrics *entry, const struct td_reading *reading)
 {
-	struct td_metrics_watch *watch = userdata;
-	struct td_watched_metrics *entry = find(watch, watch->capture);
-	bool is_in_doubt =
-		err->code != TD_OK || load->gaps.missing || (load->gaps.absent & TD_METRIC_TABLES);
-	int64_t now_ms = td_loop_now_ms(watch->queue->context->loop);
+	const struct td_capture_load *load = reading->load;
 
-	watch->call = NULL;
-	td_queue_add(watch->queue);
-	if (!entry)
+	entry->read_ms = reading->ended_ms;
+	entry->is_in_doubt = !load || load->gaps.missing || (load->gaps.absent & TD_METRIC_TABLES);
+	if (!load)
 		return;
-	entry->read_ms = now_ms;
-	entry->is_in_doubt = is_in_doubt;
-	if (err->code != TD_OK)
-		return;
-	entry->succeeded_ms = now_ms;
+	entry->succeeded_ms = reading->ended_ms;
 	entry->missing = load->gaps.missing;
 	entry->is_classic = load->is_classic;
 	entry->has_resolved_times = load->resolved_count > 0;
+}
+
+static void on_load(const struct td_reading *reading, void *userdata)
+{
+	struct td_metrics_watch *watch = userdata;
+	struct td_watched_metrics *entry = find(watch, watch->capture);
+
+	if (entry)
+		record(entry, reading);
+	td_reader_done(&watch->reader);
+	td_queue_add(watch->queue);
+}
+
+void td_metrics_watch_init(struct td_metrics_watch *watch, struct td_queue *queue,
+			   const struct td_ticdc_probe *probe)
+{
+	*watch = (struct td_metrics_watch){
+		.queue = queue,
+		.probe = probe,
+		.reader = {.context = queue->context, .done = on_load, .userdata = watch}};
 }
 
 /* A process can become the log coordinator after its first read, as in each upgrade. So all are
@@ -103,13 +114,12 @@ static void follow_captures(struct td_metrics_watch *watch, const struct td_snap
 
 static void start_read(struct td_metrics_watch *watch, const char *pod, const char *capture)
 {
-	const struct td_context *context = watch->queue->context;
-	struct td_pod_endpoint storage;
-	const struct td_ticdc_endpoint endpoint =
-		td_remote_endpoint(context->config, td_informer_get(context->pods, pod), &storage);
+	const struct td_demand demand = {.part = TD_VIEW_METRICS,
+					 .capture = capture,
+					 .pod = td_informer_get(watch->queue->context->pods, pod)};
 
 	(void)td_strlcpy_utf8(watch->capture, sizeof(watch->capture), capture);
-	watch->call = td_ticdc_get_load(context->ticdc, &endpoint, capture, on_load, watch);
+	td_view_demand(&watch->reader, &demand);
 }
 
 static void read_keyspaces(struct td_metrics_watch *watch, const struct td_pod_snapshot *pod,
@@ -129,10 +139,10 @@ void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_probe_
 	follow_captures(watch, snapshot);
 	/* A read of a process that hangs must not delay the others once its pod has gone. */
 	if (!find(watch, watch->capture))
-		watch->call = td_ticdc_cancel(watch->call);
-	if (scope->undrained && !watch->call)
+		td_reader_cancel(&watch->reader);
+	if (scope->undrained && !td_reader_waits(&watch->reader))
 		read_keyspaces(watch, scope->undrained, clock);
-	for (size_t i = 0; i < snapshot->count && !watch->call; i++) {
+	for (size_t i = 0; i < snapshot->count && !td_reader_waits(&watch->reader); i++) {
 		const struct td_pod_snapshot *pod = &snapshot->pods[i];
 		const struct td_watched_metrics *entry = find(watch, capture_of(watch, pod));
 

@@ -6,17 +6,19 @@
 
 #include "controller/ticdc_probe.h"
 
-/* To initialize the struct, set `queue` and `probe`, and zero the rest. */
 struct td_metrics_watch {
 	struct td_queue *queue;
 	const struct td_ticdc_probe *probe;
 	/* An entry for each capture that the last survey has shown in a Ready pod. */
 	struct td_watched_metrics *captures;
 	size_t count;
-	/* The read that is under way, or NULL, and its capture. */
-	struct td_ticdc_call *call;
+	/* The read that is under way, and its capture. */
+	struct td_reader reader;
 	char capture[TD_ID_MAX];
 };
+
+void td_metrics_watch_init(struct td_metrics_watch *watch, struct td_queue *queue,
+			   const struct td_ticdc_probe *probe);
 
 /* Starts the next read that is due. There is one read at a time, because it is costly for TiCDC. */
 void td_metrics_watch_run(struct td_metrics_watch *watch, const struct td_probe_scope *scope,

@@ -3,11 +3,11 @@
 #ifndef TD_CONTROLLER_TICDC_PROBE_H
 #define TD_CONTROLLER_TICDC_PROBE_H
 
-#include "api/pod_endpoint.h"
 #include "controller/plan/history.h"
 #include "controller/queue/queue.h"
 #include "controller/plan/snapshot.h"
-#include "health/checkpoints.h"
+#include "health/known_changefeeds.h"
+#include "view/view.h"
 
 struct td_ticdc_probe;
 
@@ -52,6 +52,9 @@ struct td_probe_scope {
 	 * probe then finds out which changefeeds remain there, and whether they replicate. */
 	const struct td_work_history *without_progress;
 	bool lists_changefeeds;
+	/* True if a stop waits until all changefeeds keep up, so that the cause of a lag matters.
+	 */
+	bool explains_lags;
 	/* True if the rollout waits only for the changefeeds' next advance. */
 	bool expects_progress;
 	/* A pod that may have to be restarted, or NULL. The surveys are then frequent, because no
@@ -86,21 +89,14 @@ const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_pr
 /* Returns the same checkpoints, or NULL unless the last survey has listed all of them. */
 const struct td_checkpoints *td_ticdc_probe_current_checkpoints(const struct td_ticdc_probe *probe);
 
+/* Returns the records of the same lists, for td_sink_judge(). */
+const struct td_known_changefeeds *td_ticdc_probe_records(const struct td_ticdc_probe *probe);
+
 /* True if a survey that ended at since_ms or later has found a new coordinator. The first
  * coordinator that the controller sees counts as new. */
 bool td_ticdc_probe_saw_election(const struct td_ticdc_probe *probe, int64_t since_ms);
 /* True if TiCDC's coordinator is known to have taken over directly from this capture. */
 bool td_ticdc_probe_saw_handover(const struct td_ticdc_probe *probe, const char *capture);
-
-/* A TiCDC endpoint, with the storage for its name and address. */
-struct td_probe_endpoint {
-	struct td_pod_endpoint storage;
-	struct td_ticdc_endpoint peer;
-};
-
-/* Fills in the endpoint of the pod's TiCDC. Returns false if the pod has no address. */
-bool td_ticdc_probe_find_endpoint(const struct td_ticdc_probe *probe,
-				  const struct td_pod_snapshot *pod, struct td_probe_endpoint *ret);
 
 /* Starts a survey if one is due. */
 void td_ticdc_probe_run(struct td_ticdc_probe *probe, const struct td_probe_scope *scope,

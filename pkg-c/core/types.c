@@ -24,9 +24,9 @@ void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_
 	(void)td_strlcpy_utf8(worst->changefeed, sizeof(worst->changefeed), changefeed);
 }
 
-bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms)
+bool td_lag_deserves_warning(int64_t lag_ms, int64_t limit_ms)
 {
-	return lag->lag_ms > (limit_ms ? TD_LAG_MS : TD_STALL_MS);
+	return lag_ms > (limit_ms ? TD_LAG_MS : TD_STALL_MS);
 }
 
 uint32_t td_work_total(const struct td_work_counts *counts)

@@ -272,6 +272,8 @@ struct td_keyspaces {
 struct td_worst_lag {
 	char changefeed[TD_NAME_MAX];
 	int64_t lag_ms;
+	/* True if a changefeed is known to be behind, and does not merely lag (sinks.h). */
+	bool is_behind;
 };
 
 /* Whether replication advances around one capture. The zeroed struct means that it does. */
@@ -325,9 +327,9 @@ const char *td_family_name(enum td_family family);
 /* Makes the changefeed the worst, if it lags more than the worst so far. */
 void td_worst_lag_add(struct td_worst_lag *worst, const char *changefeed, int64_t lag_ms);
 
-/* True if the lag deserves a warning: a request would wait for it. If the pause is off, so that
- * limit_ms is 0, it must exceed what a sink that writes once a minute explains. */
-bool td_lag_deserves_warning(const struct td_worst_lag *lag, int64_t limit_ms);
+/* True if the lag of a changefeed that does not keep up deserves a warning. A user who has switched
+ * the pause off, so that limit_ms is 0, accepts a lag that is shorter than a stall. */
+bool td_lag_deserves_warning(int64_t lag_ms, int64_t limit_ms);
 
 /* Returns the number of maintainers and tables, which is what a drain moves. */
 uint32_t td_work_total(const struct td_work_counts *counts);

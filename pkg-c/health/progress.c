@@ -2,6 +2,7 @@
 #include "health/progress.h"
 
 #include "base/clock.h"
+#include "core/sinks.h"
 
 #include <string.h>
 
@@ -74,25 +75,29 @@ void td_progress_assess(const struct td_checkpoints *checkpoints,
 }
 
 /* A small lag alone proves nothing, because PD's clock may be ahead of this node's. */
-static bool keeps_up(const struct td_checkpoint *checkpoint, int64_t limit_ms)
+static bool keeps_up(const struct td_known_changefeed *changefeed, int64_t limit_ms)
 {
-	const struct td_worst_lag lag = {.lag_ms = td_checkpoint_lag_ms(checkpoint)};
+	const struct td_checkpoint *checkpoint = &changefeed->listed;
 	bool has_advanced = checkpoint->advanced_after_ms >= checkpoint->listed_ms - RECENT_MS;
+	bool is_accepted =
+		!limit_ms && !td_lag_deserves_warning(td_checkpoint_lag_ms(checkpoint), limit_ms);
 
-	return has_advanced && !td_lag_deserves_warning(&lag, limit_ms);
+	return has_advanced && (td_sink_judge(changefeed) == TD_SINK_KEEPS_UP || is_accepted);
 }
 
-void td_progress_assess_lag(const struct td_checkpoints *checkpoints, int64_t limit_ms,
+void td_progress_assess_lag(const struct td_checkpoints *checkpoints,
+			    const struct td_known_changefeeds *known, int64_t limit_ms,
 			    struct td_keeping_up *ret)
 {
 	size_t count = td_checkpoints_current_count(checkpoints);
 
 	*ret = (struct td_keeping_up){0};
-	for (size_t i = 0; i < count; i++) {
-		const struct td_checkpoint *checkpoint = &checkpoints->at[i];
+	for (size_t i = 0; i < known->count; i++) {
+		const struct td_known_changefeed *changefeed = &known->at[i];
 
-		if (!checkpoint->lacks_sink && !keeps_up(checkpoint, limit_ms))
-			td_name_list_add(&ret->behind, checkpoint->name);
+		if (changefeed->is_listed && !changefeed->is_stopped &&
+		    !keeps_up(changefeed, limit_ms))
+			td_name_list_add(&ret->behind, changefeed->name);
 	}
 	ret->is_shown = count ? !ret->behind.count : has_no_changefeeds(checkpoints);
 }

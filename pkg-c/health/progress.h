@@ -5,7 +5,7 @@
 #define TD_HEALTH_PROGRESS_H
 
 #include "messages/message.h"
-#include "health/checkpoints.h"
+#include "health/known_changefeeds.h"
 
 struct td_progress_input {
 	/* When the rollout began. After a restart, the controller knows only this time. It then
@@ -44,12 +44,14 @@ void td_progress_assess(const struct td_checkpoints *checkpoints,
 struct td_keeping_up {
 	/* True if TiCDC has just shown that each running changefeed keeps up. */
 	bool is_shown;
-	/* The changefeeds that lag, or that have not been seen to advance recently. */
+	/* The changefeeds that do not keep up, or that have not been seen to advance recently. */
 	struct td_name_list behind;
 };
 
-/* Judges the last list, which must be current. limit_ms is that of td_lag_deserves_warning(). */
-void td_progress_assess_lag(const struct td_checkpoints *checkpoints, int64_t limit_ms,
+/* Judges the last list, which must be current, and which both `checkpoints` and `known` have
+ * recorded. limit_ms is that of td_lag_deserves_warning(). */
+void td_progress_assess_lag(const struct td_checkpoints *checkpoints,
+			    const struct td_known_changefeeds *known, int64_t limit_ms,
 			    struct td_keeping_up *ret);
 
 #endif

@@ -58,12 +58,14 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 {
 	const struct td_core_status drain = td_core_status(core);
 	const struct td_worst_lag *lag = &drain.health->worst_lag;
-	bool has_high_lag = td_core_can_lose_rows(core) &&
-			    td_lag_deserves_warning(lag, drain.desired->lag_limit_ms);
-	/* A dry run sees only the checkpoint, which does not tell whose lag it is. */
-	bool may_be_explained =
+	int64_t limit_ms = drain.desired->lag_limit_ms;
+	bool has_high_lag = td_core_shows(core, TD_RULE_LAG) && td_core_can_lose_rows(core) &&
+			    td_lag_deserves_warning(lag->lag_ms, limit_ms);
+	bool waits_only_for_lag =
 		td_core_finding(core, TD_NEEDS_WAIT_FOR_HEALTH).rule == TD_RULE_LAG &&
 		!td_core_needs(core, TD_NEEDS_WAIT_FOR_GAP);
+	/* A dry run can end before its reads have shown the cause of a lag. */
+	bool may_be_explained = waits_only_for_lag && !lag->is_behind;
 
 	if (has_high_lag)
 		set_message(ret, "%s. Changefeed %s lags by %lld s", ret->message, lag->changefeed,
@@ -73,7 +75,7 @@ static void append_dry_run_warnings(const struct td_core *core, struct td_drain_
 			    may_be_explained ? ", unless TiKV or a clock explains the lag" : "");
 		td_drain_append_guard(core, ret);
 		ret->is_wait_uncertain = may_be_explained;
-	} else if (has_high_lag && !drain.desired->lag_limit_ms) {
+	} else if (has_high_lag && !limit_ms) {
 		set_message(ret, "%s. " TD_SAFE_ORDER, ret->message);
 	}
 }

@@ -285,13 +285,6 @@ struct td_ticdc_call *td_ticdc_list_checkpoints(struct td_ticdc_client *client,
 	return start_list(client, endpoint, is_worth_watching, done, userdata);
 }
 
-struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client,
-						const struct td_ticdc_endpoint *endpoint,
-						td_ticdc_changefeeds_fn done, void *userdata)
-{
-	return start_list(client, endpoint, is_meant_to_run, done, userdata);
-}
-
 struct td_ticdc_call *td_ticdc_list_all_changefeeds(struct td_ticdc_client *client,
 						    const struct td_ticdc_endpoint *endpoint,
 						    td_ticdc_changefeeds_fn done, void *userdata)

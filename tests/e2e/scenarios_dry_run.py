@@ -131,8 +131,7 @@ def scenario_dry_run_takes_a_lag_of_tikv_for_no_obstacle():
             cluster.kube("DELETE", f"{DRAINS}/{name}")
         cluster.release(rollout="Look")
         cluster.wait_reason("Looking")
-        wait_for("the lag is named", lambda: drainable_reason(cluster) != "DryRun", NEXT_LIST_S)
-        assert drainable_reason(cluster) == "ChangefeedLags", cluster.template()["status"]
+        wait_for("the lag is explained", lambda: drainable_reason(cluster) == "DryRun")
         for name in dry_runs:
             assert condition(cluster.status(name), "AwaitsChangefeed")[0] != "True", cluster.status(name)
         cluster.release(rollout="AllPods")

@@ -1,4 +1,4 @@
-/* When the controller reads a draining pod's metrics. This file takes the place of TiCDC's client. */
+/* When the controller reads a draining pod's metrics. This file takes the place of the view. */
 #include "base_test.h"
 #include "controller_caches.h"
 
@@ -10,19 +10,14 @@ static const struct td_config config = {
 static struct td_capture_load load;
 static int reads;
 
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
-					const char *capture, td_ticdc_load_fn done, void *userdata)
+void td_view_demand(struct td_reader *reader, const struct td_demand *)
 {
-	(void)client, (void)endpoint, (void)capture;
 	reads++;
-	done(&load, &(struct td_error){0}, userdata);
-	return NULL;
+	reader->done(&(struct td_reading){.load = &load}, reader->userdata);
 }
 
-struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
+void td_reader_done(struct td_reader *)
 {
-	(void)call;
-	return NULL;
 }
 
 static void reconcile(struct td_clock *clock, void *userdata)

@@ -1,27 +1,25 @@
-/* When the controller knows the keyspaces of a pod that is to stop undrained. This file takes the place of TiCDC's client. */
+/* When the controller knows the keyspaces of a pod that is to stop undrained. This file takes the place of the view. */
 #include "base_test.h"
 #include "controller_caches.h"
 
 #include "controller/metrics_watch.h"
 
-/* The read that is in flight. */
-static struct {
-	td_ticdc_load_fn done;
-	void *userdata;
-} request;
+static bool has_demand;
 
-struct td_ticdc_call *td_ticdc_get_load(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
-					const char *id, td_ticdc_load_fn done, void *userdata)
+void td_view_demand(struct td_reader *reader, const struct td_demand *)
 {
-	(void)client, (void)endpoint, (void)id;
-	request.done = done;
-	request.userdata = userdata;
-	return (struct td_ticdc_call *)&request;
+	has_demand = true;
+	reader->awaited = (struct td_shared_read *)&has_demand;
 }
 
-struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *)
+void td_reader_cancel(struct td_reader *reader)
 {
-	return NULL;
+	reader->awaited = NULL;
+}
+
+void td_reader_done(struct td_reader *reader)
+{
+	td_reader_cancel(reader);
 }
 
 struct td_process td_ticdc_probe_process(const struct td_ticdc_probe *, const char *pod_uid)
@@ -37,11 +35,13 @@ static void reconcile(struct td_clock *, void *)
 static bool read_metrics(struct td_metrics_watch *watch, const struct td_probe_scope *scope, enum td_error_code code)
 {
 	struct td_clock clock = td_loop_clock(watch->queue->context->loop);
+	const struct td_capture_load load = {.resolved_count = 1};
+	const struct td_reading reading = {.ended_ms = clock.now_ms, .err.code = code, .load = code == TD_OK ? &load : NULL};
 
-	request.done = NULL;
+	has_demand = false;
 	td_metrics_watch_run(watch, scope, &clock);
-	assert_non_null(request.done);
-	request.done(&(struct td_capture_load){.resolved_count = 1}, &(struct td_error){.code = code}, request.userdata);
+	assert_true(has_demand);
+	watch->reader.done(&reading, watch->reader.userdata);
 	return td_metrics_watch_knows_keyspaces(watch, scope->undrained, clock.now_ms);
 }
 
@@ -54,11 +54,12 @@ static void only_a_recent_read_names_the_keyspaces_even_of_a_pod_that_is_not_rea
 	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
 	const struct td_probe_scope scope = {.snapshot = &snapshot, .undrained = &pod};
 	struct td_queue queue;
-	struct td_metrics_watch watch = {.queue = &queue};
+	struct td_metrics_watch watch;
 
 	caches_start(&caches);
 	caches.context.config = &config;
 	td_queue_init(&queue, &caches.context, reconcile, NULL);
+	td_metrics_watch_init(&watch, &queue, NULL);
 	assert_false(read_metrics(&watch, &scope, TD_ERR_TIMEOUT));
 	peer_run_for(&caches.peer, 16000);
 	assert_true(read_metrics(&watch, &scope, TD_OK));

@@ -1,46 +1,26 @@
-/* What the controller concludes from TiCDC's lists of changefeeds and captures. This file takes the place of TiCDC's client. */
+/* What the controller concludes from TiCDC's lists of changefeeds and captures. This file takes the place of the view. */
 #include "base_test.h"
 #include "controller_caches.h"
 
 #include "controller/ticdc_probe.h"
+#include "health/lag_watch.h"
 #include "ticdc/keyspaces.h"
 
 #define POD(name, ip) "{'metadata': {'name': '" name "', 'uid': '" name "'}, 'status': {'podIP': '" ip "'}}"
 #define SUBJECT_IP "127.0.0.2"
 
-/* The last request of each kind. Only a test responds to it. */
+/* The reader of the last demand for each list. Only a test responds to it. */
+static struct td_reader *list, *captures_list;
+static bool is_list_to_subject;
+/* The readers of the first statuses since `count` was reset. */
 static struct {
-	bool is_to_subject;
-	td_ticdc_changefeeds_fn done;
-	void *userdata;
-} list;
-static struct {
-	td_ticdc_captures_fn done;
-	void *userdata;
-} captures_list;
-static struct {
-	td_ticdc_response_fn done;
-	void *userdata;
-} status;
-/* The userdata of the first status requests since `count` was reset. */
-static struct {
-	void *userdata[4];
+	struct td_reader *readers[4];
 	size_t count;
 } asked;
 
 static const struct td_pod_origin origin;
 static const struct td_config config = {
 	.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
-
-struct td_ticdc_call *td_ticdc_list_changefeeds(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
-						td_ticdc_changefeeds_fn done, void *userdata)
-{
-	(void)client;
-	list.is_to_subject = strstr(endpoint->connect_to, SUBJECT_IP) != NULL;
-	list.done = done;
-	list.userdata = userdata;
-	return NULL;
-}
 
 static struct td_keyspaces named_keyspaces, listed_keyspaces;
 
@@ -50,36 +30,51 @@ struct td_keyspaces *td_ticdc_keyspaces(struct td_ticdc_client *client)
 	return &named_keyspaces;
 }
 
-const struct td_keyspaces *td_ticdc_listed_keyspaces(const struct td_ticdc_client *client)
+void td_view_demand(struct td_reader *reader, const struct td_demand *demand)
 {
-	(void)client;
-	return &listed_keyspaces;
+	if (demand->part == TD_VIEW_CHANGEFEEDS) {
+		list = reader;
+		is_list_to_subject = strcmp(demand->pod->name, "a") == 0;
+	} else if (demand->part == TD_VIEW_CAPTURES) {
+		captures_list = reader;
+	} else if (asked.count < COUNT(asked.readers)) {
+		asked.readers[asked.count++] = reader;
+	}
 }
 
-struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
-					  td_ticdc_response_fn done, void *userdata)
+void td_reader_cancel(struct td_reader *)
 {
-	(void)client, (void)endpoint;
-	status.done = done;
-	status.userdata = userdata;
-	if (asked.count < COUNT(asked.userdata))
-		asked.userdata[asked.count++] = userdata;
-	return NULL;
 }
 
-struct td_ticdc_call *td_ticdc_get_captures(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
-					    td_ticdc_captures_fn done, void *userdata)
+void td_reader_done(struct td_reader *)
 {
-	(void)client, (void)endpoint;
-	captures_list.done = done;
-	captures_list.userdata = userdata;
-	return NULL;
 }
 
-struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
+void td_lag_watch_init(struct td_lag_watch *, const struct td_context *, void (*)(void *), void *)
 {
-	(void)call;
-	return NULL;
+}
+
+void td_lag_watch_explain(struct td_lag_watch *)
+{
+}
+
+static void respond(struct td_reader *reader, struct td_reading reading)
+{
+	reading.keyspaces = listed_keyspaces;
+	reader->done(&reading, reader->userdata);
+}
+
+static void respond_with_id(struct td_reader *reader, const char *id)
+{
+	struct td_capture_status status = {0};
+
+	(void)snprintf(status.id, sizeof(status.id), "%s", id);
+	respond(reader, (struct td_reading){.status = &status});
+}
+
+static void respond_with_captures(struct td_reader *reader, const struct td_capture *captures, size_t count)
+{
+	respond(reader, (struct td_reading){.captures = captures, .capture_count = count});
 }
 
 const struct td_capture *td_capture_find(const struct td_capture *captures, size_t count, const char *id)
@@ -131,10 +126,10 @@ static bool has_checkpoints(checkpoints_fn get, const struct td_error *of_subjec
 	for (int i = 0; i < 6; i++) {
 		struct td_clock clock = td_loop_clock(caches.peer.loop);
 
-		list.done = NULL;
+		list = NULL;
 		td_ticdc_probe_run(probe, &scope, TD_PACE_WAITING, &clock);
-		assert_non_null(list.done);
-		list.done(NULL, 0, list.is_to_subject ? of_subject : of_peer, list.userdata);
+		assert_non_null(list);
+		respond(list, (struct td_reading){.err = is_list_to_subject ? *of_subject : *of_peer});
 		peer_run_for(&caches.peer, 10000);
 	}
 	is_known = get(probe) != NULL;
@@ -209,12 +204,11 @@ static bool sees_handover(int64_t gap_ms)
 	probe = start_probe(&caches, &queue);
 	for (size_t i = 0; i < COUNT(coordinators); i++) {
 		struct td_clock clock = td_loop_clock(caches.peer.loop);
-		struct td_response response = {0};
 
-		memcpy(response.status.id, coordinators[i].id, sizeof(response.status.id));
+		asked.count = 0;
 		td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
-		status.done(&response, &success, status.userdata);
-		captures_list.done(&coordinators[i], 1, &success, captures_list.userdata);
+		respond_with_id(asked.readers[0], coordinators[i].id);
+		respond_with_captures(captures_list, &coordinators[i], 1);
 		peer_run_for(&caches.peer, gap_ms);
 	}
 	assert_false(td_ticdc_probe_saw_handover(probe, "new"));
@@ -242,25 +236,25 @@ static bool finds_coordinator_beside_silence(int64_t first_ms)
 	struct td_ticdc_probe *probe;
 	struct td_queue queue;
 	struct td_clock clock;
-	td_ticdc_captures_fn first_done;
+	struct td_reader *first;
 	bool is_found;
 
 	probe = start_probe(&caches, &queue);
 	clock = td_loop_clock(caches.peer.loop);
 	td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
-	first_done = captures_list.done;
-	captures_list.done = NULL;
+	first = captures_list;
+	captures_list = NULL;
 
 	peer_run_for(&caches.peer, first_ms);
 	clock = td_loop_clock(caches.peer.loop);
 	td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
-	if (!captures_list.done) /* else the probe has given the first request up */
-		first_done(&coordinator, 1, &success, captures_list.userdata);
+	if (!captures_list) /* else the probe has given the first request up */
+		respond_with_captures(first, &coordinator, 1);
 
 	peer_run_for(&caches.peer, 1000);
 	clock = td_loop_clock(caches.peer.loop);
 	td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
-	captures_list.done(NULL, 0, &closed, captures_list.userdata);
+	respond(captures_list, (struct td_reading){.err = closed});
 
 	peer_run_for(&caches.peer, 4000);
 	is_found = td_ticdc_probe_saw_election(probe, 0);
@@ -310,13 +304,12 @@ static struct destinations destinations_after(int surveys, const char *respondin
 		asked.count = 0;
 		td_ticdc_probe_run(probe, &scope, TD_PACE_ACTING, &clock);
 		for (size_t i = 0; i < asked.count && i < COUNT(captures); i++) {
-			struct td_response response = {0};
+			const char id[] = {order_of_requests[i], '\0'};
 
-			response.status.id[0] = order_of_requests[i];
-			if (strchr(responding, order_of_requests[i]))
-				status.done(&response, &success, asked.userdata[i]);
+			if (strstr(responding, id))
+				respond_with_id(asked.readers[i], id);
 		}
-		captures_list.done(captures, COUNT(captures), &success, captures_list.userdata);
+		respond_with_captures(captures_list, captures, COUNT(captures));
 		peer_run_for(&caches.peer, 10000);
 	}
 	found.of_subject = td_ticdc_probe_report(probe, &scope, td_loop_now_ms(caches.peer.loop), &ticdc);
@@ -358,9 +351,9 @@ static bool stays_in_office(const char *cluster_of_b, int takes_over_s)
 		asked.count = 0;
 		td_ticdc_probe_run(probe, &scope, TD_PACE_IDLE, &clock);
 		assert_int_equal(asked.count, 2); /* even an idle controller keeps looking */
-		status.done(&of_a, &success, asked.userdata[0]);
-		status.done(&of_b, &success, asked.userdata[1]);
-		captures_list.done(NULL, 0, &no_leader, captures_list.userdata);
+		respond(asked.readers[0], (struct td_reading){.status = &of_a.status});
+		respond(asked.readers[1], (struct td_reading){.status = &of_b.status});
+		respond(captures_list, (struct td_reading){.err = no_leader});
 		peer_run_for(&caches.peer, 6000);
 	}
 	stays = td_ticdc_probe_process(probe, "b").stays_in_office;
@@ -391,9 +384,10 @@ static bool is_leaderless_after(int64_t span_ms, enum td_liveness liveness)
 	for (int survey = 0; survey < 2; survey++) {
 		struct td_clock clock = td_loop_clock(caches.peer.loop);
 
+		asked.count = 0;
 		td_ticdc_probe_run(probe, &scope, TD_PACE_IDLE, &clock);
-		status.done(&response, &success, status.userdata);
-		captures_list.done(NULL, 0, &no_leader, captures_list.userdata);
+		respond(asked.readers[0], (struct td_reading){.status = &response.status});
+		respond(captures_list, (struct td_reading){.err = no_leader});
 		peer_run_for(&caches.peer, span_ms);
 	}
 	is_leaderless = td_ticdc_probe_is_leaderless(probe);

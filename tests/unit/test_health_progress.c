@@ -192,20 +192,25 @@ static void only_a_changefeed_that_advances_without_a_lag_keeps_up(void **state)
 	for (const struct example *example = examples; example < examples + sizeof(examples) / sizeof(*example); example++) {
 		struct td_changefeed changefeed = {.name = "default/orders", .lacks_sink = example->has_failed};
 		struct td_checkpoints checkpoints = {0};
+		struct td_known_changefeeds known = {0};
 		struct td_keeping_up result;
 
 		changefeed.checkpoint_wall_ms = example->first_s * 1000;
 		list(&checkpoints, &changefeed, 1, 100);
+		td_known_follow_list(&known, &changefeed, 1, 100000, 100000);
 		changefeed.checkpoint_wall_ms = example->second_s * 1000;
 		list(&checkpoints, &changefeed, 1, 105);
-		td_progress_assess_lag(&checkpoints, example->is_pause_off ? 0 : 30000, &result);
+		td_known_follow_list(&known, &changefeed, 1, 105000, 105000);
+		td_progress_assess_lag(&checkpoints, &known, example->is_pause_off ? 0 : 30000, &result);
 		if (result.is_shown != example->keeps_up || (result.behind.count == 0) != example->keeps_up)
 			fail_msg("%s", example->claim);
 
 		/* A new coordinator lists nothing at first. */
 		list(&checkpoints, NULL, 0, 106);
-		td_progress_assess_lag(&checkpoints, 30000, &result);
+		td_known_follow_list(&known, NULL, 0, 106000, 106000);
+		td_progress_assess_lag(&checkpoints, &known, 30000, &result);
 		assert_false(result.is_shown);
+		td_known_done(&known);
 		td_checkpoints_done(&checkpoints);
 	}
 }

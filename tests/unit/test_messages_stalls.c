@@ -280,22 +280,31 @@ static void a_classic_dry_run_without_a_list_rules_out_no_stall(void **state)
 	expect("a stall would go unseen");
 }
 
-static void a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is(void **state)
+static void a_dry_run_names_only_a_lag_that_the_drain_would_heed(void **)
 {
+	static const struct {
+		int64_t limit_ms;
+		bool is_slow, is_behind, is_awaited, is_uncertain;
+	} cases[] = {
+		{0, .is_slow = true},
+		{30000, .is_slow = true, .is_awaited = true, .is_uncertain = true},
+		{30000, .is_slow = true, .is_behind = true, .is_awaited = true},
+		{30000, .is_slow = false},
+	};
 	struct script s;
 
-	(void)state;
-	for (int64_t limit_ms = 0; limit_ms <= 6000000; limit_ms += 3000000) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		begin_dry_run(&s, TD_FAMILY_NATIVE, (struct found){0});
-		s.health.worst_lag = (struct td_worst_lag){ORDERS, 3600000};
-		s.found.by[TD_RULE_LAG] = limit_ms < 3600000 ? ORDERS : "";
-		s.goal.lag_limit_ms = limit_ms;
+		s.health.worst_lag = (struct td_worst_lag){ORDERS, 3600000, cases[i].is_behind};
+		s.found.by[TD_RULE_LAG] = cases[i].is_slow ? ORDERS : "";
+		s.goal.lag_limit_ms = cases[i].limit_ms;
 		script_want(&s);
 		script_until(&s, TD_STATE_DRY_RUN, 11000);
 		compute_status(&s);
-		expect("Changefeed " ORDERS " lags by 3600 s");
+		assert_int_equal(strstr(status.message, "Changefeed " ORDERS " lags by 3600 s") != NULL, cases[i].is_slow);
 		assert_false(status.is_fault);
-		assert_string_equal(read_report(&s).awaited_changefeed, limit_ms == 3000000 ? ORDERS : "");
+		assert_int_equal(status.is_wait_uncertain, cases[i].is_uncertain);
+		assert_string_equal(read_report(&s).awaited_changefeed, cases[i].is_awaited ? ORDERS : "");
 	}
 }
 
@@ -315,7 +324,7 @@ int main(void)
 		cmocka_unit_test(a_dry_run_names_no_risk_that_passes),
 		cmocka_unit_test(a_classic_dry_run_names_only_a_stall),
 		cmocka_unit_test(a_classic_dry_run_without_a_list_rules_out_no_stall),
-		cmocka_unit_test(a_dry_run_names_a_backlog_and_its_lag_whatever_the_limit_is),
+		cmocka_unit_test(a_dry_run_names_only_a_lag_that_the_drain_would_heed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

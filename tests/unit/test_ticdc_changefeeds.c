@@ -60,7 +60,7 @@ static void failing_changefeeds_are_listed_on_request(void **state)
 	const struct td_ticdc_endpoint to = {.name = peer->host, .connect_to = peer->address};
 
 	peer->rules = rules;
-	assert_non_null(td_ticdc_list_changefeeds(peer->client, &to, on_running, peer));
+	assert_non_null(td_ticdc_list_checkpoints(peer->client, &to, on_running, peer));
 	peer_run(peer);
 	assert_string_equal(peer->got, " default/a@1 default/b@2 default/c@3 default/f@4");
 }

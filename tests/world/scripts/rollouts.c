@@ -2,7 +2,56 @@
  * failing controller. */
 #include "scripts.h"
 
+#define JUDGED_LAG "script: the status judged the lag as a drain would"
+
+/* The plugin's check fails for the reason AwaitsChangefeed. */
+static void expect_drainable(const char *reason)
+{
+	const json_t *condition = item_with(node_at(world.release.template, "status.conditions"), "type", "Drainable");
+
+	if (!is_equal(text_at(condition, "reason"), reason))
+		sim_fail("the reason of Drainable is not %s: %s", reason, text_at(condition, "message"));
+	sim_count(JUDGED_LAG);
+}
+
+static void expect_awaited_sink(void *)
+{
+	expect_drainable("AwaitsChangefeed");
+}
+
+static void expect_no_warning_of_lag(void *)
+{
+	expect_drainable("DryRun");
+}
+
+/* The explanation of the lag is renewed several times meanwhile. */
+static void keep_expecting_no_warning_of_lag(void *)
+{
+	for (int at_ms = 0; at_ms < SECONDS(130); at_ms += 500)
+		sim_after(at_ms, expect_no_warning_of_lag, NULL);
+	note_mishap(MISHAP_POD, SECONDS(130));
+}
+
 const struct life scripts_rollouts[] = {
+	{
+		.name = "an idle controller says that a request would wait for a slow sink",
+		.shows = JUDGED_LAG,
+		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION}, .has_no_slow_joins = true},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_BACKLOG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(200)}},
+		.check = expect_awaited_sink,
+		.check_ms = SECONDS(145),
+	},
+	{
+		.name = "a look does not warn of a steady lag of TiKV",
+		.shows = JUDGED_LAG,
+		.traits = {.tikv_lag_ms = SECONDS(45), .has_no_slow_joins = true},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.check = keep_expecting_no_warning_of_lag,
+		.check_ms = SECONDS(100),
+	},
 	{
 		.name = "a person's request with the controller's name evicts no pod in Look",
 		.shows = "person: gave a request the controller's name",
