@@ -5,6 +5,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "core/sinks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +34,7 @@ struct td_sink_probe {
 	int64_t blocked_ms;
 
 	/* The round in progress. */
-	int64_t began_ms, began_wall_ms;
+	int64_t began_ms;
 	bool awaits_list;
 	struct td_strv still;
 	/* The number of those whose sink has been requested, and has been read. */
@@ -93,20 +94,20 @@ static void on_sink(bool is_kafka, const struct td_error *err, void *userdata)
 		look_up_next(probe, lookup);
 }
 
-static void find_still(struct td_sink_probe *probe, const struct td_checkpoints *listed)
+static void find_still(struct td_sink_probe *probe, const struct td_known_changefeeds *listed)
 {
-	for (size_t i = 0; i < td_checkpoints_current_count(listed); i++) {
-		const struct td_checkpoint *checkpoint = &listed->at[i];
-		const char *name = checkpoint->name;
+	for (size_t i = 0; i < listed->count; i++) {
+		const struct td_known_changefeed *changefeed = &listed->at[i];
+		const char *name = changefeed->name;
+		bool has_advanced =
+			changefeed->listed.advanced_after_ms >= probe->began_ms - TD_STILL_MS;
 
-		if (checkpoint->lacks_sink)
-			continue;
-		if (!td_checkpoint_replicated_since(checkpoint, probe->began_wall_ms))
+		if (td_sink_is_slow(td_known_facts(listed, changefeed)) && !has_advanced)
 			td_strv_add(&probe->still, &name, 1);
 	}
 }
 
-void td_sink_probe_add_list(struct td_sink_probe *probe, const struct td_checkpoints *listed)
+void td_sink_probe_add_list(struct td_sink_probe *probe, const struct td_known_changefeeds *listed)
 {
 	const struct td_strv *still = &probe->still;
 
@@ -136,7 +137,6 @@ void td_sink_probe_start(struct td_sink_probe *probe)
 
 	end_round(probe);
 	probe->began_ms = td_loop_now_ms(context->loop);
-	probe->began_wall_ms = td_loop_wall_ms(context->loop);
 	probe->awaits_list = true;
 	td_timer_arm(probe->timeout, ROUND_MS);
 }

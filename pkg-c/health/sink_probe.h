@@ -1,5 +1,5 @@
-/* Looks for a running changefeed whose Kafka sink seems blocked: it lags by more than
- * TD_LAG_MS, and its checkpoint has not been seen to advance within that time. A classic
+/* Looks for a running changefeed whose Kafka sink seems blocked: it does not keep up
+ * (core/sinks.h), and its checkpoint has not been seen to advance within TD_STILL_MS. A classic
  * owner that resigns waits for such a sink, and stops all changefeeds meanwhile.
  *
  * A round waits for the drain's next list of the changefeeds, and reads the sinks of those that
@@ -13,7 +13,7 @@
 #define TD_HEALTH_SINK_PROBE_H
 
 #include "api/context.h"
-#include "health/checkpoints.h"
+#include "health/known_changefeeds.h"
 
 struct td_sink_probe;
 
@@ -29,8 +29,8 @@ struct td_sink_probe *td_sink_probe_free(struct td_sink_probe *probe);
 /* Begins a round, and abandons any earlier round. `done` is called once, from the event loop. */
 void td_sink_probe_start(struct td_sink_probe *probe);
 
-/* Gives the round the checkpoints that have just been listed, or NULL if that list has failed. Only
+/* Gives the round the records after a list, or NULL if that list has failed. Only
  * the first list of a round counts. */
-void td_sink_probe_add_list(struct td_sink_probe *probe, const struct td_checkpoints *listed);
+void td_sink_probe_add_list(struct td_sink_probe *probe, const struct td_known_changefeeds *listed);
 
 #endif

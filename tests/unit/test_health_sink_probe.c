@@ -14,7 +14,7 @@ struct test {
 	struct td_sink_probe *probe;
 	struct td_buf list;
 	struct td_ticdc_call *list_call;
-	struct td_checkpoints listed;
+	struct td_known_changefeeds listed;
 	/* The list of changefeeds, the details of "orders", and those of all other changefeeds. */
 	struct rule rules[4];
 };
@@ -45,7 +45,7 @@ static void stop_test(struct test *test)
 {
 	td_sink_probe_free(test->probe);
 	td_buf_done(&test->list);
-	td_checkpoints_done(&test->listed);
+	td_known_done(&test->listed);
 }
 
 /* Lists "orders" after so many other changefeeds, all with this lag. */
@@ -71,7 +71,7 @@ static void on_listed(const struct td_changefeed *changefeeds, size_t count, con
 		td_sink_probe_add_list(test->probe, NULL);
 		return;
 	}
-	td_checkpoints_add_list(&test->listed, changefeeds, count, td_loop_now_ms(loop), td_loop_wall_ms(loop));
+	td_known_follow_list(&test->listed, changefeeds, count, td_loop_now_ms(loop), td_loop_wall_ms(loop));
 	td_sink_probe_add_list(test->probe, &test->listed);
 }
 
