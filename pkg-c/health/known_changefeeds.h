@@ -26,7 +26,7 @@ void td_known_add_load(struct td_known_changefeeds *known, const struct td_captu
 void td_known_add_keyspaces(struct td_known_changefeeds *known,
 			    const struct td_keyspaces *keyspaces);
 
-/* Records the result of td_ticdc_list_checkpoints() in the drain of this capture. Returns false if
+/* Records a list of the changefeeds in the drain of this capture. Returns false if
  * the list has failed in a way that may come from a stall. A TiCDC that lacks the list, or
  * withholds it, counts as healthy. */
 bool td_known_add_list(struct td_known_changefeeds *known, const char *capture,
