@@ -88,7 +88,8 @@ const struct life scripts_hand_offs[] = {
 		.name = "the scans of a hand-off raise no alarm",
 		.shows = HANDED_OFF,
 		.forbids = ROWS_AT_RISK,
-		.traits = {LATER, .scan_ms = SECONDS(8), .expected_warnings = "NotReady"},
+		/* With such scans, the balancer returns tables in each round of one hand-off in fifty. */
+		.traits = {LATER, .scan_ms = SECONDS(8), .expected_warnings = "NotReady Undrained"},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(120)}},
 	},
