@@ -63,11 +63,14 @@ static bool may_yet_be_explained(const struct td_known_changefeed *changefeed)
 	return !hold->is_presumed && !has_recent_resolved_time(changefeed);
 }
 
-/* True if TiCDC has accepted the sidecar's moves although no list has shown the changefeed running.
- * The tables here then stand still, or have left. */
+/* True if the sidecar's moves have taken the evidence of the tables here away: they have left, or
+ * stand still for a moment. Their maintainer, which has accepted those moves, is then believed. */
 static bool moves_although_stopped(const struct td_known_changefeed *changefeed)
 {
-	return changefeed->first.has_begun && !changefeed->history.first_tso;
+	bool may_hang =
+		changefeed->has_own_checkpoint && td_checkpoint_may_be_still(&changefeed->own);
+
+	return changefeed->first.has_begun && !changefeed->is_chosen_for_pause && !may_hang;
 }
 
 /* A pause that meets an election stops nothing, but TiCDC lists the changefeed as stopped. A

@@ -142,7 +142,7 @@ static void a_stopped_changefeed_runs_while_its_maintainer_is_there_and_its_tabl
 	assert_true(td_sink_is_stopped(&other));
 	other.first.has_begun = true;
 	assert_int_equal(td_sink_judge(&other), TD_SINK_UNKNOWN);
-	other.history.first_tso = 1; /* the pause has come after those moves */
+	other.own.listed_ms = 10000; /* a table cannot close */
 	assert_true(td_sink_is_stopped(&other));
 	other = missed;
 	other.has_maintainer_here = false;
