@@ -104,6 +104,7 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 		info->state = TD_CHANGEFEED_GONE;
 		return;
 	}
+	pause_history.reads[call->feed]++;
 	if (pause_faults.hangs_reads_of[call->feed])
 		call->wait_ms = TIMEOUT_MS;
 	info->state = changefeed->is_shown_stopped ? TD_CHANGEFEED_STOPPED : TD_CHANGEFEED_RUNNING;
