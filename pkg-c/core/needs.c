@@ -118,9 +118,8 @@ static bool is_clearly_behind(struct td_changefeed_facts facts)
 
 static bool is_still_beyond_limit(struct td_changefeed_facts facts)
 {
-	int64_t limit_ms = td_max_ms(facts.drain->lag_limit_ms, PAUSE_STILL_MIN_MS);
-
-	return is_running(facts) && td_checkpoint_is_still_for(&facts.changefeed->listed, limit_ms);
+	return is_running(facts) &&
+	       td_checkpoint_is_still_for(&facts.changefeed->listed, PAUSE_STILL_MIN_MS);
 }
 
 /* True if the drain would restart the maintainer of a changefeed that an open pause may have
