@@ -2,7 +2,8 @@
  * for each step. The first unfinished step is the reason for the wait (wait_reason.h).
  *
  * A state only says which requests are due, and each request then has to pass this table. So no
- * state, and no restarted process, can send a request too early. */
+ * state, and no restarted process, can send a request too early. The steps that wait for the sake
+ * of a changefeed's rows are also called "the guard". */
 #ifndef TD_CORE_STEPS_H
 #define TD_CORE_STEPS_H
 

@@ -53,6 +53,20 @@ static void a_drain_waits_only_10_s_for_that_list(void **state)
 	assert_false(td_steps_keep_pod(&s.core));
 }
 
+static void a_suspension_does_not_use_up_the_wait_for_that_list(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, TD_FAMILY_NATIVE);
+	s.fails[TD_REQUEST_CHECKPOINTS] = "500";
+	script_delete(&s);
+	script_pass(&s, 1000);
+	s.now_ms += 60000;
+	script_pass(&s, 9000);
+	assert_true(td_steps_keep_pod(&s.core));
+}
+
 /* A changefeed need not lag just after its jump. */
 static void a_healthy_drain_looks_for_jumps_once_and_does_not_wait_for_that(void **state)
 {
@@ -185,6 +199,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_drain_waits_for_the_list_that_shows_the_lags),
 		cmocka_unit_test(a_drain_waits_only_10_s_for_that_list),
+		cmocka_unit_test(a_suspension_does_not_use_up_the_wait_for_that_list),
 		cmocka_unit_test(a_healthy_drain_looks_for_jumps_once_and_does_not_wait_for_that),
 		cmocka_unit_test(a_later_lag_is_awaited_only_after_a_new_keyspace),
 		cmocka_unit_test(no_drain_begins_between_the_choice_and_the_pausers_start),
