@@ -14,8 +14,6 @@ EXCEPTIONS = {
     ("sidecar/settings_probe.c", "td_ticdc_get_status"),
     # managed/ gets fixes only.
     ("managed/idle_schedulers.c", "td_ticdc_list_normal_changefeeds"),
-    # The pauser has yet to move to the view.
-    ("autopause/pauser.c", "td_ticdc_get_changefeed"),
 }
 
 
