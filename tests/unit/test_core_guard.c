@@ -431,7 +431,7 @@ static void only_a_request_that_has_not_begun_waits_for_a_slow_sink(void **state
 	(void)state;
 	for (int i = 0; i < CASES; i++) {
 		begin(&s, &healthy);
-		s.health.worst_lag = (struct td_worst_lag){ORDERS, 60000};
+		s.health.worst_lag = (struct td_worst_lag){.changefeed = ORDERS, .lag_ms = 60000};
 		s.found.by[TD_RULE_LAG] = i == KEEPS_UP ? "" : ORDERS;
 		s.goal.lag_limit_ms = i == NO_LIMIT ? 0 : 30000;
 		if (i == IS_EMPTY)
