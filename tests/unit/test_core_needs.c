@@ -38,11 +38,6 @@ static void begin(int64_t lag_ms, int64_t still_ms)
 						       .has_tables_here = true};
 }
 
-static struct td_changefeed_facts facts(void)
-{
-	return (struct td_changefeed_facts){.changefeed = &test.changefeed, .drain = &test.known.drain};
-}
-
 static bool needs(enum td_changefeed_need need)
 {
 	test.known.at = &test.changefeed;

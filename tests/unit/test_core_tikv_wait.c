@@ -8,7 +8,7 @@
 static void show_hold(struct script *s)
 {
 	s->found.by[TD_RULE_HOLD] = "default/orders";
-	s->health.worst_lag = (struct td_worst_lag){"default/orders", 20000};
+	s->health.worst_lag = (struct td_worst_lag){.changefeed = "default/orders", .lag_ms = 20000};
 	s->shows_hold = true;
 }
 
@@ -30,7 +30,7 @@ static void a_healthy_stop_reads_no_resolved_times(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	s.health.worst_lag = (struct td_worst_lag){"default/orders", TD_LAG_MS};
+	s.health.worst_lag = (struct td_worst_lag){.changefeed = "default/orders", .lag_ms = TD_LAG_MS};
 	script_drain(&s);
 	script_leave_nothing(&s);
 	script_until(&s, TD_STATE_EMPTY, 3000);
