@@ -7,7 +7,6 @@
 #include "core/marks.h"
 #include "core/missing_metrics.h"
 #include "core/move_race.h"
-#include "core/needs.h"
 #include "core/pauses.h"
 #include "core/polling.h"
 #include "core/tables_first.h"
@@ -121,32 +120,12 @@ static void list_captures(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_CAPTURES, POLL_MEDIUM_MS);
 }
 
-/* ---- the changefeeds, and other pods ---- */
-
-static bool awaits_sinks(const struct td_core *core)
-{
-	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK);
-}
+/* ---- other pods ---- */
 
 static bool awaits_other_drain(const struct td_core *core)
 {
 	return td_core_can_lose_rows(core) && core->peers.has_unfinished_drain &&
 	       !td_core_is_marked(core);
-}
-
-static bool awaits_health(const struct td_core *core)
-{
-	return td_core_needs(core, TD_NEEDS_WAIT_FOR_HEALTH);
-}
-
-static bool awaits_coverage(const struct td_core *core)
-{
-	return td_core_needs(core, TD_NEEDS_WAIT_FOR_COVERAGE);
-}
-
-static bool awaits_gap(const struct td_core *core)
-{
-	return td_core_needs(core, TD_NEEDS_WAIT_FOR_GAP);
 }
 
 /* ---- the table ---- */
@@ -165,50 +144,62 @@ enum action {
 };
 
 struct drain_step {
+	/* The step's test. If it is NULL, the step lasts while any changefeed has `need`.
+	 * Each step with TD_WAIT_REASON_GUARD is of that kind. */
 	bool (*is_unfinished)(const struct td_core *core);
 	/* The set of enum action that waits for the step. */
 	unsigned holds;
 	enum td_wait_reason reason;
 	/* Schedules the reads that a due request needs for this step, or is NULL. */
 	void (*pursue)(struct td_core *core);
+	enum td_changefeed_need need;
 };
 
 /* clang-format off */
 static const struct drain_step steps[] = {
 	/* Classic TiCDC refuses to drain its owner, and must not mark two captures. */
-	[TD_STEP_OWNER]        = {td_core_stops_as_owner, DRAIN_REQUEST, TD_WAIT_REASON_NONE, NULL},
-	[TD_STEP_MARKS]        = {td_marks_withhold_drain, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
-				  td_marks_pursue},
-	[TD_STEP_SAFE_VERSION] = {td_move_race_forbids_drain, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
-				  NULL},
+	[TD_STEP_OWNER]        = {.is_unfinished = td_core_stops_as_owner, .holds = DRAIN_REQUEST},
+	[TD_STEP_MARKS]        = {.is_unfinished = td_marks_withhold_drain, .holds = DRAIN_REQUEST,
+				  .pursue = td_marks_pursue},
+	[TD_STEP_SAFE_VERSION] = {.is_unfinished = td_move_race_forbids_drain,
+				  .holds = DRAIN_REQUEST},
 	/* Only fresh reads show that no changefeed needs one of the steps below. */
-	[TD_STEP_READS]        = {awaits_reads, BEGINNING, TD_WAIT_REASON_NONE, pursue_reads},
+	[TD_STEP_READS]        = {.is_unfinished = awaits_reads, .holds = BEGINNING,
+				  .pursue = pursue_reads},
 
 	/* A hold hides whether the sinks work, and only a sink that stays behind is paused. */
-	[TD_STEP_TIKV]         = {td_core_waits_for_tikv, ALL_CHANGES, TD_WAIT_REASON_TIKV, NULL},
-	[TD_STEP_RESUMES]      = {td_pauses_await_resumes, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
-	[TD_STEP_SINKS]        = {awaits_sinks, BEGINNING, TD_WAIT_REASON_PAUSE, NULL},
+	[TD_STEP_TIKV]         = {.is_unfinished = td_core_waits_for_tikv, .holds = ALL_CHANGES,
+				  .reason = TD_WAIT_REASON_TIKV},
+	[TD_STEP_RESUMES]      = {.is_unfinished = td_pauses_await_resumes, .holds = ALL_CHANGES,
+				  .reason = TD_WAIT_REASON_PAUSE},
+	[TD_STEP_SINKS]        = {.need = TD_NEEDS_WAIT_FOR_SINK, .holds = BEGINNING,
+				  .reason = TD_WAIT_REASON_PAUSE},
 	/* A terminating pod chooses the changefeeds to pause, and then waits for their pauses. */
-	[TD_STEP_CHOICE]       = {td_pauses_await_choice, ALL_CHANGES, TD_WAIT_REASON_NONE, NULL},
-	[TD_STEP_PAUSES]       = {td_pauses_await_stops, ALL_CHANGES, TD_WAIT_REASON_PAUSE, NULL},
+	[TD_STEP_CHOICE]       = {.is_unfinished = td_pauses_await_choice, .holds = ALL_CHANGES},
+	[TD_STEP_PAUSES]       = {.is_unfinished = td_pauses_await_stops, .holds = ALL_CHANGES,
+				  .reason = TD_WAIT_REASON_PAUSE},
 	/* The next coordinator would lose the checkpoint of a pause that closes. It would also
 	 * forget another pod's drain, and begin a second. */
-	[TD_STEP_CLOSING]      = {td_pauses_await_closing, ELECTION, TD_WAIT_REASON_PAUSE, NULL},
-	[TD_STEP_OTHER_DRAIN]  = {awaits_other_drain, ELECTION, TD_WAIT_REASON_NONE, NULL},
+	[TD_STEP_CLOSING]      = {.is_unfinished = td_pauses_await_closing, .holds = ELECTION,
+				  .reason = TD_WAIT_REASON_PAUSE},
+	[TD_STEP_OTHER_DRAIN]  = {.is_unfinished = awaits_other_drain, .holds = ELECTION},
 
-	[TD_STEP_HEALTH]       = {awaits_health, BEGINNING, TD_WAIT_REASON_GUARD, NULL},
+	[TD_STEP_HEALTH]       = {.need = TD_NEEDS_WAIT_FOR_HEALTH, .holds = BEGINNING,
+				  .reason = TD_WAIT_REASON_GUARD},
 	/* The next list may show a changefeed that needs a pause. */
-	[TD_STEP_NEW_KEYSPACE] = {td_core_awaits_keyspace, ELECTION | STOP, TD_WAIT_REASON_NONE,
-				  NULL},
-	[TD_STEP_COVERAGE]     = {awaits_coverage, BEGINNING, TD_WAIT_REASON_GUARD, NULL},
+	[TD_STEP_NEW_KEYSPACE] = {.is_unfinished = td_core_awaits_keyspace,
+				  .holds = ELECTION | STOP},
+	[TD_STEP_COVERAGE]     = {.need = TD_NEEDS_WAIT_FOR_COVERAGE, .holds = BEGINNING,
+				  .reason = TD_WAIT_REASON_GUARD},
 	/* The sidecar's own moves must have ended, too, so the gap comes after them. */
-	[TD_STEP_TABLES_FIRST] = {td_tables_first_is_unfinished, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
-				  NULL},
-	[TD_STEP_GAP]          = {awaits_gap, BEGINNING, TD_WAIT_REASON_GUARD, NULL},
+	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
+				  .holds = DRAIN_REQUEST},
+	[TD_STEP_GAP]          = {.need = TD_NEEDS_WAIT_FOR_GAP, .holds = BEGINNING,
+				  .reason = TD_WAIT_REASON_GUARD},
 	/* The steps above can take long, and a version that forbids a drain may join meanwhile. */
-	[TD_STEP_CAPTURES]     = {awaits_captures, DRAIN_REQUEST, TD_WAIT_REASON_NONE,
-				  list_captures},
-	[TD_STEP_SLOT]         = {td_core_yields_slot, DRAIN_REQUEST, TD_WAIT_REASON_NONE, NULL},
+	[TD_STEP_CAPTURES]     = {.is_unfinished = awaits_captures, .holds = DRAIN_REQUEST,
+				  .pursue = list_captures},
+	[TD_STEP_SLOT]         = {.is_unfinished = td_core_yields_slot, .holds = DRAIN_REQUEST},
 };
 /* clang-format on */
 static_assert(sizeof(steps) / sizeof(steps[0]) == TD_STEP_COUNT, "each step has a row");
@@ -230,7 +221,7 @@ static unsigned actions_of(const struct td_core *core, enum td_request_kind kind
 static enum td_step first_unfinished(const struct td_core *core, unsigned actions)
 {
 	for (enum td_step step = 0; step < TD_STEP_COUNT; step++)
-		if ((steps[step].holds & actions) && steps[step].is_unfinished(core))
+		if ((steps[step].holds & actions) && td_step_is_unfinished(core, step))
 			return step;
 	return TD_STEP_COUNT;
 }
@@ -288,7 +279,9 @@ bool td_steps_keep_pod(const struct td_core *core)
 
 bool td_step_is_unfinished(const struct td_core *core, enum td_step step)
 {
-	return steps[step].is_unfinished(core);
+	const struct drain_step *row = &steps[step];
+
+	return row->is_unfinished ? row->is_unfinished(core) : td_core_needs(core, row->need);
 }
 
 enum td_wait_reason td_step_wait_reason(enum td_step step)
@@ -296,12 +289,17 @@ enum td_wait_reason td_step_wait_reason(enum td_step step)
 	return step == TD_STEP_COUNT ? TD_WAIT_REASON_NONE : steps[step].reason;
 }
 
-bool td_core_is_guarded(const struct td_core *core)
+struct td_finding td_steps_guarding_finding(const struct td_core *core)
 {
 	for (enum td_step step = 0; step < TD_STEP_COUNT; step++)
-		if (steps[step].reason == TD_WAIT_REASON_GUARD && steps[step].is_unfinished(core))
-			return true;
-	return false;
+		if (steps[step].reason == TD_WAIT_REASON_GUARD && td_step_is_unfinished(core, step))
+			return td_core_finding(core, steps[step].need);
+	return (struct td_finding){0};
+}
+
+bool td_core_is_guarded(const struct td_core *core)
+{
+	return td_steps_guarding_finding(core).changefeed != NULL;
 }
 
 /* ---- dry runs ---- */

@@ -7,7 +7,7 @@
 #ifndef TD_CORE_STEPS_H
 #define TD_CORE_STEPS_H
 
-#include "core/core_state.h"
+#include "core/needs.h"
 
 /* The rows of the table, in its order. */
 enum td_step {
@@ -75,6 +75,9 @@ enum td_wait_reason td_step_wait_reason(enum td_step step);
 
 /* True if the drain must not begin, because TiCDC could lose rows of a changefeed. */
 bool td_core_is_guarded(const struct td_core *core);
+
+/* Returns what the first step that guards a changefeed waits for. */
+struct td_finding td_steps_guarding_finding(const struct td_core *core);
 
 /* Schedules the reads from which a dry run learns whether a drain would begin. */
 void td_steps_watch_dry_run(struct td_core *core);
