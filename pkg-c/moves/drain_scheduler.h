@@ -14,9 +14,9 @@
 #ifndef TD_MOVES_DRAIN_SCHEDULER_H
 #define TD_MOVES_DRAIN_SCHEDULER_H
 
+#include "base/json.h"
 #include "base/text.h"
 #include "moves/limiter.h"
-#include "moves/move_set.h"
 #include "moves/node_manager.h"
 #include "moves/shares.h"
 #include "ticdc/client.h"
@@ -58,8 +58,9 @@ struct td_drain_scheduler {
 	uint32_t counts[TD_WORK_COUNT];
 	struct td_strv names[TD_WORK_COUNT];
 
-	/* The tables whose request has reached TiCDC. */
-	struct td_move_set tried;
+	/* The tables whose request has reached TiCDC, as the keys of an object. It stays small
+	 * because the rate of requests is limited. */
+	json_t *tried;
 	/* When the last pass that retries them began, or TD_NEVER_MS. */
 	int64_t retry_ms;
 	/* How many such passes have planned moves since work last left the source. */
@@ -105,6 +106,10 @@ void td_drain_scheduler_extend_pass(struct td_drain_scheduler *scheduler);
 
 /* Leaves the changefeed's tables that still wait for their moves to a later list. */
 void td_drain_scheduler_drop_list(struct td_drain_scheduler *scheduler, const char *changefeed);
+
+/* Lets the table get another request. */
+void td_drain_scheduler_forget_table(struct td_drain_scheduler *scheduler, const char *changefeed,
+				     struct td_table table);
 
 /* Ends the pass, and forgets which tables were tried. Moves in progress keep their places. */
 void td_drain_scheduler_stop(struct td_drain_scheduler *scheduler);
