@@ -138,8 +138,6 @@ enum td_move_kind {
 	TD_MOVES_FETCH = 256,
 	/* The kinds in which a drain sends all of a plan's moves to their maintainers at once. */
 	TD_MOVES_PLANNED = TD_MOVES_WAVE | TD_MOVES_FIRST,
-	/* The kinds whose requests do not wait for earlier moves. */
-	TD_MOVES_BURST = TD_MOVES_HAND_OFF | TD_MOVES_PLANNED | TD_MOVES_QUEUED | TD_MOVES_FETCH,
 };
 
 /* Why a hand-off moves no table at all. */

@@ -19,13 +19,6 @@ static bool may_send(const struct td_first_plan *plan, const struct td_known_cha
 	return td_changefeed_may_send_tables(td_known_facts(plan->known, changefeed));
 }
 
-/* True if all of the changefeed's tables leave in the last pass, whatever the limit is. */
-static bool has_redo_wave(const struct td_first_plan *plan,
-			  const struct td_known_changefeed *changefeed)
-{
-	return td_wave_is_allowed(plan->config, changefeed);
-}
-
 /* The requests do not wait for their moves, so only the maintainers' metrics show their ends. */
 static void count_finished(struct td_first_plan *plan, struct td_move_limit *limit,
 			   size_t unfinished, int64_t now_ms)
@@ -66,7 +59,7 @@ static size_t count_above(const struct td_first_plan *plan, size_t level)
 	for (size_t i = 0; i < plan->known->count; i++) {
 		const struct td_known_changefeed *changefeed = &plan->known->at[i];
 
-		if (may_send(plan, changefeed) && !has_redo_wave(plan, changefeed))
+		if (may_send(plan, changefeed) && !td_wave_is_allowed(plan->config, changefeed))
 			sum += excess(changefeed->first.unsent, level);
 	}
 	return sum;
@@ -114,7 +107,8 @@ static void leave_out_unaffordable(struct td_first_plan *plan,
 static size_t quota_of(const struct td_first_plan *plan,
 		       const struct td_known_changefeed *changefeed)
 {
-	if (plan->level && has_redo_wave(plan, changefeed))
+	/* All tables of a wave leave in the last pass, whatever the limit is. */
+	if (plan->level && td_wave_is_allowed(plan->config, changefeed))
 		return 0;
 	return excess(changefeed->first.unsent, plan->level);
 }
