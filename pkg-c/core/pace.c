@@ -3,7 +3,6 @@
  * faster than a large changefeed. */
 #include "core/pace.h"
 
-#include "core/facts.h"
 #include "core/polling.h"
 #include "core/timing.h"
 #include "core/turn.h"

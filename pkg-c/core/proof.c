@@ -8,7 +8,6 @@
 #include "core/move_race.h"
 #include "core/needs.h"
 #include "core/polling.h"
-#include "core/resignation.h"
 #include "core/stalls.h"
 #include "core/steps.h"
 #include "core/timing.h"

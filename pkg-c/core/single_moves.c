@@ -9,7 +9,6 @@
 #include "core/needs.h"
 #include "core/pace.h"
 #include "core/polling.h"
-#include "core/resignation.h"
 #include "core/tables_first.h"
 #include "core/timing.h"
 #include "core/turn.h"

@@ -151,8 +151,7 @@ int64_t td_turn_start_ms(const struct td_core *core)
 
 int64_t td_turn_waited_until_ms(const struct td_core *core)
 {
-	return core->last.peer_gone_ms > core->turn.peer_draining_ms ? core->last.peer_gone_ms
-								     : core->turn.peer_draining_ms;
+	return td_max_ms(core->last.peer_gone_ms, core->turn.peer_draining_ms);
 }
 
 /* True if no other pod has been marked for a while. Another drain can begin and end between two

@@ -4,7 +4,6 @@
 #include "core/facts.h"
 #include "core/pauses.h"
 #include "core/sinks.h"
-#include "core/stalls.h"
 #include "core/status.h"
 
 /* Adds a running changefeed's figures, by which core/stalls.h bounds every wait. */
