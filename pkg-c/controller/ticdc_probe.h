@@ -82,15 +82,12 @@ enum td_destination td_ticdc_probe_report(const struct td_ticdc_probe *probe,
 					  const struct td_probe_scope *scope, int64_t now_ms,
 					  struct td_ticdc_snapshot *ret);
 
-/* Returns the recorded checkpoints of the changefeeds, or NULL if TiCDC has not listed them for
- * 30 s although it was asked, unless it says that it has no coordinator. */
-const struct td_checkpoints *td_ticdc_probe_checkpoints(const struct td_ticdc_probe *probe);
-
-/* Returns the same checkpoints, or NULL unless the last survey has listed all of them. */
-const struct td_checkpoints *td_ticdc_probe_current_checkpoints(const struct td_ticdc_probe *probe);
-
-/* Returns the records of the same lists, for td_sink_judge(). */
+/* Returns the records of the changefeeds, or NULL if TiCDC has not listed them for 30 s although it
+ * was asked, unless it says that it has no coordinator. */
 const struct td_known_changefeeds *td_ticdc_probe_records(const struct td_ticdc_probe *probe);
+
+/* True if the last survey has listed all changefeeds. */
+bool td_ticdc_probe_has_complete_list(const struct td_ticdc_probe *probe);
 
 /* True if a survey that ended at since_ms or later has found a new coordinator. The first
  * coordinator that the controller sees counts as new. */

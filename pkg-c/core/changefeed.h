@@ -283,6 +283,8 @@ struct td_known_changefeeds {
 	/* How many of the last lists were empty, and when the first of them arrived. */
 	unsigned empty_lists;
 	int64_t first_empty_ms;
+	/* When the last list that was not empty arrived, or 0. */
+	int64_t filled_wall_ms;
 	/* The last inventory that has ended. The struct is zeroed before the first. */
 	struct td_last_inventory {
 		int64_t began_ms;

@@ -245,9 +245,7 @@ static void observe_tables(const struct td_known_drain *drain,
 	changefeed->has_own_checkpoint = sample.checkpoint_wall_ms != 0;
 	if (!changefeed->has_own_checkpoint)
 		return;
-	if (before)
-		td_checkpoint_note_arrival(before, sample);
-	changefeed->own = td_checkpoint_follow(before, sample, false);
+	changefeed->own = td_checkpoint_follow_own(before, sample);
 	td_history_add_own(&changefeed->history, &drain->history, sample);
 }
 
@@ -313,6 +311,8 @@ static void observe_listed(const struct td_known_changefeeds *known,
 					 .wall_ms = known->listed_wall_ms};
 
 	changefeed->listed = td_checkpoint_follow(before, sample, entry->lacks_sink);
+	if (!before && known->filled_wall_ms)
+		changefeed->listed.absent_wall_ms = known->filled_wall_ms;
 	if (!changefeed->at_moment_wall_ms)
 		changefeed->at_moment_wall_ms = changefeed->listed.value_wall_ms;
 	changefeed->is_listed = true;
@@ -358,6 +358,8 @@ static void observe_list(struct td_known_changefeeds *known, const struct td_cha
 		known->drain.is_clock_behind |=
 			entry && td_checkpoint_lag_ms(&changefeed->listed) < 0;
 	}
+	if (count)
+		known->filled_wall_ms = known->listed_wall_ms;
 }
 
 void td_known_add_keyspaces(struct td_known_changefeeds *known,
@@ -408,23 +410,6 @@ void td_known_follow_list(struct td_known_changefeeds *known,
 	known->listed_wall_ms = wall_ms;
 	observe_list(known, changefeeds, count);
 	drop_unused(known);
-}
-
-void td_known_copy_list(const struct td_known_changefeeds *known, struct td_checkpoints *ret)
-{
-	*ret = (struct td_checkpoints){.at = td_alloc(known->count * sizeof(*ret->at)),
-				       .listed_ms = known->listed_ms,
-				       .listed_wall_ms = known->listed_wall_ms,
-				       .empty_lists = known->empty_lists,
-				       .first_empty_ms = known->first_empty_ms,
-				       .last_empty_ms = known->listed_ms,
-				       .keyspaces = &known->keyspaces};
-	for (size_t i = 0; i < known->count; i++) {
-		if (!known->at[i].is_listed)
-			continue;
-		ret->at[ret->count] = known->at[i].listed;
-		ret->at[ret->count++].name = td_strdup(known->at[i].name);
-	}
 }
 
 /* ---- the drain ---- */

@@ -58,7 +58,4 @@ struct td_known_changefeed *td_known_find(const struct td_known_changefeeds *kno
 /* True if the last list shows that the changefeed is stopped. It need not have a record. */
 bool td_known_is_stopped(const struct td_known_changefeeds *known, const char *name);
 
-/* Fills *ret with copies of the listed checkpoints, for the code that the controller shares. */
-void td_known_copy_list(const struct td_known_changefeeds *known, struct td_checkpoints *ret);
-
 #endif

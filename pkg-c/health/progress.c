@@ -18,13 +18,13 @@
 /* After a list with changefeeds they must also span this time: a new owner lists none at first. */
 #define EMPTY_MS 10000
 
-static bool has_no_changefeeds(const struct td_checkpoints *checkpoints)
+static bool has_no_changefeeds(const struct td_known_changefeeds *known)
 {
-	int64_t empty_ms = checkpoints->last_empty_ms - checkpoints->first_empty_ms;
+	int64_t empty_ms = known->listed_ms - known->first_empty_ms;
 
-	if (checkpoints->empty_lists < EMPTY_LISTS)
+	if (known->empty_lists < EMPTY_LISTS)
 		return false;
-	return !checkpoints->count || empty_ms >= EMPTY_MS;
+	return !known->filled_wall_ms || empty_ms >= EMPTY_MS;
 }
 
 static bool replicated_at(const struct td_checkpoint *checkpoint, int64_t wall_ms)
@@ -33,18 +33,19 @@ static bool replicated_at(const struct td_checkpoint *checkpoint, int64_t wall_m
 	       td_checkpoint_replicated_since(checkpoint, wall_ms);
 }
 
-static bool must_advance(const struct td_checkpoint *checkpoint,
+static bool must_advance(const struct td_known_changefeed *changefeed,
 			 const struct td_progress_input *input)
 {
-	if (input->stuck_changefeed && strcmp(checkpoint->name, input->stuck_changefeed) == 0)
+	if (input->stuck_changefeed && strcmp(changefeed->name, input->stuck_changefeed) == 0)
 		return true;
-	return replicated_at(checkpoint, input->start_wall_ms) ||
-	       replicated_at(checkpoint, input->drain_wall_ms);
+	return replicated_at(&changefeed->listed, input->start_wall_ms) ||
+	       replicated_at(&changefeed->listed, input->drain_wall_ms);
 }
 
-static void assess_changefeed(const struct td_checkpoint *checkpoint,
+static void assess_changefeed(const struct td_known_changefeed *changefeed,
 			      const struct td_progress_input *input, struct td_progress *ret)
 {
+	const struct td_checkpoint *checkpoint = &changefeed->listed;
 	int64_t step_ms = td_min_ms(checkpoint->step_ms, STEP_MAX_MS);
 	int64_t still_ms = td_min_ms(td_checkpoint_still_ms(checkpoint),
 				     checkpoint->listed_ms - input->ready_ms);
@@ -54,23 +55,23 @@ static void assess_changefeed(const struct td_checkpoint *checkpoint,
 		return;
 	ret->is_awaited = true;
 	if (still_ms >= TD_STILL_MS + step_ms)
-		td_name_list_add(&ret->still, checkpoint->name);
+		td_name_list_add(&ret->still, changefeed->name);
 	if (still_ms >= OVERDUE_MS + step_ms)
 		ret->is_overdue = true;
 }
 
-void td_progress_assess(const struct td_checkpoints *checkpoints,
+void td_progress_assess(const struct td_known_changefeeds *known,
 			const struct td_progress_input *input, struct td_progress *ret)
 {
 	*ret = (struct td_progress){0};
-	if (has_no_changefeeds(checkpoints))
+	if (has_no_changefeeds(known))
 		return;
-	ret->is_awaited = !checkpoints->count;
-	for (size_t i = 0; i < checkpoints->count; i++) {
-		const struct td_checkpoint *checkpoint = &checkpoints->at[i];
+	ret->is_awaited = !known->filled_wall_ms;
+	for (size_t i = 0; i < known->count; i++) {
+		const struct td_known_changefeed *changefeed = &known->at[i];
 
-		if (must_advance(checkpoint, input))
-			assess_changefeed(checkpoint, input, ret);
+		if (changefeed->was_listed && must_advance(changefeed, input))
+			assess_changefeed(changefeed, input, ret);
 	}
 }
 
@@ -85,12 +86,9 @@ static bool keeps_up(const struct td_known_changefeed *changefeed, int64_t limit
 	return has_advanced && (td_sink_judge(changefeed) == TD_SINK_KEEPS_UP || is_accepted);
 }
 
-void td_progress_assess_lag(const struct td_checkpoints *checkpoints,
-			    const struct td_known_changefeeds *known, int64_t limit_ms,
+void td_progress_assess_lag(const struct td_known_changefeeds *known, int64_t limit_ms,
 			    struct td_keeping_up *ret)
 {
-	size_t count = td_checkpoints_current_count(checkpoints);
-
 	*ret = (struct td_keeping_up){0};
 	for (size_t i = 0; i < known->count; i++) {
 		const struct td_known_changefeed *changefeed = &known->at[i];
@@ -99,5 +97,5 @@ void td_progress_assess_lag(const struct td_checkpoints *checkpoints,
 		    !keeps_up(changefeed, limit_ms))
 			td_name_list_add(&ret->behind, changefeed->name);
 	}
-	ret->is_shown = count ? !ret->behind.count : has_no_changefeeds(checkpoints);
+	ret->is_shown = known->empty_lists ? has_no_changefeeds(known) : !ret->behind.count;
 }

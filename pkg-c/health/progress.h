@@ -37,7 +37,7 @@ struct td_progress {
 	struct td_name_list still;
 };
 
-void td_progress_assess(const struct td_checkpoints *checkpoints,
+void td_progress_assess(const struct td_known_changefeeds *known,
 			const struct td_progress_input *input, struct td_progress *ret);
 
 /* What a stop waits for if no hook would pause the changefeeds that are behind. */
@@ -48,10 +48,8 @@ struct td_keeping_up {
 	struct td_name_list behind;
 };
 
-/* Judges the last list, which must be current, and which both `checkpoints` and `known` have
- * recorded. limit_ms is that of td_lag_deserves_warning(). */
-void td_progress_assess_lag(const struct td_checkpoints *checkpoints,
-			    const struct td_known_changefeeds *known, int64_t limit_ms,
+/* Judges the last list, which must be current. limit_ms is that of td_lag_deserves_warning(). */
+void td_progress_assess_lag(const struct td_known_changefeeds *known, int64_t limit_ms,
 			    struct td_keeping_up *ret);
 
 #endif

@@ -20,24 +20,22 @@ static bool is_beyond_lag(const struct td_checkpoint *checkpoint, int64_t drain_
 
 /* True if the last lists are empty, but may come from a new classic owner that has yet to load its
  * changefeeds. Other drains wait TD_LEAVE_MS in any case, so a second list is enough for them. */
-static bool may_be_loading(const struct td_checkpoints *checkpoints, struct td_assessed_drain drain)
+static bool may_be_loading(const struct td_known_changefeeds *known, struct td_assessed_drain drain)
 {
-	int64_t empty_ms = checkpoints->last_empty_ms - checkpoints->first_empty_ms;
+	int64_t empty_ms = known->listed_ms - known->first_empty_ms;
 
-	if (!checkpoints->empty_lists)
+	if (!known->empty_lists)
 		return false;
-	return drain.leaves_still_work ? empty_ms < TD_LEAVE_MS : checkpoints->empty_lists == 1;
+	return drain.leaves_still_work ? empty_ms < TD_LEAVE_MS : known->empty_lists == 1;
 }
 
 /* True if waiting for the changefeed's work is of no use. The work of a paused or failed changefeed
  * stays until its sink has closed, which a hung sink does not do. */
-static bool is_hopeless(const struct td_checkpoints *checkpoints, const char *name,
-			struct td_assessed_drain drain)
+static bool is_hopeless(const struct td_known_changefeeds *known, const char *name,
+			const struct td_checkpoint *checkpoint, struct td_assessed_drain drain)
 {
-	const struct td_checkpoint *checkpoint = td_checkpoints_find(checkpoints, name);
-
-	if (td_checkpoints_show_stopped(checkpoints, name))
-		return !may_be_loading(checkpoints, drain);
+	if (td_known_is_stopped(known, name))
+		return !may_be_loading(known, drain);
 	if (!checkpoint)
 		return false;
 	if (drain.leaves_still_work &&
@@ -48,14 +46,15 @@ static bool is_hopeless(const struct td_checkpoints *checkpoints, const char *na
 
 static void add_changefeed(struct td_remaining_work *remaining, const char *name,
 			   const struct td_capture_load *load,
-			   const struct td_checkpoints *checkpoints, struct td_assessed_drain drain)
+			   const struct td_known_changefeeds *known, struct td_assessed_drain drain)
 {
+	const struct td_known_changefeed *record = known ? td_known_find(known, name) : NULL;
 	const struct td_checkpoint *checkpoint =
-		checkpoints ? td_checkpoints_find(checkpoints, name) : NULL;
+		record && record->is_listed ? &record->listed : NULL;
 	bool is_still = checkpoint && td_checkpoint_is_still_for(checkpoint, TD_STILL_MS);
 
 	td_name_list_add(&remaining->left, name);
-	if (!checkpoints || !is_hopeless(checkpoints, name, drain))
+	if (!known || !is_hopeless(known, name, checkpoint, drain))
 		remaining->is_all_hopeless = false;
 	if (!is_still)
 		return;
@@ -87,7 +86,7 @@ static bool names_all_work(const struct td_capture_load *load)
 
 void td_remaining_work_assess(struct td_remaining_work *remaining,
 			      const struct td_capture_load *load,
-			      const struct td_checkpoints *checkpoints,
+			      const struct td_known_changefeeds *known,
 			      struct td_assessed_drain drain)
 {
 	const char *const *with_tables = load->changefeeds[TD_WORK_DISPATCHERS];
@@ -96,11 +95,11 @@ void td_remaining_work_assess(struct td_remaining_work *remaining,
 	*remaining = (struct td_remaining_work){.since_wall_ms = remaining->since_wall_ms,
 						.is_all_hopeless = names_all_work(load)};
 	for (size_t i = 0; i < count; i++)
-		add_changefeed(remaining, with_tables[i], load, checkpoints, drain);
+		add_changefeed(remaining, with_tables[i], load, known, drain);
 	for (size_t i = 0; i < load->changefeed_counts[TD_WORK_MAINTAINERS]; i++) {
 		const char *name = load->changefeeds[TD_WORK_MAINTAINERS][i];
 
 		if (!td_load_has(load, TD_WORK_DISPATCHERS, name))
-			add_changefeed(remaining, name, load, checkpoints, drain);
+			add_changefeed(remaining, name, load, known, drain);
 	}
 }

@@ -3,7 +3,7 @@
 #ifndef TD_HEALTH_REMAINING_WORK_H
 #define TD_HEALTH_REMAINING_WORK_H
 
-#include "health/checkpoints.h"
+#include "health/known_changefeeds.h"
 #include "messages/remaining_work.h"
 
 /* The drain whose remaining work is assessed. */
@@ -13,11 +13,11 @@ struct td_assessed_drain {
 	bool leaves_still_work;
 };
 
-/* Fills in all members but since_wall_ms from a read of the capture's metrics. `checkpoints` is
- * NULL if they are not known. */
+/* Fills in all members but since_wall_ms from a read of the capture's metrics. `known` is NULL
+ * if the changefeeds cannot be listed. */
 void td_remaining_work_assess(struct td_remaining_work *remaining,
 			      const struct td_capture_load *load,
-			      const struct td_checkpoints *checkpoints,
+			      const struct td_known_changefeeds *known,
 			      struct td_assessed_drain drain);
 
 #endif

@@ -80,7 +80,7 @@ void td_verdicts_summarize(const struct td_known_changefeeds *known, struct td_c
 bool td_verdicts_find_still_tables(const struct td_known_changefeeds *known,
 				   const struct td_checkpoints *tables)
 {
-	for (size_t i = 0; i < td_checkpoints_current_count(tables); i++) {
+	for (size_t i = 0; i < tables->count; i++) {
 		const char *name = tables->at[i].name;
 		const struct td_known_changefeed *found = td_known_find(known, name);
 		const struct td_known_changefeed unknown = {

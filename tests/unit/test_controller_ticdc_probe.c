@@ -105,7 +105,12 @@ static void stop_probe(struct td_ticdc_probe *probe, struct caches *caches, stru
 	caches_stop(caches);
 }
 
-typedef const struct td_checkpoints *(*checkpoints_fn)(const struct td_ticdc_probe *probe);
+typedef bool (*checkpoints_fn)(const struct td_ticdc_probe *probe);
+
+static bool has_records(const struct td_ticdc_probe *probe)
+{
+	return td_ticdc_probe_records(probe) != NULL;
+}
 
 /* True if `get` still has the checkpoints after a minute of these responses to the list. */
 static bool has_checkpoints(checkpoints_fn get, const struct td_error *of_subject, const struct td_error *of_peer,
@@ -132,14 +137,14 @@ static bool has_checkpoints(checkpoints_fn get, const struct td_error *of_subjec
 		respond(list, (struct td_reading){.err = is_list_to_subject ? *of_subject : *of_peer});
 		peer_run_for(&caches.peer, 10000);
 	}
-	is_known = get(probe) != NULL;
+	is_known = get(probe);
 	stop_probe(probe, &caches, &queue);
 	return is_known;
 }
 
 static bool knows_checkpoints(const struct td_error *of_subject, const struct td_error *of_peer, const char *peers_cluster)
 {
-	return has_checkpoints(td_ticdc_probe_checkpoints, of_subject, of_peer, peers_cluster);
+	return has_checkpoints(has_records, of_subject, of_peer, peers_cluster);
 }
 
 static const struct td_error success = {.code = TD_OK};
@@ -164,22 +169,22 @@ static void a_list_that_lacks_a_keyspace_cannot_show_that_all_keep_up(void **sta
 {
 	(void)state;
 	listed_keyspaces.is_partial = true;
-	assert_false(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
+	assert_false(has_checkpoints(td_ticdc_probe_has_complete_list, &success, &success, ""));
 	listed_keyspaces.is_partial = false;
-	assert_true(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
+	assert_true(has_checkpoints(td_ticdc_probe_has_complete_list, &success, &success, ""));
 }
 
-static const struct td_checkpoints *get_after_new_keyspace(const struct td_ticdc_probe *probe)
+static bool get_after_new_keyspace(const struct td_ticdc_probe *probe)
 {
 	td_keyspaces_add(&named_keyspaces, "shop/orders");
-	return td_ticdc_probe_current_checkpoints(probe);
+	return td_ticdc_probe_has_complete_list(probe);
 }
 
 static void a_new_keyspace_outdates_the_last_list(void **state)
 {
 	(void)state;
 	assert_false(has_checkpoints(get_after_new_keyspace, &success, &success, ""));
-	assert_true(has_checkpoints(td_ticdc_probe_current_checkpoints, &success, &success, ""));
+	assert_true(has_checkpoints(td_ticdc_probe_has_complete_list, &success, &success, ""));
 }
 
 static void ticdc_that_refuses_the_list_is_out_of_reach(void **state)

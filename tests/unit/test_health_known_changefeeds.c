@@ -379,13 +379,16 @@ static void a_pod_that_has_caught_up_takes_a_later_hang_for_no_barrier(void **st
 {
 	(void)state;
 	for (int64_t local_lag_ms = 0; local_lag_ms <= 120000; local_lag_ms += 60000) {
-		struct td_changefeed later_hang = {.name = ORDERS};
+		struct td_dispatcher_counts later_hang = {0};
+		const struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = (const char *const[]){ORDERS},
+						     .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
+						     .dispatchers = &later_hang};
 		struct td_checkpoints peer = {0};
 
 		begin(180000);
 		test.own_lead_ms = 180000 - local_lag_ms;
 		later_hang.checkpoint_wall_ms = test.now_ms - 120000;
-		td_checkpoints_add_list(&peer, &later_hang, 1, test.now_ms, test.now_ms);
+		td_checkpoints_add_load(&peer, &load, test.now_ms, test.now_ms);
 		observe(1, 0);
 		assert_int_equal(td_verdicts_find_still_tables(&test.known, &peer), local_lag_ms == 0);
 		td_checkpoints_done(&peer);

@@ -13,12 +13,12 @@
 
 enum drain_verdict { GOES_ON, WAITS, STALLS };
 
-static void list(struct td_checkpoints *checkpoints, const struct td_changefeed *changefeeds, size_t count, int64_t at_s)
+static void list(struct td_known_changefeeds *known, const struct td_changefeed *changefeeds, size_t count, int64_t at_s)
 {
-	td_checkpoints_add_list(checkpoints, changefeeds, count, at_s * 1000, at_s * 1000);
+	td_known_follow_list(known, changefeeds, count, at_s * 1000, at_s * 1000);
 }
 
-static enum drain_verdict assess(const struct td_checkpoints *checkpoints, int64_t now_s, struct td_progress *ret)
+static enum drain_verdict assess(const struct td_known_changefeeds *known, int64_t now_s, struct td_progress *ret)
 {
 	const struct td_progress_input input = {.start_wall_ms = START_S * 1000,
 						.drain_wall_ms = DRAIN_S * 1000,
@@ -26,7 +26,7 @@ static enum drain_verdict assess(const struct td_checkpoints *checkpoints, int64
 						.unblocked_ms = AVAILABLE_S * 1000,
 						.now_ms = now_s * 1000};
 
-	td_progress_assess(checkpoints, &input, ret);
+	td_progress_assess(known, &input, ret);
 	if (ret->is_overdue)
 		return STALLS;
 	return ret->is_awaited ? WAITS : GOES_ON;
@@ -65,7 +65,7 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 
 	(void)state;
 	for (const struct example *it = examples; it < examples + sizeof(examples) / sizeof(examples[0]); it++) {
-		struct td_checkpoints checkpoints = {0};
+		struct td_known_changefeeds known = {0};
 		struct td_progress progress;
 		enum drain_verdict verdict;
 
@@ -77,10 +77,10 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 				{.name = "healthy", .checkpoint_wall_ms = at_s * 1000},
 				{.name = "it", .checkpoint_wall_ms = (flushed_s - it->lag_s) * 1000}};
 
-			list(&checkpoints, feeds, at_s >= it->created_s ? 2 : 1, at_s);
+			list(&known, feeds, at_s >= it->created_s ? 2 : 1, at_s);
 		}
-		verdict = assess(&checkpoints, it->now_s, &progress);
-		td_checkpoints_done(&checkpoints);
+		verdict = assess(&known, it->now_s, &progress);
+		td_known_done(&known);
 		if (verdict != it->verdict || (verdict == STALLS && strcmp(progress.still.text, "it") != 0))
 			fail_msg("%s: verdict %d, \"%s\"", it->claim, verdict, progress.still.text);
 	}
@@ -88,50 +88,50 @@ static void a_changefeed_that_replicated_at_the_start_must_have_advanced_recentl
 
 static void an_advance_during_a_long_gap_is_not_recent(void **state)
 {
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_progress progress;
 
 	(void)state;
-	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 1000}, 1, 1);
-	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 2000}, 1, START_S);
-	assert_int_equal(assess(&checkpoints, 195, &progress), GOES_ON);
-	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 195000}, 1, 195);
-	list(&checkpoints, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 200000}, 1, 300);
-	assert_int_equal(assess(&checkpoints, 300, &progress), WAITS);
-	td_checkpoints_done(&checkpoints);
+	list(&known, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 1000}, 1, 1);
+	list(&known, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 2000}, 1, START_S);
+	assert_int_equal(assess(&known, 195, &progress), GOES_ON);
+	list(&known, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 195000}, 1, 195);
+	list(&known, &(struct td_changefeed){.name = "a", .checkpoint_wall_ms = 200000}, 1, 300);
+	assert_int_equal(assess(&known, 300, &progress), WAITS);
+	td_known_done(&known);
 }
 
 static void only_lasting_empty_lists_show_that_all_changefeeds_are_paused(void **state)
 {
 	const struct td_changefeed stuck = {.name = "a", .checkpoint_wall_ms = START_S * 1000};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_progress progress;
 
 	(void)state;
 	for (int at_s = START_S; at_s <= 195; at_s += 5)
-		list(&checkpoints, &stuck, 1, at_s);
-	list(&checkpoints, NULL, 0, 195);
-	assert_int_equal(assess(&checkpoints, 195, &progress), WAITS);
-	list(&checkpoints, &stuck, 1, 210);
-	assert_int_equal(assess(&checkpoints, 210, &progress), STALLS);
-	list(&checkpoints, NULL, 0, 215);
-	list(&checkpoints, NULL, 0, 224);
-	assert_int_equal(assess(&checkpoints, 224, &progress), STALLS);
-	list(&checkpoints, NULL, 0, 225);
-	assert_int_equal(assess(&checkpoints, 225, &progress), GOES_ON);
-	td_checkpoints_done(&checkpoints);
+		list(&known, &stuck, 1, at_s);
+	list(&known, NULL, 0, 195);
+	assert_int_equal(assess(&known, 195, &progress), WAITS);
+	list(&known, &stuck, 1, 210);
+	assert_int_equal(assess(&known, 210, &progress), STALLS);
+	list(&known, NULL, 0, 215);
+	list(&known, NULL, 0, 224);
+	assert_int_equal(assess(&known, 224, &progress), STALLS);
+	list(&known, NULL, 0, 225);
+	assert_int_equal(assess(&known, 225, &progress), GOES_ON);
+	td_known_done(&known);
 }
 
 static void a_cluster_without_changefeeds_waits_only_for_a_second_list(void **state)
 {
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_progress progress;
 
 	(void)state;
-	list(&checkpoints, NULL, 0, 195);
-	assert_int_equal(assess(&checkpoints, 195, &progress), WAITS);
-	list(&checkpoints, NULL, 0, 196);
-	assert_int_equal(assess(&checkpoints, 196, &progress), GOES_ON);
+	list(&known, NULL, 0, 195);
+	assert_int_equal(assess(&known, 195, &progress), WAITS);
+	list(&known, NULL, 0, 196);
+	assert_int_equal(assess(&known, 196, &progress), GOES_ON);
 }
 
 static void three_changefeeds_are_named_and_the_others_counted(void **state)
@@ -142,32 +142,32 @@ static void three_changefeeds_are_named_and_the_others_counted(void **state)
 					      {.name = "c", .checkpoint_wall_ms = at_ms},
 					      {.name = "d", .checkpoint_wall_ms = at_ms},
 					      {.name = "e", .checkpoint_wall_ms = at_ms}};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_progress progress;
 
 	(void)state;
 	for (int at_s = START_S; at_s <= 210; at_s += 5)
-		list(&checkpoints, feeds, 5, at_s);
-	assert_int_equal(assess(&checkpoints, 210, &progress), STALLS);
+		list(&known, feeds, 5, at_s);
+	assert_int_equal(assess(&known, 210, &progress), STALLS);
 	assert_string_equal(progress.still.text, "a, b, c and 2 more");
-	td_checkpoints_done(&checkpoints);
+	td_known_done(&known);
 }
 
 static void the_changefeed_of_a_stuck_maintainer_counts_although_it_had_stopped_before(void **state)
 {
 	const struct td_changefeed stuck = {.name = "default/orders", .checkpoint_wall_ms = 1000};
 	struct td_progress_input input = {.start_wall_ms = START_S * 1000, .drain_wall_ms = DRAIN_S * 1000};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_progress progress;
 
 	(void)state;
-	list(&checkpoints, &stuck, 1, AVAILABLE_S);
-	td_progress_assess(&checkpoints, &input, &progress);
+	list(&known, &stuck, 1, AVAILABLE_S);
+	td_progress_assess(&known, &input, &progress);
 	assert_false(progress.is_awaited);
 	input.stuck_changefeed = "default/orders";
-	td_progress_assess(&checkpoints, &input, &progress);
+	td_progress_assess(&known, &input, &progress);
 	assert_true(progress.is_awaited);
-	td_checkpoints_done(&checkpoints);
+	td_known_done(&known);
 }
 
 static void only_a_changefeed_that_advances_without_a_lag_keeps_up(void **state)
@@ -191,27 +191,22 @@ static void only_a_changefeed_that_advances_without_a_lag_keeps_up(void **state)
 	(void)state;
 	for (const struct example *example = examples; example < examples + sizeof(examples) / sizeof(*example); example++) {
 		struct td_changefeed changefeed = {.name = "default/orders", .lacks_sink = example->has_failed};
-		struct td_checkpoints checkpoints = {0};
 		struct td_known_changefeeds known = {0};
 		struct td_keeping_up result;
 
 		changefeed.checkpoint_wall_ms = example->first_s * 1000;
-		list(&checkpoints, &changefeed, 1, 100);
-		td_known_follow_list(&known, &changefeed, 1, 100000, 100000);
+		list(&known, &changefeed, 1, 100);
 		changefeed.checkpoint_wall_ms = example->second_s * 1000;
-		list(&checkpoints, &changefeed, 1, 105);
-		td_known_follow_list(&known, &changefeed, 1, 105000, 105000);
-		td_progress_assess_lag(&checkpoints, &known, example->is_pause_off ? 0 : 30000, &result);
+		list(&known, &changefeed, 1, 105);
+		td_progress_assess_lag(&known, example->is_pause_off ? 0 : 30000, &result);
 		if (result.is_shown != example->keeps_up || (result.behind.count == 0) != example->keeps_up)
 			fail_msg("%s", example->claim);
 
 		/* A new coordinator lists nothing at first. */
-		list(&checkpoints, NULL, 0, 106);
-		td_known_follow_list(&known, NULL, 0, 106000, 106000);
-		td_progress_assess_lag(&checkpoints, &known, 30000, &result);
+		list(&known, NULL, 0, 106);
+		td_progress_assess_lag(&known, 30000, &result);
 		assert_false(result.is_shown);
 		td_known_done(&known);
-		td_checkpoints_done(&checkpoints);
 	}
 }
 

@@ -37,12 +37,12 @@ static void the_core_counts_from_when_work_last_left(void **state)
 
 /* Assesses a first read of the metrics, with tables of up to four changefeeds. */
 static void assess(struct td_remaining_work *remaining, struct td_capture_load load,
-		   const struct td_checkpoints *checkpoints)
+		   const struct td_known_changefeeds *known)
 {
 	static const struct td_dispatcher_counts dispatchers[4];
 
 	load.dispatchers = dispatchers;
-	td_remaining_work_assess(remaining, &load, checkpoints, request);
+	td_remaining_work_assess(remaining, &load, known, request);
 }
 
 static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **state)
@@ -52,7 +52,7 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 	struct td_capture_load load = {
 		.changefeeds = {[TD_WORK_MAINTAINERS] = with_maintainer, [TD_WORK_DISPATCHERS] = with_tables},
 		.changefeed_counts = {[TD_WORK_DISPATCHERS] = 4}};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_remaining_work remaining = {0};
 
 	(void)state;
@@ -64,14 +64,14 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 						     {.name = "lagging", .checkpoint_wall_ms = until_drain_ms - 50000},
 						     {.name = "moving", .checkpoint_wall_ms = until_drain_ms - 2000}};
 
-		td_checkpoints_add_list(&checkpoints, list, 5, at_ms, at_ms);
+		td_known_follow_list(&known, list, 5, at_ms, at_ms);
 	}
-	assess(&remaining, load, &checkpoints);
+	assess(&remaining, load, &known);
 	assert_string_equal(remaining.still.text, "lagging, moving");
 	assert_int_equal(remaining.blocked_ms, 0);
 
 	load.changefeed_counts[TD_WORK_MAINTAINERS] = 2;
-	assess(&remaining, load, &checkpoints);
+	assess(&remaining, load, &known);
 	assert_string_equal(remaining.left.text, "healthy, lagging, moving and 2 more");
 	assert_int_equal(remaining.blocked_ms, 70000);
 
@@ -79,7 +79,7 @@ static void only_a_changefeed_that_stopped_before_the_drain_blocks_it(void **sta
 	assert_int_equal(remaining.left.count, 5);
 	assert_int_equal(remaining.still.count, 0);
 	assert_int_equal(remaining.blocked_ms, 0);
-	td_checkpoints_done(&checkpoints);
+	td_known_done(&known);
 }
 
 /* Returns blocked_ms for a checkpoint that was first listed a minute after the drain had begun. */
@@ -89,13 +89,13 @@ static int64_t blocked_ms_of_unwatched(int64_t age_ms)
 	const struct td_capture_load load = {.changefeeds[TD_WORK_DISPATCHERS] = names,
 					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1};
 	const struct td_changefeed orders = {.name = "orders", .checkpoint_wall_ms = DRAIN_MS - age_ms};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_remaining_work remaining = {0};
 
 	for (int64_t at_ms = DRAIN_MS + 60000; at_ms <= DRAIN_MS + 150000; at_ms += 5000)
-		td_checkpoints_add_list(&checkpoints, &orders, 1, at_ms, at_ms);
-	assess(&remaining, load, &checkpoints);
-	td_checkpoints_done(&checkpoints);
+		td_known_follow_list(&known, &orders, 1, at_ms, at_ms);
+	assess(&remaining, load, &known);
+	td_known_done(&known);
 	return remaining.blocked_ms;
 }
 
@@ -113,19 +113,19 @@ static void a_checkpoint_that_stopped_before_the_drain_is_old_and_may_show_a_ddl
 				       .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
 				       .ddl_changefeeds = names};
 	const struct td_changefeed orders = {.name = "orders", .checkpoint_wall_ms = DRAIN_MS - 15000};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_remaining_work remaining = {0};
 
 	(void)state;
 	for (int64_t at_ms = DRAIN_MS; at_ms <= DRAIN_MS + 20000; at_ms += 5000)
-		td_checkpoints_add_list(&checkpoints, &orders, 1, at_ms, at_ms);
-	assess(&remaining, load, &checkpoints);
+		td_known_follow_list(&known, &orders, 1, at_ms, at_ms);
+	assess(&remaining, load, &known);
 	assert_true(remaining.has_old_checkpoint);
 	assert_int_equal(remaining.in_ddl.count, 0);
 	load.ddl_count = 1;
-	assess(&remaining, load, &checkpoints);
+	assess(&remaining, load, &known);
 	assert_string_equal(remaining.in_ddl.text, "orders");
-	td_checkpoints_done(&checkpoints);
+	td_known_done(&known);
 }
 
 static void all_work_is_stalled_only_if_each_part_is_known_to_be(void **state)
@@ -143,16 +143,16 @@ static void all_work_is_stalled_only_if_each_part_is_known_to_be(void **state)
 			.dispatchers = dispatchers};
 		struct td_changefeed list[] = {{.name = "orders", .checkpoint_wall_ms = 1000},
 					       {.name = "search", .checkpoint_wall_ms = 1000}};
-		struct td_checkpoints checkpoints = {0};
+		struct td_known_changefeeds known = {0};
 		struct td_remaining_work remaining = {0};
 
 		for (int64_t at_ms = DRAIN_MS; at_ms <= DRAIN_MS + 10000; at_ms += 5000) {
 			list[1].checkpoint_wall_ms += i == ADVANCES;
-			td_checkpoints_add_list(&checkpoints, list, i == UNLISTED ? 1 : 2, at_ms, at_ms);
+			td_known_follow_list(&known, list, i == UNLISTED ? 1 : 2, at_ms, at_ms);
 		}
-		td_remaining_work_assess(&remaining, &load, &checkpoints, request);
+		td_remaining_work_assess(&remaining, &load, &known, request);
 		assert_int_equal(remaining.is_all_hopeless, i == STALLED);
-		td_checkpoints_done(&checkpoints);
+		td_known_done(&known);
 	}
 }
 
@@ -191,16 +191,16 @@ static void paused_and_failed_work_counts_as_stalled_but_not_after_a_single_empt
 		const struct td_changefeed *listed;
 		bool is_all_hopeless;
 	} lists[] = {{&running, false}, {NULL, false}, {NULL, true}, {&running, false}, {&failed, true}, {&other, true}};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_remaining_work remaining = {0};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
-		td_checkpoints_add_list(&checkpoints, lists[i].listed, lists[i].listed != NULL, DRAIN_MS, DRAIN_MS);
-		td_remaining_work_assess(&remaining, &load, &checkpoints, request);
+		td_known_follow_list(&known, lists[i].listed, lists[i].listed != NULL, DRAIN_MS, DRAIN_MS);
+		td_remaining_work_assess(&remaining, &load, &known, request);
 		assert_int_equal(remaining.is_all_hopeless, lists[i].is_all_hopeless);
 	}
-	td_checkpoints_done(&checkpoints);
+	td_known_done(&known);
 }
 
 /* Lists a changefeed twice a second from the deletion on. Returns when its table first counts as stalled, or -1. */
@@ -213,7 +213,7 @@ static int64_t stalled_after_ms(int64_t first_lag_ms, int64_t advances_until_ms,
 					     .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
 					     .dispatchers = &dispatchers};
 	const struct td_assessed_drain deletion = {.began_wall_ms = 10 * DRAIN_MS, .leaves_still_work = true};
-	struct td_checkpoints checkpoints = {0};
+	struct td_known_changefeeds known = {0};
 	struct td_remaining_work remaining = {0};
 	int64_t after_ms = 0;
 
@@ -222,12 +222,12 @@ static int64_t stalled_after_ms(int64_t first_lag_ms, int64_t advances_until_ms,
 		int64_t value_ms = deletion.began_wall_ms + td_min_ms(after_ms, advances_until_ms) - first_lag_ms;
 		const struct td_changefeed listed = {.name = name, .checkpoint_wall_ms = value_ms};
 
-		td_checkpoints_add_list(&checkpoints, &listed, is_listed, now_ms, now_ms);
-		td_remaining_work_assess(&remaining, &load, &checkpoints, deletion);
+		td_known_follow_list(&known, &listed, is_listed, now_ms, now_ms);
+		td_remaining_work_assess(&remaining, &load, &known, deletion);
 		if (remaining.is_all_hopeless)
 			break;
 	}
-	td_checkpoints_done(&checkpoints);
+	td_known_done(&known);
 	return remaining.is_all_hopeless ? after_ms : -1;
 }
 
