@@ -12,8 +12,10 @@
 /* To initialize the struct, set `queue`, and zero the rest. */
 struct td_draining_watch {
 	struct td_queue *queue;
-	/* The name of the pod that is watched, and its capture. Both are "" if there is none. */
-	char pod[TD_NAME_MAX], capture[TD_ID_MAX];
+	/* The capture that is watched, or "", and its TiCDC. */
+	char capture[TD_ID_MAX];
+	struct td_pod_endpoint storage;
+	struct td_ticdc_endpoint endpoint;
 	struct td_stuck_probe probe;
 	struct td_checkpoints own;
 	struct td_reader metrics;
@@ -23,8 +25,8 @@ struct td_draining_watch {
 	bool has_none;
 };
 
-/* Watches this capture of the pod, and reads its metrics if that is due. With a NULL pod, it
- * watches nothing. */
+/* Watches this capture of the pod, and reads its metrics if that is due. With a NULL pod and
+ * the capture "", it watches nothing. */
 void td_draining_watch_run(struct td_draining_watch *watch, const struct td_pod_snapshot *pod,
 			   const char *capture, struct td_clock *clock);
 

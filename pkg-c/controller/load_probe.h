@@ -21,11 +21,9 @@ struct td_load_probe {
 	struct td_pod_endpoint storage;
 	struct td_ticdc_endpoint endpoint;
 	struct td_ticdc_call *count_call;
-	int64_t sent_ms;
 	enum td_load_state load;
 	struct td_query_time time;
-	char error[TD_TEXT_MAX];
-	enum td_error_cause error_cause;
+	struct td_error err;
 	/* What the last read has shown about a drain that began at drain_wall_ms. */
 	struct td_remaining_work remaining;
 	int64_t drain_wall_ms;

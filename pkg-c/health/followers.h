@@ -4,7 +4,6 @@
 #define TD_HEALTH_FOLLOWERS_H
 
 #include "core/changefeed.h"
-#include "health/inventory.h"
 
 /* Records a read of the maintainer here. Call it before has_maintainer_here is updated. */
 void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
@@ -22,6 +21,14 @@ void td_followers_observe_tables(struct td_known_changefeed *changefeed,
 
 /* Records that TiCDC's drain has begun, and so moves the work of the last read. */
 void td_followers_note_drain(struct td_known_changefeed *changefeed);
+
+/* What a maintainer on another capture shows of new tables. */
+struct td_creations {
+	/* True if such a capture has responded. */
+	bool is_read;
+	bool has_created_table;
+	bool executes_ddl;
+};
 
 /* Records what an inventory shows of the maintainer that tables have followed. */
 void td_followers_add_creations(struct td_known_changefeed *changefeed,

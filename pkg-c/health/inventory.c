@@ -26,7 +26,6 @@ void td_inventory_done(struct td_inventory *inventory)
 	inventory->joined_pods = 0;
 	inventory->is_classic = false;
 	inventory->coordinator = NULL;
-	inventory->coordinator_id[0] = '\0';
 }
 
 /* A former log coordinator keeps its last values, so the latest time counts. */
@@ -58,10 +57,8 @@ static void on_arrived(const struct td_probed_capture *probed, void *userdata)
 			      pod ? pod->name : probed->capture.address);
 	add_resolved_times(inventory, load);
 	inventory->is_classic |= load->is_classic;
-	if (load->status.is_coordinator && !inventory->coordinator) {
+	if (load->status.is_coordinator && !inventory->coordinator)
 		inventory->coordinator = load;
-		memcpy(inventory->coordinator_id, load->status.id, sizeof(load->status.id));
-	}
 	inventory->captures =
 		td_realloc(inventory->captures, (inventory->count + 1) * sizeof(capture));
 	inventory->captures[inventory->count++] = capture;
@@ -194,11 +191,6 @@ static int64_t listed_wall_ms_of(const struct td_inventory *inventory, const cha
 	return entry ? entry->checkpoint_wall_ms : 0;
 }
 
-static bool executes_ddl(const struct td_capture_load *load, const char *changefeed)
-{
-	return td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed);
-}
-
 /* In the classic architecture, tables take the place of the dispatcher manager. If their metric is
  * missing, the load lists the processors as managers. */
 static bool has_manager(const struct td_capture_load *load, const char *changefeed)
@@ -245,7 +237,7 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 			td_load_find_tables(capture->load, changefeed);
 		int64_t own_wall_ms = tables ? tables->checkpoint_wall_ms : 0;
 
-		hazards.has_ddl |= executes_ddl(capture->load, changefeed);
+		hazards.has_ddl |= td_load_executes_ddl(capture->load, changefeed);
 		if (!own_wall_ms || own_wall_ms >= jump_wall_ms)
 			continue;
 		if (is_leftover(tables, listed_wall_ms))
@@ -278,56 +270,6 @@ int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
 				latest_ms = td_max_ms(latest_ms, load->interventions[j].wall_ms);
 	}
 	return latest_ms;
-}
-
-bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed)
-{
-	for (size_t i = 0; i < inventory->count; i++)
-		if (td_load_has(inventory->captures[i].load, TD_WORK_MAINTAINERS, changefeed))
-			return true;
-	return false;
-}
-
-bool td_inventory_has_moves(const struct td_inventory *inventory, const char *capture_id,
-			    const char *changefeed)
-{
-	for (size_t i = 0; i < inventory->count; i++) {
-		const struct td_capture_load *load = inventory->captures[i].load;
-
-		if (strcmp(load->status.id, capture_id) == 0)
-			return td_load_has(load, TD_WORK_MAINTAINERS, changefeed) &&
-			       td_load_operators_of(load, changefeed)->unfinished;
-	}
-	return false;
-}
-
-uint32_t td_inventory_count_executed_ddls(const struct td_inventory *inventory,
-					  const char *changefeed)
-{
-	uint32_t count = 0;
-
-	for (size_t i = 0; i < inventory->count; i++)
-		count += td_load_operators_of(inventory->captures[i].load, changefeed)->ddls;
-	return count;
-}
-
-/* A maintainer also adds the tables that ran nowhere when it started. So its count shows a new
- * table only beside a DDL. */
-struct td_creations td_inventory_find_creations(const struct td_inventory *inventory,
-						const char *except_id, const char *changefeed)
-{
-	for (size_t i = 0; i < inventory->count; i++) {
-		const struct td_capture_load *load = inventory->captures[i].load;
-		const struct td_operator_counts *counts = td_load_operators_of(load, changefeed);
-
-		if (strcmp(load->status.id, except_id) == 0 ||
-		    !td_load_has(load, TD_WORK_MAINTAINERS, changefeed))
-			continue;
-		return (struct td_creations){.is_read = true,
-					     .has_created_table = counts->added && counts->ddls,
-					     .executes_ddl = executes_ddl(load, changefeed)};
-	}
-	return (struct td_creations){0};
 }
 
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed)

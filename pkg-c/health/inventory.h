@@ -57,9 +57,8 @@ struct td_inventory {
 	/* The number of this cluster's pods whose capture takes work. */
 	unsigned joined_pods;
 	bool is_classic;
-	/* The coordinator's metrics and its ID, or NULL and "" if it has not responded. */
+	/* The coordinator's metrics, or NULL if it has not responded. */
 	const struct td_capture_load *coordinator;
-	char coordinator_id[TD_ID_MAX];
 };
 
 void td_inventory_start(struct td_inventory *inventory);
@@ -89,28 +88,6 @@ int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, cons
 /* Returns 0 if no capture has shown an intervention in the changefeed. */
 int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
 					  const char *changefeed);
-
-/* True if any capture that has responded has the changefeed's maintainer. */
-bool td_inventory_has_maintainer(const struct td_inventory *inventory, const char *changefeed);
-
-/* True if this capture has responded, and its maintainer of the changefeed has unfinished moves. */
-bool td_inventory_has_moves(const struct td_inventory *inventory, const char *capture_id,
-			    const char *changefeed);
-
-/* Returns how many DDLs of the changefeed the captures that have responded have executed. */
-uint32_t td_inventory_count_executed_ddls(const struct td_inventory *inventory,
-					  const char *changefeed);
-
-/* What a maintainer on another capture shows of new tables. */
-struct td_creations {
-	/* True if such a capture has responded. */
-	bool is_read;
-	bool has_created_table;
-	bool executes_ddl;
-};
-
-struct td_creations td_inventory_find_creations(const struct td_inventory *inventory,
-						const char *except_id, const char *changefeed);
 
 /* True if any capture that has responded has tables of the changefeed. */
 bool td_inventory_has_tables(const struct td_inventory *inventory, const char *changefeed);

@@ -221,8 +221,7 @@ static void observe_maintainer(struct td_known_changefeed *changefeed,
 		td_followers_note_departure(changefeed);
 	changefeed->has_maintainer_here = is_here;
 	changefeed->has_moves = is_here && operators->unfinished;
-	changefeed->executes_ddl_here =
-		td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed->name);
+	changefeed->executes_ddl_here = td_load_executes_ddl(load, changefeed->name);
 	if (is_here && changefeed->executes_ddl_here)
 		changefeed->ddl_ms = now_ms;
 	else if (now_ms - changefeed->ddl_ms >= DDL_GAP_MS)

@@ -6,6 +6,7 @@
 #include "health/followers.h"
 #include "health/history.h"
 #include "health/tikv_holds.h"
+#include "view/lookups.h"
 
 /* Adds the changefeeds that only the inventory has shown, such as a paused one that is closing. */
 static void add_records(struct td_known_changefeeds *known, const struct td_inventory *inventory)
@@ -123,13 +124,51 @@ static struct td_hold_reading read_hold(struct td_changefeed_facts facts,
 		.wall_ms = inventory->began_wall_ms};
 }
 
+/* A maintainer also adds the tables that ran nowhere when it started. So its count shows a new
+ * table only beside a DDL. */
+static struct td_creations find_creations(const struct td_capture_load *load, const char *name)
+{
+	const struct td_operator_counts *counts = td_load_operators_of(load, name);
+
+	return (struct td_creations){.is_read = true,
+				     .has_created_table = counts->added && counts->ddls,
+				     .executes_ddl = td_load_executes_ddl(load, name)};
+}
+
+static void follow_maintainer(const struct td_known_changefeeds *known,
+			      struct td_known_changefeed *changefeed,
+			      const struct td_inventory *inventory)
+{
+	const char *name = changefeed->name;
+	struct td_creations creations = {0};
+
+	changefeed->has_any_maintainer = false;
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_capture_load *load = inventory->captures[i].load;
+
+		if (!td_load_has(load, TD_WORK_MAINTAINERS, name))
+			continue;
+		changefeed->has_any_maintainer = true;
+		/* A move may have begun since the capture's own last read, whose successor ends
+		 * this. */
+		if (strcmp(load->status.id, known->capture) == 0)
+			changefeed->has_moves |= td_load_operators_of(load, name)->unfinished > 0;
+		else if (!creations.is_read)
+			creations = find_creations(load, name);
+	}
+	if (changefeed->history.has_followers)
+		td_followers_add_creations(changefeed, &known->drain, creations);
+}
+
 /* The counts are comparable only if the previous read belongs to this drain, and has missed no
  * capture. */
 static void follow_ddls(struct td_known_changefeed *changefeed,
 			const struct td_inventory *inventory, bool is_comparable)
 {
-	uint32_t count = td_inventory_count_executed_ddls(inventory, changefeed->name);
+	uint32_t count = 0;
 
+	for (size_t i = 0; i < inventory->count; i++)
+		count += td_load_operators_of(inventory->captures[i].load, changefeed->name)->ddls;
 	changefeed->has_ended_ddl = is_comparable && count > changefeed->executed_ddls;
 	changefeed->executed_ddls = count;
 }
@@ -164,17 +203,7 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 
 		td_known_add_hazards(changefeed, inventory);
 		follow_ddls(changefeed, inventory, follows_full_read);
-		changefeed->has_any_maintainer =
-			td_inventory_has_maintainer(inventory, changefeed->name);
-		/* A move may have begun since the capture's own last read, whose successor ends
-		 * this. */
-		changefeed->has_moves |=
-			td_inventory_has_moves(inventory, known->capture, changefeed->name);
-		if (changefeed->history.has_followers)
-			td_followers_add_creations(changefeed, &known->drain,
-						   td_inventory_find_creations(inventory,
-									       known->capture,
-									       changefeed->name));
+		follow_maintainer(known, changefeed, inventory);
 		reading = read_hold(facts, inventory, are_captures_alive);
 		if (may_lag_unseen(facts, inventory))
 			td_tikv_hold_follow_if_held(&changefeed->hold, &reading);

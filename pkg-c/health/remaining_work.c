@@ -2,6 +2,7 @@
 #include "health/remaining_work.h"
 
 #include "core/shared_timing.h"
+#include "view/lookups.h"
 
 /* Kubernetes rounds the creation time of a DrainRequest down to a second. */
 #define ROUNDING_MS 1000
@@ -59,7 +60,7 @@ static void add_changefeed(struct td_remaining_work *remaining, const char *name
 	if (!is_still)
 		return;
 	td_name_list_add(&remaining->still, name);
-	if (!load->is_classic && td_strv_contains(load->ddl_changefeeds, load->ddl_count, name))
+	if (!load->is_classic && td_load_executes_ddl(load, name))
 		td_name_list_add(&remaining->in_ddl, name);
 	if (td_checkpoint_replicated_since(checkpoint, drain.began_wall_ms))
 		return;

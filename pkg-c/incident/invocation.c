@@ -130,7 +130,7 @@ static void await_reading(struct td_invocation *run, struct td_reader *reader,
 			   !td_invocation_is_late(run);
 		if (!has_time || td_advice_for(err->cause, true)->blames_settings)
 			td_fail_with_advice(err);
-		td_relay_observe(&run->inventory.relay, err);
+		td_relay_advance(&run->inventory.relay);
 		td_invocation_wait(run, NULL, TD_ROUND_MS);
 	}
 }

@@ -110,14 +110,15 @@ void td_job_send(struct td_jobs *jobs, struct td_job *job, enum td_pause_request
 {
 	struct td_ticdc_client *ticdc = jobs->run->context.ticdc;
 	const struct td_ticdc_endpoint *relay = td_invocation_relay(jobs->run);
+	const struct td_capture_load *coordinator = jobs->run->inventory.coordinator;
 	const char *name = job->pause.changefeed;
 
 	if (request == TD_SEND_NOTHING)
 		return;
 	job->request = request;
 	job->reply = (struct td_reply){.run = jobs->run};
-	memcpy(job->coordinator_id, jobs->run->inventory.coordinator_id,
-	       sizeof(job->coordinator_id));
+	(void)td_strlcpy_utf8(job->coordinator_id, sizeof(job->coordinator_id),
+			      coordinator ? coordinator->status.id : "");
 	if (request == TD_SEND_PAUSE)
 		job->call = td_ticdc_post_pause(ticdc, relay, name, on_response, job);
 	else if (job->from_tso)

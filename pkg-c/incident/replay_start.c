@@ -132,9 +132,9 @@ enum td_replay_verdict td_replay_start_judge(const struct td_replay_start *start
 		return TD_REPLAY_FAILED;
 	if (start->has_gap)
 		return TD_REPLAY_UNPROVEN;
-	if (!inventory->coordinator_id[0])
+	if (!inventory->coordinator)
 		return TD_REPLAY_PENDING;
-	if (strcmp(inventory->coordinator_id, job->coordinator_id) != 0)
+	if (strcmp(inventory->coordinator->status.id, job->coordinator_id) != 0)
 		return TD_REPLAY_UNPROVEN;
 	return shows_running_tables(start, inventory) ? TD_REPLAY_STARTED : TD_REPLAY_PENDING;
 }

@@ -1,6 +1,8 @@
 /* Implements lookups.h. */
 #include "view/lookups.h"
 
+#include "base/text.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,4 +51,9 @@ const struct td_operator_counts *td_load_operators_of(const struct td_capture_lo
 		found = bsearch(slash + 1, load->operators, load->operator_count, sizeof(none),
 				compare_with_counts);
 	return found ? found : &none;
+}
+
+bool td_load_executes_ddl(const struct td_capture_load *load, const char *changefeed)
+{
+	return td_strv_contains(load->ddl_changefeeds, load->ddl_count, changefeed);
 }

@@ -16,4 +16,6 @@ const struct td_dispatcher_counts *td_load_find_tables(const struct td_capture_l
 const struct td_operator_counts *td_load_operators_of(const struct td_capture_load *load,
 						      const char *changefeed);
 
+bool td_load_executes_ddl(const struct td_capture_load *load, const char *changefeed);
+
 #endif

@@ -91,9 +91,3 @@ void td_relay_note_failure(struct td_relay *relay, unsigned epoch)
 	if (epoch == relay->epoch)
 		td_relay_advance(relay);
 }
-
-void td_relay_observe(struct td_relay *relay, const struct td_error *err)
-{
-	if (err->code != TD_OK)
-		td_relay_advance(relay);
-}

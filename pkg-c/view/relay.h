@@ -44,7 +44,4 @@ void td_relay_advance(struct td_relay *relay);
  * over only one TiCDC. */
 void td_relay_note_failure(struct td_relay *relay, unsigned epoch);
 
-/* Records the result of a read that went through the relay. */
-void td_relay_observe(struct td_relay *relay, const struct td_error *err);
-
 #endif
