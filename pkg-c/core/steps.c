@@ -96,6 +96,13 @@ static bool awaits_version(const struct td_core *core)
 	       !td_elapsed(core, core->since.unknown_version_ms, OPTIONAL_RESPONSE_MS);
 }
 
+/* True if a drain request only confirms a drain that TiCDC has finished. It then moves no work and
+ * marks no capture, whichever version has joined. */
+static bool only_confirms_drain(const struct td_core *core)
+{
+	return core->state == TD_STATE_PROVING && core->status.liveness == TD_STOPPING;
+}
+
 /* True if a capture of another version may have joined unseen. While work moves, the list of the
  * captures has a timer of its own, and the polls must not wait for it. */
 static bool may_miss_version(const struct td_core *core)
@@ -103,6 +110,8 @@ static bool may_miss_version(const struct td_core *core)
 	int64_t valid_ms = td_core_has_begun_drain(core) ? REMIND_MS / 2 : RETRY_MS;
 
 	if (core->family != TD_FAMILY_NATIVE || core->state == TD_STATE_MOVING)
+		return false;
+	if (only_confirms_drain(core))
 		return false;
 	if (awaits_version(core))
 		return true;

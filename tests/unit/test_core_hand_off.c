@@ -378,6 +378,21 @@ static void a_proof_repeats_no_drain_once_a_later_version_has_joined(void **stat
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], requests);
 }
 
+static void a_finished_drain_is_confirmed_without_a_list_of_the_captures(void **state)
+{
+	struct script s;
+	unsigned lists;
+
+	(void)state;
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	script_pass(&s, 5000);
+	lists = s.asked[TD_REQUEST_CAPTURES];
+	script_leave_nothing(&s);
+	script_until(&s, TD_STATE_EMPTY, 5000);
+	assert_int_equal(s.asked[TD_REQUEST_CAPTURES], lists);
+}
+
 static void a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow(void **state)
 {
 	struct script s;
@@ -455,6 +470,7 @@ int main(void)
 		cmocka_unit_test(no_drain_is_requested_once_a_later_version_has_joined),
 		cmocka_unit_test(a_drain_waits_a_while_for_the_version_of_a_silent_capture),
 		cmocka_unit_test(a_proof_repeats_no_drain_once_a_later_version_has_joined),
+		cmocka_unit_test(a_finished_drain_is_confirmed_without_a_list_of_the_captures),
 		cmocka_unit_test(a_stuck_move_outlasts_the_hand_off_while_a_pause_can_follow),
 		cmocka_unit_test(a_hand_off_rests_on_a_read_that_follows_each_wait),
 		cmocka_unit_test(tables_that_return_after_the_release_are_seen_at_once),
