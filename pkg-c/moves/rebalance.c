@@ -210,31 +210,13 @@ static void schedule_look(struct td_rebalance *rebalance)
 	td_timer_arm(rebalance->look_timer, LOOK_MS + list_ms);
 }
 
-/* A changefeed in any other state has no maintainer, or is about to restart. */
-static bool is_normal(const struct td_changefeed *changefeed)
-{
-	return !changefeed->lacks_sink && strcmp(changefeed->state, "warning") != 0;
-}
-
-static void follow_normal_changefeeds(struct td_rebalance *rebalance, const struct td_reading *list)
-{
-	struct td_changefeed *normal = td_alloc(list->changefeed_count * sizeof(*normal));
-	size_t count = 0;
-
-	for (size_t i = 0; i < list->changefeed_count; i++)
-		if (is_normal(&list->changefeeds[i]))
-			normal[count++] = list->changefeeds[i];
-	td_known_follow_list(&rebalance->watch.known, normal, count, now(rebalance),
-			     td_loop_wall_ms(rebalance->context->loop));
-	free(normal);
-}
-
 static void on_changefeeds(const struct td_reading *list, void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
 
 	if (list->err.code == TD_OK && !list->keyspaces.is_partial) {
-		follow_normal_changefeeds(rebalance, list);
+		td_known_follow_list(&rebalance->watch.known, list->normal, list->normal_count,
+				     list->ended_ms, list->ended_wall_ms);
 		td_lag_watch_explain(&rebalance->watch);
 		if (may_move(rebalance))
 			fetch_due_changefeeds(rebalance);

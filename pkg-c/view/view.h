@@ -61,7 +61,8 @@ struct td_reading {
 	const struct td_changefeed *changefeeds;
 	size_t changefeed_count;
 	struct td_keyspaces keyspaces;
-	/* Those of them that run without a warning. */
+	/* Those of them that run without a warning. Any other has no maintainer, or is about to
+	 * restart. */
 	const struct td_changefeed *normal;
 	size_t normal_count;
 	/* The one changefeed. */
