@@ -226,9 +226,8 @@ static bool runs_ddl(struct td_changefeed_facts facts)
 	return facts.changefeed->ddl_ms && !td_sink_is_stopped(facts.changefeed);
 }
 
-/* True if a move could leave a table unable to close, or make the checkpoint jump. The lists may be
- * refused. */
-static bool may_be_sick(struct td_changefeed_facts facts)
+/* The lists may be refused. */
+bool td_changefeed_may_be_sick(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 
@@ -250,7 +249,9 @@ uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts)
 		return 0;
 	if (td_sink_is_stopped(changefeed) || changefeed->tables <= first->unmovable)
 		return 0;
-	return first->has_begun || !may_be_sick(facts) ? changefeed->tables - first->unmovable : 0;
+	if (!first->has_begun && td_changefeed_may_be_sick(facts))
+		return 0;
+	return changefeed->tables - first->unmovable;
 }
 
 static bool has_followers(struct td_changefeed_facts facts)

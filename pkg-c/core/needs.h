@@ -131,6 +131,9 @@ bool td_changefeed_has_passed_last_move(struct td_changefeed_facts facts);
  */
 bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts);
 
+/* True if a move could leave a table unable to close, or make the checkpoint jump. */
+bool td_changefeed_may_be_sick(struct td_changefeed_facts facts);
+
 /* Returns how many of the tables here would follow the maintainer, and can leave before it. */
 uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts);
 

@@ -125,6 +125,21 @@ static bool on_hand_off_move(const struct td_move *move, const struct td_error *
 	return true;
 }
 
+/* ---- batches ---- */
+
+/* A batch that only saves time is not worth a move that may be unable to close. */
+static size_t take_batch(const char *changefeed, size_t queued, size_t, void *userdata)
+{
+	const struct td_driver *driver = userdata;
+	const struct td_known_changefeed *found = td_known_find(driver->known, changefeed);
+
+	if (td_core_wanted_moves(&driver->core) & (TD_MOVES_URGENT | TD_MOVES_STEADY))
+		return queued;
+	if (!found || td_changefeed_may_be_sick(td_known_facts(driver->known, found)))
+		return 0;
+	return queued;
+}
+
 /* ---- passes ---- */
 
 /* The kinds of moves that take only some changefeeds. Any other kind takes all. */
@@ -136,6 +151,7 @@ static const struct selection {
 	{TD_MOVES_FIRST, choose_first, {on_first_listed, take_first, on_first_move}},
 	{TD_MOVES_WAVE, choose_waves, {.responded = on_wave_move}},
 	{TD_MOVES_HAND_OFF, choose_hand_off, {.responded = on_hand_off_move}},
+	{TD_MOVES_BATCH, NULL, {.take = take_batch}},
 };
 
 static const struct selection *find_selection(unsigned kinds)
@@ -168,7 +184,7 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 		load.changefeed_counts[work] = driver->changefeeds[work].count;
 	}
 	ensure_executor(driver, request);
-	if (selection) {
+	if (selection && selection->choose) {
 		selection->choose(driver, &planned);
 		load.changefeeds[TD_WORK_DISPATCHERS] = (const char *const *)planned.at;
 		load.changefeed_counts[TD_WORK_DISPATCHERS] = planned.count;

@@ -8,8 +8,6 @@
 constexpr int64_t STEP_MS = 2000;
 /* A normal move is the mean of about this many. */
 constexpr int64_t SAMPLES_MAX = 10;
-/* The limit before any move has ended. So few moves add little lag if they turn out to be slow. */
-constexpr size_t FIRST_MOVES = 5;
 
 void td_move_limit_begin(struct td_move_limit *limit, bool is_urgent, int64_t now_ms)
 {
@@ -37,7 +35,7 @@ static size_t lowest(const struct td_move_limit *limit)
 {
 	if (limit->is_urgent)
 		return TD_OWN_PACE;
-	return limit->has_result ? 1 : FIRST_MOVES;
+	return limit->has_result ? 1 : TD_TRIAL_MOVES;
 }
 
 bool td_move_limit_is_lowest(const struct td_move_limit *limit, int64_t now_ms)
@@ -67,17 +65,19 @@ static void add_sample(struct td_move_limit *limit, int64_t took_ms)
 	limit->normal_ms += (took_ms - limit->normal_ms) / limit->samples;
 }
 
-void td_move_limit_add_timed(struct td_move_limit *limit, int64_t took_ms, bool is_sample,
+bool td_move_limit_add_timed(struct td_move_limit *limit, int64_t took_ms, bool is_sample,
 			     int64_t now_ms)
 {
 	/* TiCDC responds at once if there was nothing to move. */
 	if (took_ms < STEP_MS)
-		return;
+		return false;
 	limit->has_result = true;
 	if (limit->is_urgent && is_sample)
 		add_sample(limit, took_ms);
-	if (2 * took_ms < 3 * limit->normal_ms)
-		td_move_limit_add_counted(limit, 1, now_ms);
+	if (2 * took_ms >= 3 * limit->normal_ms)
+		return false;
+	td_move_limit_add_counted(limit, 1, now_ms);
+	return true;
 }
 
 void td_move_limit_add_failed(struct td_move_limit *limit)

@@ -16,6 +16,8 @@
 constexpr size_t TD_MOVES_MAX = 100;
 /* TiCDC's own drain moves this many maintainers at a time, or tables of each changefeed. */
 constexpr size_t TD_OWN_PACE = 10;
+/* The limit before any move has ended. So few moves add little lag if they turn out to be slow. */
+constexpr size_t TD_TRIAL_MOVES = 5;
 
 /* Initialize it with {.max = ...}, and call td_move_limit_begin(). */
 struct td_move_limit {
@@ -45,8 +47,8 @@ size_t td_move_limit_at(const struct td_move_limit *limit, int64_t now_ms);
 bool td_move_limit_is_lowest(const struct td_move_limit *limit, int64_t now_ms);
 
 /* Records a move whose request has waited for its end. `is_sample` is true if the limit was lowest
- * when that move began. */
-void td_move_limit_add_timed(struct td_move_limit *limit, int64_t took_ms, bool is_sample,
+ * when that move began. Returns true if the move was quick. */
+bool td_move_limit_add_timed(struct td_move_limit *limit, int64_t took_ms, bool is_sample,
 			     int64_t now_ms);
 
 /* Records that the metrics show so many moves to have finished, after an unknown time. */

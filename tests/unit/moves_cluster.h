@@ -120,7 +120,7 @@ static inline void begin_move(struct ticdc *ticdc, struct table *table, int dest
 
 static inline void drain_tables(struct ticdc *ticdc, struct feed *feed)
 {
-	int room = OWN_PACE - count_unfinished(ticdc, feed);
+	int room = feed->is_frozen ? 0 : OWN_PACE - count_unfinished(ticdc, feed);
 
 	for (int id = 0; id < feed->count && room > 0; id++) {
 		if (feed->tables[id].capture != LOCAL)
@@ -289,6 +289,8 @@ static inline void serve_move(struct ticdc *ticdc, const struct peer_request *re
 
 		table->waiter = request->http;
 		table->response_ms = ticdc_now_ms(ticdc) + (left_ms / WAIT_STEP_MS + 1) * WAIT_STEP_MS;
+		if (feed->is_frozen)
+			table->response_ms = INT64_MAX;
 	} else {
 		peer_reply(request, 200, "{}");
 	}

@@ -253,6 +253,58 @@ static void slow_moves_get_batches_for_the_deadline(void **)
 	assert_in_range(play((struct large_drain){1, 600, 2000, 0, 100000}, 100).took_ms, 1, 55000);
 }
 
+/* Begins the drain of two large changefeeds with quick scans. */
+static struct ticdc *begin_quick_drain(void)
+{
+	struct ticdc *ticdc = start();
+
+	(void)ticdc_add_feed(ticdc, 900, 0);
+	(void)ticdc_add_feed(ticdc, 900, 0);
+	ticdc->scan_ms = 600;
+	ticdc->moves_tables_in_drain = true;
+	begin_drain();
+	return ticdc;
+}
+
+static void a_stalled_changefeed_keeps_only_its_share(void **)
+{
+	for (int i = 0; i < 2; i++) {
+		struct ticdc *ticdc = begin_quick_drain();
+		struct feed *sick = &ticdc->feeds[i];
+
+		ticdc_run(ticdc, 16000);
+		sick->hangs = sick->is_frozen = true;
+		sick->requests = 0;
+		ticdc_run(ticdc, 25000);
+		assert_in_range(sick->requests, 1, 50);
+		assert_int_equal(count_tables(&ticdc->feeds[!i], LOCAL), 0);
+		stop();
+	}
+}
+
+/* The checkpoint does not show that these tables cannot close, as in the first seconds of a hang. */
+static void a_changefeed_gets_no_batch_for_the_quick_moves_of_another(void **)
+{
+	struct ticdc *ticdc = begin_quick_drain();
+
+	ticdc->feeds[1].is_frozen = true;
+	ticdc_run(ticdc, 40000);
+	assert_true(ticdc->feeds[0].requests > 100);
+	assert_int_equal(ticdc->feeds[1].requests, 5);
+	stop();
+}
+
+static void a_changefeed_that_lags_gets_no_batch_without_a_need(void **)
+{
+	struct ticdc *ticdc = begin_quick_drain();
+
+	ticdc->feeds[0].lag_ms = 15000;
+	ticdc_run(ticdc, 20000);
+	assert_int_equal(ticdc->feeds[0].requests, 0);
+	assert_true(ticdc->feeds[1].requests > 100);
+	stop();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -267,6 +319,9 @@ int main(void)
 		cmocka_unit_test(with_slow_scans_a_drain_in_time_is_left_to_ticdc),
 		cmocka_unit_test(batches_do_not_slow_the_moves_down),
 		cmocka_unit_test(slow_moves_get_batches_for_the_deadline),
+		cmocka_unit_test(a_stalled_changefeed_keeps_only_its_share),
+		cmocka_unit_test(a_changefeed_gets_no_batch_for_the_quick_moves_of_another),
+		cmocka_unit_test(a_changefeed_that_lags_gets_no_batch_without_a_need),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@
  *  - A table that TiCDC's drain is going to move gets a request only in a wave, in a batch, or beside forgotten
  *    tables after a minute in which no move has ended.
  *  - Before the drain, only the tables of the pod's own maintainers move.
- *  - A batch needs a deadline or quick moves, and takes redo dispatchers first.
+ *  - A batch needs a deadline, or quick moves in a changefeed whose sink works. It takes redo dispatchers first.
  *  - A wave needs a redo log, and more than ten dispatchers. It follows its maintainer, takes redo
  *    dispatchers first, and ends within a minute. Only its moves are exempt from the limits.
  *  - While a running capture has the race between moves, there is no wave, no batch and no hand-off.
@@ -19,9 +19,11 @@
 #define STANDSTILL_MS SECONDS(60)
 #define SPLIT_MS SECONDS(120) /* a classic table that has moved for so long looks like a split table */
 #define WAVE_MS SECONDS(60)
-#define SLOW_SCAN_MS SECONDS(4) /* even the quickest of such moves takes 2 s */
-#define FIXED_RELEASE 8		/* v8.5.8 has no race between moves */
-#define LIST_AGE_MS SECONDS(6)	/* the sidecar uses a list of tables for at most this long */
+#define SLOW_SCAN_MS SECONDS(4)	  /* even the quickest of such moves takes 2 s */
+#define FIXED_RELEASE 8		  /* v8.5.8 has no race between moves */
+#define LIST_AGE_MS SECONDS(6)	  /* the sidecar uses a list of tables for at most this long */
+#define PROOF_MS SECONDS(10)	  /* a checkpoint's usual lag, a last quick move, and the time for which that counts */
+#define UNSEEN_LAG_MS SECONDS(20) /* a lag can grow to this between the sidecar's list and its request */
 
 static int64_t requested_ms[FEEDS][1 + TABLES]; /* of the last request, or 0 */
 static bool is_in_wave[FEEDS][1 + TABLES];
@@ -70,7 +72,16 @@ bool is_drain_forbidden(void)
 	return world.ticdc.arch == NATIVE && (has_racy_capture() || has_later_capture());
 }
 
-static bool may_have_batches(const struct pod *pod)
+/* The sidecar cannot see a young hang. But only a quick move of the changefeed allows more than a few of its moves. */
+static bool should_look_hung(const struct pod *pod, int feed)
+{
+	int64_t lag_ms = sim_now_ms() - world.traits.tikv_lag_ms - world.checkpoint_ms[feed];
+	int64_t unseen_ms = count_single_moves(feed, pod->capture) >= OWN_PACE ? PROOF_MS : UNSEEN_LAG_MS;
+
+	return is_sink_stalled(pod->capture, feed) && lag_ms > unseen_ms;
+}
+
+static bool may_have_batches(const struct pod *pod, int feed)
 {
 	const struct traits *traits = &world.traits;
 	/* TiCDC's own drain ends in time if it could move all tables of the cluster. */
@@ -78,7 +89,9 @@ static bool may_have_batches(const struct pod *pod)
 
 	if (traits->arch != NATIVE || traits->has_batches_off || has_racy_capture())
 		return false;
-	return traits->scan_ms < SLOW_SCAN_MS || (pod_is_terminating(pod) && may_be_late);
+	if (pod_is_terminating(pod) && may_be_late)
+		return true;
+	return traits->scan_ms < SLOW_SCAN_MS && !should_look_hung(pod, feed);
 }
 
 static void judge_limits(const struct pod *pod, int feed)
@@ -90,7 +103,7 @@ static void judge_limits(const struct pod *pod, int feed)
 	if (total >= OWN_PACE && total >= traits_max_batch_size())
 		sim_object("%s has %d single moves in progress, and requests another", pod->name, total);
 	/* A classic owner keeps to that pace by itself. */
-	if (world.ticdc.arch == NATIVE && count_single_moves(feed, pod->capture) >= OWN_PACE && !may_have_batches(pod))
+	if (world.ticdc.arch == NATIVE && count_single_moves(feed, pod->capture) >= OWN_PACE && !may_have_batches(pod, feed))
 		sim_object("%s outruns TiCDC's pace in %s, without a need", pod->name, changefeed_names[feed]);
 }
 
@@ -150,12 +163,12 @@ static void judge_batch(const struct pod *pod, int feed, int number)
 	sim_count(is_redo ? "moves: a redo dispatcher was moved in a batch" : "moves: a table was moved in a batch");
 	if (!world.traits.scan_ms)
 		return;
-	if (may_have_batches(pod))
+	if (may_have_batches(pod, feed))
 		judge_redo_first(pod, feed, number);
 	/* The sidecar then treats all tables as forgotten, and does not wait for their maintainers, also in a batch. */
 	if (may_look_forgotten(pod))
 		return;
-	if (!may_have_batches(pod))
+	if (!may_have_batches(pod, feed))
 		sim_object("%s moves a table that TiCDC is going to move", pod->name);
 	judge_maintainer_first(pod, feed);
 }
