@@ -164,6 +164,7 @@ struct td_pod_overview td_pod_overview_take(const struct td_context *context)
 	for (size_t i = 0; (object = td_informer_at(context->pods, i)); i++) {
 		const struct td_pod *pod = td_pod_of(object);
 
+		pods.lost += pod->is_node_lost && !pod->is_meant_to_end && !pod->is_terminal;
 		if (!td_pod_may_serve(pod))
 			continue;
 		pods.count++;

@@ -39,6 +39,9 @@ struct td_pod_overview {
 	unsigned count;
 	/* The number of pods whose TiCDC has started. */
 	unsigned running;
+	/* The number of further pods whose node is lost. It may only be cut off from the API
+	 * server, so their TiCDC can still win an election. */
+	unsigned lost;
 	bool has_terminating;
 	/* When the last drain of a terminating pod ended, or 0. */
 	int64_t stopped_wall_ms;
