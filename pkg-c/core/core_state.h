@@ -341,6 +341,8 @@ struct td_tables_first {
 	bool have_returned;
 	/* Since when the capture has had none of those tables, or 0. */
 	int64_t closed_ms;
+	/* Since when a maintainer has seemed to create tables without a break, or 0. */
+	int64_t creating_ms;
 	/* True if the drain may begin although such tables are left. */
 	bool has_given_up;
 };

@@ -12,6 +12,9 @@
 /* A maintainer sends a move's next order only every 500 ms (operator_controller.go). If it leaves
  * before it has started a closed table elsewhere, that table waits for the next maintainer. */
 #define START_ORDER_MS 500
+/* A maintainer adds the tables of a capture that has gone all at once. Beside any DDL they look
+ * like new tables, but for less than this time. */
+#define FAILOVER_MS (TD_TABLES_FIRST_MS + 5 * SECOND)
 
 static bool has_followers(const struct td_core *core)
 {
@@ -77,10 +80,24 @@ static bool has_read_after_pass(const struct td_core *core)
 	return !pass->in_flight && core->polls[TD_REQUEST_COUNTS].fresh_ms >= ended_ms;
 }
 
+/* True if the tables that seem new may be those of another pod that has stopped. */
+static bool may_be_failover(const struct td_core *core)
+{
+	int64_t creating_ms = core->tables_first.creating_ms;
+	bool has_peer_gone =
+		core->last.peer_gone_ms && core->last.peer_gone_ms >= creating_ms - LIST_DELAY_MS;
+
+	if (!core->desired.peers_terminating && !has_peer_gone)
+		return false;
+	return !td_has_lasted(creating_ms, core->clock.now_ms, FAILOVER_MS);
+}
+
 /* A stop beside a table that cannot close would be the very loss, so all moves must have ended. */
 bool td_tables_first_forbids_drain(const struct td_core *core)
 {
 	if (!core->desired.pod_terminating || !td_core_subject(core, TD_RULE_NEW_TABLES))
+		return false;
+	if (may_be_failover(core))
 		return false;
 	return td_core_has_destination(core) && has_read_after_pass(core) &&
 	       !td_core_subject(core, TD_RULE_MOVES);
@@ -187,6 +204,10 @@ void td_tables_first_run(struct td_core *core, bool is_due)
 		begin_attempt(core);
 	if (!first->since_ms)
 		return;
+	if (!td_core_shows(core, TD_RULE_NEW_TABLES))
+		first->creating_ms = 0;
+	else if (!first->creating_ms)
+		first->creating_ms = core->clock.now_ms;
 	if (is_held_up(core))
 		restart_progress(core);
 	first->has_given_up |= has_followers(core) && is_futile(core);

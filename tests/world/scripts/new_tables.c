@@ -72,6 +72,15 @@ const struct life scripts_new_tables[] = {
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
 	},
 	{
+		.name = "the tables of a pod that has stopped are no new tables",
+		.shows = "gate: opened because its drain stayed withheld",
+		.traits = {.has_merged_sidecars = true},
+		.replicas = 4,
+		.incidents = {{INCIDENT_QUICK_DDLS, 0, AT(55), .span_ms = SECONDS(150)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
+			      {INCIDENT_DELETION, THE_THIRD_POD, AT(97)}},
+	},
+	{
 		.name = "a request whose tables leave slowly waits until no more are created",
 		.shows = "restart: a pod was evicted on time",
 		.forbids = "gate: opened because tables are being created",
