@@ -292,14 +292,18 @@ bool td_changefeed_may_be_handed_off(struct td_changefeed_facts facts)
 
 /* True if a table may be unable to close for its move. A table here that has been asked to leave
  * must replicate past that request, and go on. The maintainer here also shows the moves by which
- * TiCDC's balancer answers a hand-off. */
+ * TiCDC's balancer answers a hand-off. A changefeed was handed off only while it kept up, so a lag
+ * beside those moves is new, and only their end shows whether a scan or the sink causes it. */
 static bool may_have_unclosed_table(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 	int64_t asked_wall_ms = changefeed->history.handed_off_wall_ms;
+	bool has_new_lag = asked_wall_ms && td_checkpoint_lag_ms(&changefeed->listed) > TD_LAG_MS;
 
 	if (!is_running(facts))
 		return false;
+	if (changefeed->has_moves && has_new_lag)
+		return true;
 	if (changefeed->has_moves && td_checkpoint_may_be_still(&changefeed->listed))
 		return true;
 	if (!asked_wall_ms || !changefeed->has_own_checkpoint)

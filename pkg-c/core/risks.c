@@ -241,13 +241,17 @@ static bool stops_amid_work(struct risk_facts facts)
 	return are_tables_leaving || (may_have_work_here && is_still(facts));
 }
 
-/* True if a hand-off has moved all of the changefeed's tables away, and it keeps up again. Its
- * maintainer usually has moves left, but only a table that cannot close makes those a risk. */
+/* True if a hand-off has moved the changefeed's tables away, and it keeps up again. Its maintainer
+ * usually has moves left, but only a table that cannot close makes those a risk. So any tables that
+ * TiCDC's balancer has returned must have replicated past the last move. */
 static bool keeps_up_after_hand_off(struct risk_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
+	int64_t moved_wall_ms = facts.history->handed_off_wall_ms;
+	bool has_passed_move =
+		changefeed->has_own_checkpoint && changefeed->own.value_wall_ms >= moved_wall_ms;
 
-	if (!facts.history->handed_off_wall_ms || changefeed->has_tables_here)
+	if (!moved_wall_ms || (changefeed->has_tables_here && !has_passed_move))
 		return false;
 	if (!changefeed->is_listed || is_still(facts))
 		return false;

@@ -87,8 +87,8 @@ const struct life scripts_hand_offs[] = {
 	{
 		.name = "the scans of a hand-off raise no alarm",
 		.shows = HANDED_OFF,
-		.forbids = ROWS_AT_RISK,
-		/* With such scans, the balancer returns tables in each round of one hand-off in fifty. */
+		/* With such scans, the balancer keeps returning tables in one hand-off in fifty. Only that may warn. */
+		.forbids = "gate: a hand-off failed for another cause than the balancer's returns",
 		.traits = {LATER, .scan_ms = SECONDS(8), .expected_warnings = "NotReady Undrained"},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(120)}},
