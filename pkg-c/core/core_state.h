@@ -236,6 +236,8 @@ struct td_pause_clocks {
 		int64_t pausing_ms;
 		/* Since when each inventory has shown that all pauses have finished. */
 		int64_t finished_ms;
+		/* When the cluster last had another pod, or 0. */
+		int64_t other_pod_ms;
 	} termination;
 };
 

@@ -221,6 +221,8 @@ static void observe_pauses(struct td_core *core)
 	struct td_termination_pauses *state = &core->pauses.termination;
 	bool has_new_pause = open->paused_wall_ms > state->newest_wall_ms;
 
+	if (!core->desired.pauses.is_only_pod)
+		state->other_pod_ms = core->clock.now_ms;
 	if (open->is_resuming)
 		state->lags_due_ms = core->clock.now_ms;
 	if (has_new_pause) {
@@ -244,6 +246,13 @@ static bool are_pauses_settled(const struct td_core *core)
 			     records(core)->inventory.began_ms, TD_PAUSE_QUIET_MS);
 }
 
+/* True if no other pod can be elected. One that has just gone may still run, or be replaced. */
+static bool stays_only_pod(const struct td_core *core)
+{
+	return core->desired.pauses.is_only_pod &&
+	       td_elapsed(core, core->pauses.termination.other_pod_ms, LIST_DELAY_MS);
+}
+
 /* True if a pause may still be closing, and an election could then harm it. A coordinator that has
  * long listed nothing may hang, which only an election cures. Beside a capture that does not
  * respond, no inventory can show a pause finished, so only one that is seen closing counts. */
@@ -253,7 +262,7 @@ static bool is_long_wait_useful(const struct td_core *core)
 	bool was_seen_closing = !td_elapsed(core, core->pauses.closing_ms, TD_PAUSE_WAIT_MS);
 	bool can_see_end = !core->peers.has_unresponsive;
 
-	if (core->desired.namespace_terminating || core->desired.pauses.is_only_pod)
+	if (core->desired.namespace_terminating || stays_only_pod(core))
 		return false;
 	if (td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, TD_PAUSE_WAIT_MS))
 		return false;
