@@ -2,7 +2,9 @@
  *
  * A row has two tests: one of the changefeed's record, and one of the drain. The core applies the
  * first to each record after each observation, and the other whenever it is asked. A step of
- * steps.c waits for each need, so a new rule is only a new row, with the words for its message. */
+ * steps.c waits for each need, so a new rule is a new row, with the words for its message. A new
+ * fact also needs a member of the record, and a line in health/known_changefeeds.c, such as in
+ * observe_listed(). The rows ask for waits and pauses only in the new architecture. */
 #ifndef TD_CORE_NEEDS_H
 #define TD_CORE_NEEDS_H
 
