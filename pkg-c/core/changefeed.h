@@ -151,7 +151,7 @@ struct td_known_changefeed {
 		/* A list has ended since without it. */
 		TD_COVERAGE_LACKING,
 	} coverage;
-	/* The checkpoint in the first list since the drain's moment, or 0. */
+	/* The first checkpoint since the drain's moment, or 0. It is `own` if is_stopped. */
 	int64_t at_moment_wall_ms;
 
 	/* ---- from the capture's metrics ---- */

@@ -98,14 +98,17 @@ static bool has_slow_sink(struct td_changefeed_facts facts)
 /* True if the changefeed has yet to pass the test of sinks.h. */
 static bool is_behind(struct td_changefeed_facts facts)
 {
-	if (!is_running(facts) || facts.changefeed->is_chosen_for_pause)
+	if (td_sink_judge(facts.changefeed) < TD_SINK_KEEPS_UP ||
+	    facts.changefeed->is_chosen_for_pause)
 		return false;
 	return has_slow_sink(facts) || !td_sink_has_passed_moment(facts);
 }
 
+/* A changefeed that has missed a user's pause gets none of ours, whose resume would undo that. */
 static bool sink_lags_beyond_limit(struct td_changefeed_facts facts)
 {
-	return is_behind(facts) && td_sink_lag_ms(facts) > facts.drain->lag_limit_ms;
+	return is_running(facts) && is_behind(facts) &&
+	       td_sink_lag_ms(facts) > facts.drain->lag_limit_ms;
 }
 
 /* A short grace period can end the wait before even a healthy changefeed has passed the moment. */
@@ -113,7 +116,7 @@ static bool is_clearly_behind(struct td_changefeed_facts facts)
 {
 	bool is_still = td_checkpoint_is_still_for(&facts.changefeed->listed, TD_STILL_MS);
 
-	return is_behind(facts) && (has_slow_sink(facts) || is_still);
+	return is_running(facts) && is_behind(facts) && (has_slow_sink(facts) || is_still);
 }
 
 static bool is_still_beyond_limit(struct td_changefeed_facts facts)
@@ -175,7 +178,7 @@ static bool waits_for_others(struct td_changefeed_facts facts, const struct td_c
 
 bool td_tables_may_be_still(struct td_changefeed_facts facts, const struct td_checkpoint *tables)
 {
-	if (facts.changefeed->is_stopped || waits_for_others(facts, tables))
+	if (td_sink_is_stopped(facts.changefeed) || waits_for_others(facts, tables))
 		return false;
 	return td_checkpoint_may_be_still(tables);
 }
@@ -266,7 +269,7 @@ bool td_changefeed_may_send_tables(struct td_changefeed_facts facts)
 
 	if (!has_followers(facts))
 		return false;
-	return changefeed->first.has_begun || !changefeed->is_listed ||
+	return changefeed->first.has_begun || td_sink_judge(changefeed) == TD_SINK_UNKNOWN ||
 	       td_sink_has_passed_moment(facts);
 }
 

@@ -63,14 +63,18 @@ static bool may_yet_be_explained(const struct td_known_changefeed *changefeed)
 	return !hold->is_presumed && !has_recent_resolved_time(changefeed);
 }
 
-/* True if the sidecar's moves have taken the evidence of the tables here away: they have left, or
- * stand still for a moment. Their maintainer, which has accepted those moves, is then believed. */
+/* True if moves have taken the evidence of the tables here away: they have left, or stand still.
+ * A maintainer that has accepted the sidecar's moves is believed until a table may hang. One whose
+ * tables have advanced since it was last listed is believed for as long as it has any moves. */
 static bool moves_although_stopped(const struct td_known_changefeed *changefeed)
 {
 	bool may_hang =
 		changefeed->has_own_checkpoint && td_checkpoint_may_be_still(&changefeed->own);
+	bool has_run = changefeed->own.advanced_after_ms > changefeed->listed.listed_ms;
 
-	return changefeed->first.has_begun && !changefeed->is_chosen_for_pause && !may_hang;
+	if (changefeed->is_chosen_for_pause)
+		return false;
+	return (changefeed->first.has_begun && !may_hang) || (changefeed->has_moves && has_run);
 }
 
 /* A pause that meets an election stops nothing, but TiCDC lists the changefeed as stopped. A
@@ -119,7 +123,8 @@ enum td_sink_verdict td_sink_judge(const struct td_known_changefeed *changefeed)
 bool td_sink_has_passed_moment(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
-	int64_t checkpoint_wall_ms = changefeed->listed.value_wall_ms;
+	int64_t checkpoint_wall_ms =
+		(changefeed->is_stopped ? changefeed->own : changefeed->listed).value_wall_ms;
 	bool is_clock_behind = facts.drain->is_clock_behind;
 	bool follows_tikv = td_checkpoint_lag_ms(&changefeed->listed) > TD_LAG_MS &&
 			    changefeed->hold.motion == TD_RESOLVED_ADVANCES;

@@ -43,7 +43,8 @@ static inline bool td_sink_is_stopped(const struct td_known_changefeed *changefe
 /* Returns the sink's lag in the last list. The changefeed must be in that list. */
 int64_t td_sink_lag_ms(struct td_changefeed_facts facts);
 
-/* True if the last list shows that the changefeed has replicated past the drain's moment. */
+/* True if the last list shows that the changefeed has replicated past the drain's moment. If it is
+ * listed as stopped, its tables here must show that. */
 bool td_sink_has_passed_moment(struct td_changefeed_facts facts);
 
 #endif

@@ -245,6 +245,8 @@ static void observe_tables(const struct td_known_drain *drain,
 	if (!changefeed->has_own_checkpoint)
 		return;
 	changefeed->own = td_checkpoint_follow_own(before, sample);
+	if (changefeed->is_stopped && !changefeed->at_moment_wall_ms)
+		changefeed->at_moment_wall_ms = changefeed->own.value_wall_ms;
 	td_history_add_own(&changefeed->history, &drain->history, sample);
 }
 

@@ -449,6 +449,43 @@ static void a_stopped_changefeed_with_its_maintainer_here_may_have_missed_an_ope
 	}
 }
 
+/* A user's pause has taken the changefeed off the list, but its maintainer is here, and its tables have advanced. */
+static void begin_beside_missed_pause(int64_t lag_ms, int64_t still_ms)
+{
+	begin(0, 0);
+	test.changefeed.is_listed = false;
+	test.changefeed.listed = (struct td_checkpoint){0};
+	test.changefeed.is_stopped = test.changefeed.has_maintainer_here = test.changefeed.has_own_checkpoint = true;
+	test.changefeed.own = checkpoint(lag_ms, still_ms);
+}
+
+/* The resume that follows an automatic pause would undo the user's. */
+static void a_changefeed_that_has_missed_a_users_pause_needs_the_wait_but_gets_no_pause(void **)
+{
+	for (int64_t lag_ms = 0; lag_ms <= 90000; lag_ms += 2000) {
+		begin_beside_missed_pause(lag_ms, 0);
+		assert_int_equal(needs(TD_NEEDS_WAIT_FOR_SINK), lag_ms > 0);
+		assert_false(needs(TD_NEEDS_PAUSE));
+		test.core.clock.now_ms += 30000;
+		assert_false(needs(TD_NEEDS_WAIT_FOR_SINK));
+		assert_false(needs(TD_NEEDS_PAUSE));
+	}
+}
+
+static void a_stuck_move_does_not_make_a_missed_pause_look_like_a_stop(void **)
+{
+	begin_beside_missed_pause(4000, 3000);
+	test.changefeed.has_moves = true;
+	assert_true(needs(TD_NEEDS_WAIT_FOR_GAP));
+	/* This need bounds the wait of a terminating pod. */
+	test.changefeed.own = checkpoint(11000, 10000);
+	assert_true(needs(TD_NEEDS_WAIT_FOR_HEALTH));
+	/* The pause has come after the last advance, so nothing shows that it has missed. */
+	test.changefeed.listed = checkpoint(6000, 5000);
+	assert_false(needs(TD_NEEDS_WAIT_FOR_GAP));
+	assert_false(needs(TD_NEEDS_WAIT_FOR_HEALTH));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -479,6 +516,8 @@ int main(void)
 		cmocka_unit_test(a_request_waits_for_its_moment_only_until_the_lists_have_failed_for_10_s),
 		cmocka_unit_test(a_ddl_puts_off_the_pause_only_in_a_pod_that_is_known_to_have_no_part_in_it),
 		cmocka_unit_test(a_stopped_changefeed_with_its_maintainer_here_may_have_missed_an_open_pause),
+		cmocka_unit_test(a_changefeed_that_has_missed_a_users_pause_needs_the_wait_but_gets_no_pause),
+		cmocka_unit_test(a_stuck_move_does_not_make_a_missed_pause_look_like_a_stop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
