@@ -14,5 +14,6 @@ def scenario_few_tables_with_tls_are_handed_off():
     with cluster_of("N2", changefeeds=2, tables=60, tls=True, early_allowed=True) as cluster:
         stop = Stop(cluster).delete()
         opened = stop.end()
+        assert opened["phase"] == "HandedOff", opened
         assert "with TLS" not in opened["message"], opened
         assert len(stop.moved()) >= stop.before["dispatchers"] > 0
