@@ -92,8 +92,9 @@ static void pursue_reads(struct td_core *core)
  * hang for good, so the wait is short. */
 static bool awaits_version(const struct td_core *core)
 {
-	return !td_core_has_begun_drain(core) &&
-	       !td_elapsed(core, core->since.unknown_version_ms, OPTIONAL_RESPONSE_MS);
+	if (core->family != TD_FAMILY_NATIVE || td_core_has_begun_drain(core))
+		return false;
+	return !td_elapsed(core, core->since.unknown_version_ms, OPTIONAL_RESPONSE_MS);
 }
 
 /* True if a drain request only confirms a drain that TiCDC has finished. It then moves no work and
@@ -113,8 +114,6 @@ static bool may_miss_version(const struct td_core *core)
 		return false;
 	if (only_confirms_drain(core))
 		return false;
-	if (awaits_version(core))
-		return true;
 	return td_elapsed(core, core->polls[TD_REQUEST_CAPTURES].received_ms, valid_ms);
 }
 
@@ -125,7 +124,7 @@ static bool awaits_captures(const struct td_core *core)
 
 static void list_captures(struct td_core *core)
 {
-	if (may_miss_version(core))
+	if (awaits_version(core) || may_miss_version(core))
 		td_poll_every(core, TD_REQUEST_CAPTURES, POLL_MEDIUM_MS);
 }
 
@@ -200,6 +199,9 @@ static const struct drain_step steps[] = {
 				  .holds = ELECTION | STOP},
 	[TD_STEP_COVERAGE]     = {.need = TD_NEEDS_WAIT_FOR_COVERAGE, .holds = BEGINNING,
 				  .reason = TD_WAIT_REASON_GUARD},
+	/* No long wait may follow the tables' departure, because TiCDC's balancer returns them. */
+	[TD_STEP_VERSIONS]     = {.is_unfinished = awaits_version, .holds = DRAIN_REQUEST,
+				  .pursue = list_captures},
 	/* The sidecar's own moves must have ended, too, so the gap comes after them. */
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},

@@ -59,6 +59,25 @@ static void moves_that_get_nowhere_delay_the_drain_by_ten_seconds(void **state)
 	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 10000, 11000);
 }
 
+/* TiCDC's balancer would return the tables during that wait, and they would then follow their maintainers. */
+static void the_tables_leave_only_after_the_wait_for_a_silent_capture(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	s.others.has_unknown_version = true;
+	script_delete(&s);
+	script_pass(&s, 9000);
+	assert_false(s.asked[TD_REQUEST_MOVE]);
+	script_pass(&s, 3000);
+	assert_true(s.asked[TD_REQUEST_MOVE]);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	set_followers(&s, 0);
+	script_pass(&s, 300);
+	assert_true(s.asked[TD_REQUEST_DRAIN]);
+}
+
 static void moves_that_make_progress_go_on(void **state)
 {
 	struct script s;
@@ -238,6 +257,7 @@ int main(void)
 		cmocka_unit_test(the_drain_is_requested_as_soon_as_the_tables_have_closed),
 		cmocka_unit_test(the_maintainer_gets_time_to_start_the_closed_tables_elsewhere),
 		cmocka_unit_test(moves_that_get_nowhere_delay_the_drain_by_ten_seconds),
+		cmocka_unit_test(the_tables_leave_only_after_the_wait_for_a_silent_capture),
 		cmocka_unit_test(moves_that_make_progress_go_on),
 		cmocka_unit_test(slow_scans_are_awaited_until_tables_have_returned),
 		cmocka_unit_test(returned_tables_leave_again_only_when_all_are_back),
