@@ -13,7 +13,8 @@ static int reads;
 void td_view_demand(struct td_reader *reader, const struct td_demand *)
 {
 	struct td_loop *loop = reader->context->loop;
-	const struct td_reading reading = {.ended_ms = td_loop_now_ms(loop), .ended_wall_ms = td_loop_wall_ms(loop), .load = &load};
+	const struct td_reading reading = {
+		.ended_ms = td_loop_now_ms(loop), .ended_wall_ms = td_loop_wall_ms(loop), .load = &load};
 
 	reads++;
 	reader->done(&reading, reader->userdata);
