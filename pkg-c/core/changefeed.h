@@ -143,6 +143,9 @@ struct td_known_changefeed {
 	/* True if the last list shows that it is paused, removed or failed. Its metrics stay until
 	 * its sink has closed. sinks.h tells whether it really has stopped. */
 	bool is_stopped;
+	/* How far the newest checkpoint of the last list is in the future, or 0. This node's clock
+	 * is behind PD's by at least that much. */
+	int64_t clock_behind_ms;
 	/* Whether the lists cover its keyspace. */
 	enum td_coverage {
 		TD_COVERED,

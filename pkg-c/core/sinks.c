@@ -98,6 +98,9 @@ static enum td_sink_verdict judge_checkpoint(const struct td_known_changefeed *c
 	int64_t explained_ms = may_be_held ? 0 : explained_lag_ms(changefeed);
 	int64_t lag_ms = td_checkpoint_lag_ms(checkpoint) - explained_ms;
 
+	/* Until the resolved time is read, only the other changefeeds reveal a slow clock. */
+	if (!has_recent_resolved_time(changefeed))
+		lag_ms += changefeed->clock_behind_ms;
 	if (lag_ms - since_flush_ms(checkpoint) < TD_LAG_MS)
 		return TD_SINK_KEEPS_UP;
 	if (may_yet_be_explained(changefeed))

@@ -40,6 +40,12 @@ static inline bool td_sink_is_stopped(const struct td_known_changefeed *changefe
 	return td_sink_judge(changefeed) == TD_SINK_STOPPED;
 }
 
+/* Returns the whole lag in the last list, with the part that a slow clock is known to hide. */
+static inline int64_t td_listed_lag_ms(const struct td_known_changefeed *changefeed)
+{
+	return td_checkpoint_lag_ms(&changefeed->listed) + changefeed->clock_behind_ms;
+}
+
 /* Returns the sink's lag in the last list. The changefeed must be in that list. */
 int64_t td_sink_lag_ms(struct td_changefeed_facts facts);
 

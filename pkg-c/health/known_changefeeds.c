@@ -2,6 +2,7 @@
  * updates every record, because a changefeed's absence from it is a fact, too. */
 #include "health/known_changefeeds.h"
 
+#include "base/clock.h"
 #include "base/memory.h"
 #include "core/facts.h"
 #include "core/risks.h"
@@ -334,10 +335,22 @@ static void observe_unlisted(const struct td_known_changefeeds *known,
 	td_history_add_unlisted(&changefeed->history, &known->drain.history);
 }
 
+static int64_t find_clock_behind_ms(const struct td_changefeed *entries, size_t count,
+				    int64_t wall_ms)
+{
+	int64_t behind_ms = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (!entries[i].lacks_sink)
+			behind_ms = td_max_ms(behind_ms, entries[i].checkpoint_wall_ms - wall_ms);
+	return behind_ms;
+}
+
 static void observe_list(struct td_known_changefeeds *known, const struct td_changefeed *entries,
 			 size_t count)
 {
 	size_t sorted_count = known->count;
+	int64_t clock_behind_ms = find_clock_behind_ms(entries, count, known->listed_wall_ms);
 
 	if (!count && !known->empty_lists)
 		known->first_empty_ms = known->listed_ms;
@@ -355,6 +368,7 @@ static void observe_list(struct td_known_changefeeds *known, const struct td_cha
 			observe_listed(known, changefeed, entry);
 		else
 			observe_unlisted(known, changefeed);
+		changefeed->clock_behind_ms = clock_behind_ms;
 		td_tikv_hold_follow_list(changefeed);
 		known->drain.is_clock_behind |=
 			entry && td_checkpoint_lag_ms(&changefeed->listed) < 0;

@@ -36,13 +36,18 @@ void td_lag_watch_done(struct td_lag_watch *watch)
 	td_known_done(&watch->known);
 }
 
-static bool needs_read(const struct td_known_changefeeds *known, const struct td_tikv_hold *hold)
+static bool needs_read(const struct td_known_changefeeds *known,
+		       const struct td_known_changefeed *changefeed)
 {
+	const struct td_tikv_hold *hold = &changefeed->hold;
 	bool is_explained = hold->stage == TD_HOLD_NONE && hold->motion == TD_RESOLVED_ADVANCES &&
 			    !hold->is_presumed;
 	bool is_young = known->listed_ms - hold->stage_ms < QUICK_READS_MS;
+	/* Behind a slow clock, no hold is followed. */
+	bool has_hidden_lag =
+		changefeed->clock_behind_ms && td_sink_is_slow(td_known_facts(known, changefeed));
 
-	if (hold->stage == TD_HOLD_NO_LAG)
+	if (hold->stage == TD_HOLD_NO_LAG && !has_hidden_lag)
 		return false;
 	if (hold->stage == TD_HOLD_UNKNOWN || (is_young && !is_explained))
 		return !known->inventory.ended_ms ||
@@ -55,6 +60,6 @@ void td_lag_watch_explain(struct td_lag_watch *watch)
 	const struct td_known_changefeeds *known = &watch->known;
 
 	for (size_t i = 0; i < known->count && !td_inventory_is_under_way(&watch->inventory); i++)
-		if (needs_read(known, &known->at[i].hold))
+		if (needs_read(known, &known->at[i]))
 			td_inventory_start_within(&watch->inventory, TD_INVENTORY_MS);
 }

@@ -13,7 +13,7 @@ static void add_figures(struct td_changefeed_facts facts, int64_t since_wall_ms,
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 	const struct td_checkpoint *listed = &changefeed->listed;
 
-	td_worst_lag_add(&health->worst_lag, changefeed->name, td_checkpoint_lag_ms(listed));
+	td_worst_lag_add(&health->worst_lag, changefeed->name, td_listed_lag_ms(changefeed));
 	health->worst_lag.is_behind |= td_sink_judge(changefeed) == TD_SINK_BEHIND;
 	health->may_any_be_still |= td_checkpoint_may_be_still(listed);
 	if (td_changefeed_may_run_here(facts)) {

@@ -239,6 +239,27 @@ static void a_backlog_is_waited_for(void **)
 	assert_false(is_over(9, -5, 8));
 }
 
+static void a_slow_clock_ends_no_lap(void **)
+{
+	begin();
+	for (int64_t now_s = 1; now_s < 4; now_s++)
+		assert_false(is_over(now_s, now_s + 59, now_s + 59));
+	assert_true(is_over(4, 63, 63));
+	assert_string_equal(test.text, "");
+}
+
+static void a_slow_clock_hides_no_sink_that_is_behind_the_others(void **)
+{
+	int64_t now_s = 100;
+
+	begin();
+	test.catch_up.lap_ms = now_s * 1000;
+	while (!is_over(now_s, now_s + 60, now_s + 20))
+		now_s += 2;
+	assert_int_equal(now_s, 180);
+	assert_string_equal(test.text, "1 changefeed has not caught up. The slowest is default/search, with a lag of 40 s");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -260,6 +281,8 @@ int main(void)
 		cmocka_unit_test(a_changefeed_that_has_rested_since_before_the_restart_counts_as_a_stall),
 		cmocka_unit_test(only_a_classic_pod_does_not_wait_for_a_changefeed_that_stands_still),
 		cmocka_unit_test(a_classic_pod_waits_for_a_young_rest_and_for_a_backlog_that_advances),
+		cmocka_unit_test(a_slow_clock_ends_no_lap),
+		cmocka_unit_test(a_slow_clock_hides_no_sink_that_is_behind_the_others),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
