@@ -688,7 +688,8 @@ struct td_finding td_core_finding_of(const struct td_core *core, unsigned rule)
 		return (struct td_finding){0};
 	for (size_t i = 0; i < core->known->count; i++)
 		if (core->known->at[i].findings & bit_of(rule))
-			return (struct td_finding){core->known->at[i].name, rule, rules[rule].text};
+			return (struct td_finding){core->known->at[i].name, rule, rules[rule].text,
+						   core->known->at[i].is_stopped};
 	return (struct td_finding){0};
 }
 

@@ -75,6 +75,8 @@ struct td_finding {
 	unsigned rule;
 	/* What a message says of the changefeed, such as "stands still", or NULL. */
 	const char *text;
+	/* True if TiCDC lists it as stopped. Its lag then brings no pause. */
+	bool is_stopped;
 };
 
 /* Applies each row's test of a changefeed to each record. */

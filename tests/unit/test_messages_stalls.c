@@ -308,6 +308,58 @@ static void a_dry_run_names_only_a_lag_that_the_drain_would_heed(void **)
 	}
 }
 
+static void begin_request(struct script *s, struct found found)
+{
+	script_begin(s, TD_FAMILY_NATIVE);
+	s->found = found;
+	s->goal = (struct td_desired){.requested = true, .since_ms = s->now_ms, .lag_limit_ms = 30000};
+	script_want(s);
+}
+
+static void a_request_warns_of_no_lag_before_its_cause_is_checked(void **)
+{
+	static const struct found doubts[] = {{STILL(ORDERS)}, {OWN_STILL(ORDERS)}, {.by[TD_RULE_LAG] = ORDERS}};
+	struct script s;
+
+	for (size_t i = 0; i < COUNT(doubts); i++) {
+		begin_request(&s, doubts[i]);
+		script_pass(&s, 4000);
+		compute_status(&s);
+		expect("is checking whether changefeed " ORDERS " keeps up");
+		assert_null(strstr(status.message, "lose rows"));
+		script_pass(&s, 7000);
+		compute_status(&s);
+		expect("lose rows. If that lasts");
+		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
+	}
+}
+
+static void list_as_stopped(struct script *s)
+{
+	for (size_t i = 0; i < s->core.known->count; i++)
+		s->core.known->at[i].is_stopped = true;
+}
+
+static void no_automatic_pause_is_promised_after_a_missed_pause(void **)
+{
+	struct script s;
+
+	begin_request(&s, (struct found){.by[TD_RULE_LAG] = ORDERS, .by[TD_RULE_BEHIND] = ORDERS});
+	script_pass(&s, 11000);
+	list_as_stopped(&s);
+	compute_status(&s);
+	expect("no automatic pause follows. Pause it again");
+	assert_null(strstr(status.message, "delete the pod"));
+
+	s.goal.since_ms = s.now_ms;
+	s.goal.deadline_ms = s.now_ms + 600000;
+	delete_pod(&s, 6000);
+	expect("The automatic pause may follow");
+	list_as_stopped(&s);
+	compute_status(&s);
+	expect("no automatic pause follows. Pause it again");
+}
+
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 
 int main(void)
@@ -325,6 +377,8 @@ int main(void)
 		cmocka_unit_test(a_classic_dry_run_names_only_a_stall),
 		cmocka_unit_test(a_classic_dry_run_without_a_list_rules_out_no_stall),
 		cmocka_unit_test(a_dry_run_names_only_a_lag_that_the_drain_would_heed),
+		cmocka_unit_test(a_request_warns_of_no_lag_before_its_cause_is_checked),
+		cmocka_unit_test(no_automatic_pause_is_promised_after_a_missed_pause),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
