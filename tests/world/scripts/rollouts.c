@@ -32,6 +32,25 @@ static void keep_expecting_no_warning_of_lag(void *)
 	note_mishap(MISHAP_POD, SECONDS(130));
 }
 
+static int64_t early_until_ms;
+
+/* The first reads have yet to show the cause of the lag. */
+static void expect_no_early_warning_of_lag(void *)
+{
+	if (strstr(text_at(world.release.template, "status.message"), "lags by"))
+		sim_fail("the status warns: %s", text_at(world.release.template, "status.message"));
+	if (sim_now_ms() < early_until_ms)
+		sim_after(250, expect_no_early_warning_of_lag, NULL);
+}
+
+static void keep_expecting_no_early_warning_of_lag(void *)
+{
+	early_until_ms = sim_now_ms() + SECONDS(100);
+	expect_no_early_warning_of_lag(NULL);
+	sim_after(SECONDS(100), keep_expecting_no_warning_of_lag, NULL);
+	note_mishap(MISHAP_POD, SECONDS(100));
+}
+
 const struct life scripts_rollouts[] = {
 	{
 		.name = "an idle controller says that a request would wait for a slow sink",
@@ -49,8 +68,8 @@ const struct life scripts_rollouts[] = {
 		.traits = {.tikv_lag_ms = SECONDS(45), .has_no_slow_joins = true},
 		.replicas = 3,
 		.mode = MODE_LOOK,
-		.check = keep_expecting_no_warning_of_lag,
-		.check_ms = SECONDS(100),
+		.check = keep_expecting_no_early_warning_of_lag,
+		.check_ms = 1,
 	},
 	{
 		.name = "a person's request with the controller's name evicts no pod in Look",
