@@ -128,6 +128,7 @@ static void add_candidate(struct td_election_probe *probe, const struct td_kube_
 	candidate->pause = td_timer_new(context->loop, begin_step, candidate);
 	candidate->reader =
 		(struct td_reader){.context = context, .done = on_reading, .userdata = candidate};
+	candidate->step = CHECK_CLAIM;
 	begin_step(candidate);
 }
 
