@@ -58,6 +58,7 @@ static void a_maintainer_that_arrives_later_is_watched_when_the_drain_fails(void
 	assert_true(reads_in(&watch, TD_DRAIN_FAILED));
 	assert_true(reads_in(&watch, TD_DRAIN_RUNNING));
 	KEEP_UNTIL_EXIT(queue);
+	KEEP_UNTIL_EXIT(watch);
 	caches_stop(&caches);
 }
 
@@ -102,6 +103,7 @@ static void the_tables_of_an_awaited_pod_are_watched_for_a_stall(void **state)
 	assert_false(is_stalled_after(&caches, &watch, true, 5));
 	td_checkpoints_done(&watch.own);
 	KEEP_UNTIL_EXIT(queue);
+	KEEP_UNTIL_EXIT(watch);
 	caches_stop(&caches);
 }
 
