@@ -122,7 +122,7 @@ const struct life scripts_undrainable_uses[] = {
 	{
 		.name = "a first installation protects a version without a drain",
 		.shows = PLAIN_STOP,
-		.traits = {.arch = UNDRAINABLE, NO_WARNING},
+		.traits = {.arch = UNDRAINABLE, .has_no_slow_joins = true, NO_WARNING},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 	},
