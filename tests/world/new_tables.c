@@ -7,8 +7,12 @@
 
 #define PERIOD_MS 500	     /* the changefeeds take turns */
 #define WINDOW_MS SECONDS(6) /* for so long after its maintainer's move, table 0 may be behind */
+#define LAST_READ_MS 300     /* the sidecar's last read of the metrics is at most this old when TiCDC begins the drain */
 
 struct new_tables new_tables[FEEDS];
+
+static int64_t placed_ms[FEEDS][TABLES + 1]; /* when a CREATE TABLE last put the table on a capture */
+static int64_t undrained_ms;		     /* when TiCDC last drained no capture */
 
 static int count_tables(int feed, int capture)
 {
@@ -36,7 +40,8 @@ static int choose_capture(int feed)
 static void create_table(int feed)
 {
 	const struct piece *maintainer = piece_of(feed, 0);
-	struct piece *table = piece_of(feed, (int)sim_range(1, TABLES));
+	int number = (int)sim_range(1, TABLES);
+	struct piece *table = piece_of(feed, number);
 	int capture = choose_capture(feed);
 
 	if (!capture_runs(maintainer->at) || has_operator(maintainer) || is_paused(feed) || capture == NOBODY)
@@ -44,8 +49,10 @@ static void create_table(int feed)
 	new_tables[feed].created_ms = sim_now_ms();
 	new_tables[feed].executed_ddls[maintainer->at]++;
 	world.ticdc.feeds[feed].added_tables++;
-	if (table->at != NOBODY && !has_operator(table) && !table->is_held)
-		table->at = capture;
+	if (table->at == NOBODY || has_operator(table) || table->is_held)
+		return;
+	table->at = capture;
+	placed_ms[feed][number] = sim_now_ms();
 }
 
 /* True if the table has just arrived where its maintainer has arrived a moment before. */
@@ -87,6 +94,8 @@ static void note_losses(int feed)
 			continue;
 		is_in_drain = is_part_of_drain(maintainer, table);
 		sim_count(is_in_drain ? NEW_TABLE_LOSS_IN_DRAIN : NEW_TABLE_LOSS_IN_RETURN);
+		if (is_in_drain && placed_ms[feed][number] < undrained_ms - LAST_READ_MS)
+			sim_count(FORESEEABLE_LOSS_IN_DRAIN);
 		sim_trace("TiCDC", "* %s can lose a new table's rows: a table has followed its maintainer",
 			  changefeed_names[feed]);
 		if (is_in_drain && !own->lost_after_ms[table->from])
@@ -120,6 +129,8 @@ void new_tables_tick(void)
 		note_skipped_table(feed);
 	if (world.ticdc.arch == CLASSIC || !world.new_tables_until_ms)
 		return;
+	if (world.ticdc.target == NOBODY)
+		undrained_ms = sim_now_ms();
 	if (sim_now_ms() < world.new_tables_until_ms && sim_now_ms() % PERIOD_MS == 0)
 		create_table((int)(sim_now_ms() / PERIOD_MS % FEEDS));
 	for (int feed = 0; feed < FEEDS; feed++)

@@ -17,6 +17,7 @@
 #include "world.h"
 
 #define NEW_TABLE_LOSS_IN_DRAIN "rows: a table followed its maintainer beside a CREATE TABLE, in a drain"
+#define FORESEEABLE_LOSS_IN_DRAIN "rows: a table that a read could show followed its maintainer in a drain"
 #define NEW_TABLE_LOSS_IN_RETURN "rows: a table followed its maintainer beside a CREATE TABLE, in a return"
 #define TABLE_SKIPPED_IN_DRAIN "rows: a maintainer skipped a CREATE TABLE, in a drain"
 #define TABLE_SKIPPED_IN_RETURN "rows: a maintainer skipped a CREATE TABLE, in a return"

@@ -65,7 +65,7 @@ const struct life scripts_new_tables[] = {
 	{
 		.name = "a pod whose tables leave slowly beside new tables stops undrained",
 		.shows = "gate: opened because tables are being created",
-		.forbids = NEW_TABLE_LOSS_IN_DRAIN,
+		.forbids = FORESEEABLE_LOSS_IN_DRAIN,
 		.traits = {.has_merged_sidecars = true, .closing_ms = SECONDS(4), .scan_ms = SECONDS(8)},
 		.replicas = 3,
 		.incidents = {{INCIDENT_NEW_TABLES, 0, AT(55), .span_ms = SECONDS(150)},
