@@ -115,7 +115,7 @@ const struct life scripts_undrainable_uses[] = {
 	{
 		.name = "a first installation protects two pods of v8.5.7 within their budget",
 		.shows = PLAIN_STOP,
-		.traits = {.racy_pods = 2, .has_budget = true, NO_WARNING},
+		.traits = {.racy_pods = 2, .has_budget = true, .has_no_slow_joins = true, NO_WARNING},
 		.replicas = 2,
 		.mode = MODE_ALL_PODS,
 	},
