@@ -237,10 +237,11 @@ static void judge_first_move(const struct pod *caller, const struct pod *pod, in
 }
 
 /* A new pod fetches a table. The limit allows for a lag that has grown since the sidecar's list. A steady lag of
- * TiKV keeps no table from closing. */
+ * TiKV keeps no table from closing, and neither does its scan for an earlier move. */
 static void judge_rebalance(int feed)
 {
-	int64_t lag_ms = sim_now_ms() - world.traits.tikv_lag_ms - world.checkpoint_ms[feed];
+	int64_t scan_ms = count_unfinished_moves(feed, sim_now_ms()) ? world.traits.scan_ms : 0;
+	int64_t lag_ms = sim_now_ms() - world.traits.tikv_lag_ms - scan_ms - world.checkpoint_ms[feed];
 
 	sim_count(MOVE_TO_NEW_POD);
 	if (lag_ms > SECONDS(20))
