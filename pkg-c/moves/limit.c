@@ -30,7 +30,7 @@ static size_t count_earned(const struct td_move_limit *limit, int64_t now_ms)
 	return (size_t)(count * span_ms / seen_ms);
 }
 
-/* One move always remains, because only a move can show that moves are quick again. */
+/* Returns the limit's floor. It is never 0, because only a move can show that moves are quick. */
 static size_t lowest(const struct td_move_limit *limit)
 {
 	if (limit->is_urgent)

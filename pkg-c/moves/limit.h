@@ -2,8 +2,8 @@
  * means within twice the time of a normal move. So the limit doubles with each round of quick
  * moves, and falls as soon as they slow down. This module does no I/O.
  *
- * Each moved table is scanned anew, and TiKV runs only a few scans at a time. Beyond that, more
- * moves only make each table stand still for longer. So a normal move is one that waits for no
+ * Each moved table is scanned anew, and TiKV runs only a few scans at a time. More moves than
+ * scans only make each table stand still for longer. So a normal move is one that waits for no
  * scan. Only a drain that would miss its deadline accepts slow moves as normal, and measures them.
  */
 #ifndef TD_MOVES_LIMIT_H

@@ -22,7 +22,7 @@ enum td_view_part {
 	TD_VIEW_CHANGEFEEDS,
 	/* The changefeeds in any state, also those that are stopped. */
 	TD_VIEW_ALL_CHANGEFEEDS,
-	/* One changefeed. Only this shows its creation, and whether it has missed a pause. */
+	/* One changefeed. No list shows when it was created, or whether it has missed a pause. */
 	TD_VIEW_ONE_CHANGEFEED,
 	/* These two are about the process that is asked, and need no coordinator. */
 	TD_VIEW_STATUS,
