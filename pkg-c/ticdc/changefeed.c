@@ -142,8 +142,10 @@ struct td_ticdc_call *td_ticdc_get_changefeed(struct td_ticdc_client *client,
 					      const char *changefeed, td_ticdc_changefeed_fn done,
 					      void *userdata)
 {
-	const struct td_ticdc_request request = {
-		.method = "GET", .path = ROUTE(""), .changefeed = changefeed};
+	const struct td_ticdc_request request = {.method = "GET",
+						 .path = ROUTE(""),
+						 .changefeed = changefeed,
+						 .server = TD_SERVER_COORDINATOR};
 	struct info_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver_info, NULL, userdata);
 
@@ -187,7 +189,8 @@ static struct td_ticdc_call *post(struct td_ticdc_client *client,
 						 .path = path,
 						 .changefeed = changefeed,
 						 .body = body,
-						 .total_ms = TD_CHANGEFEED_REQUEST_MS};
+						 .total_ms = TD_CHANGEFEED_REQUEST_MS,
+						 .server = TD_SERVER_COORDINATOR};
 	struct post_call *op =
 		td_ticdc_call_new(client, endpoint, sizeof(*op), deliver_post, NULL, userdata);
 

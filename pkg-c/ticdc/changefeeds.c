@@ -211,7 +211,8 @@ static struct td_ticdc_call *request_keyspace(struct changefeeds_call *op, const
 						 .path = op->is_wanted ? LIST_PATH
 								       : LIST_PATH "&state=all",
 						 .changefeed = scope,
-						 .on_refusal = handle_refusal};
+						 .on_refusal = handle_refusal,
+						 .server = TD_SERVER_COORDINATOR};
 
 	(void)td_strlcpy_utf8(op->keyspace, sizeof(op->keyspace), keyspace);
 	td_snprintf_utf8(scope, sizeof(scope), "%s/", keyspace);

@@ -35,7 +35,7 @@ struct td_ticdc_call *td_ticdc_cancel(struct td_ticdc_call *call)
 static void handle_status(struct td_ticdc_call *call, const struct td_http_response *response,
 			  struct td_error *err)
 {
-	(void)td_ticdc_parse_status(response, &call->result.status, NULL, err);
+	(void)td_ticdc_call_read_status(call, response, &call->result.status, NULL, err);
 }
 
 struct td_ticdc_call *td_ticdc_get_status(struct td_ticdc_client *client,
@@ -162,11 +162,14 @@ static const char *parse_captures(struct captures_call *op, const json_t *list)
 static void handle_captures(struct td_ticdc_call *call, const struct td_http_response *response,
 			    struct td_error *err)
 {
+	struct captures_call *op = (struct captures_call *)call;
 	json_t *list = td_ticdc_response_json(response, 200, 0, err);
-	const char *error = list ? parse_captures((struct captures_call *)call, list) : NULL;
+	const char *error = list ? parse_captures(op, list) : NULL;
 
 	if (error)
 		td_error_set(err, TD_ERR_PROTOCOL, "%s", error);
+	else if (list)
+		td_ticdc_call_note_captures(call, op->captures, op->count);
 	json_decref(list);
 }
 
@@ -261,6 +264,7 @@ struct td_ticdc_call *td_ticdc_post_move_table(struct td_ticdc_client *client,
 			       "{\"capture_id\":\"%s\",\"table_id\":%" PRId64 "}", to_capture,
 			       table.id);
 	} else {
+		request.server = TD_SERVER_MAINTAINER;
 		format_move_path(table, to_capture, false, path);
 	}
 	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_MOVE, &request,
@@ -277,7 +281,8 @@ struct td_ticdc_call *td_ticdc_move_table_and_wait(struct td_ticdc_client *clien
 	const struct td_ticdc_request request = {.method = "POST",
 						 .path = td_ticdc_is_id(to_capture) ? path : NULL,
 						 .changefeed = changefeed,
-						 .total_ms = MOVE_WAIT_MS};
+						 .total_ms = MOVE_WAIT_MS,
+						 .server = TD_SERVER_MAINTAINER};
 
 	format_move_path(table, to_capture, true, path);
 	return td_ticdc_call_simple(client, endpoint, TD_REQUEST_MOVE, &request, expect_ok, done,

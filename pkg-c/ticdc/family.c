@@ -70,7 +70,7 @@ static void handle_status(struct td_ticdc_call *call, const struct td_http_respo
 	struct td_capture_status status;
 	bool is_classic;
 
-	if (!td_ticdc_parse_status(response, &status, &is_classic, err))
+	if (!td_ticdc_call_read_status(call, response, &status, &is_classic, err))
 		return;
 	if (is_classic)
 		call->result.family = TD_FAMILY_CLASSIC;
