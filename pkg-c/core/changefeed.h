@@ -77,9 +77,8 @@ struct td_prior_lag {
 struct td_first_moves {
 	/* True if TiCDC has accepted any of them in this drain. */
 	bool has_begun;
-	/* How many of the tables here still need a request, and how many can get none. */
+	/* How many of the tables here still need a request. */
 	uint32_t unsent;
-	uint32_t unmovable;
 	/* How many moves the maintainer had begun when it last had no unfinished move, and how many
 	 * of the sidecar's requests it has accepted since. */
 	uint32_t begun_at_rest;
@@ -116,14 +115,6 @@ struct td_changefeed_history {
 	int64_t last_wall_ms;
 	/* The lowest checkpoint of its tables here, or 0. */
 	int64_t own_wall_ms;
-	/* True if its maintainer was here when TiCDC's drain began, or just before, and if it has
-	 * had tables here since, which then follow that maintainer. */
-	bool had_maintainer_here;
-	bool has_followers;
-	/* True if the next maintainer has created a table, and if a read of that maintainer has
-	 * come late enough to rule this out. */
-	bool has_new_table;
-	bool has_no_new_table;
 	/* When TiCDC last accepted the move of one of its tables in a hand-off, or 0. */
 	int64_t handed_off_wall_ms;
 };
@@ -156,6 +147,15 @@ struct td_known_changefeed {
 	} coverage;
 	/* The first checkpoint since the drain's moment, or 0. It is `own` if is_stopped. */
 	int64_t at_moment_wall_ms;
+
+	/* ---- from its details and its list of tables, in this drain ---- */
+
+	struct td_changefeed_details {
+		bool are_read;
+		bool has_storage_sink;
+		/* True if a list has shown a part of a split table here. */
+		bool has_split_table;
+	} details;
 
 	/* ---- from the capture's metrics ---- */
 
@@ -262,6 +262,8 @@ struct td_known_drain {
 	bool is_clock_behind;
 	/* How often the metrics or the lists have named a keyspace that earlier lists lacked. */
 	unsigned new_keyspaces;
+	/* True if, with TLS, the moves of a drain could use up TiCDC's connections. */
+	bool lacks_connections;
 	struct td_drain_history history;
 };
 

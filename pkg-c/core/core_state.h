@@ -81,8 +81,7 @@ enum td_ending {
 	TD_ENDING_COORDINATOR_STAYS,
 	TD_ENDING_NO_COORDINATOR,
 	TD_ENDING_NO_DESTINATION,
-	TD_ENDING_NO_KEYSPACE,
-	TD_ENDING_NEW_TABLES,
+	TD_ENDING_PLAIN_STOP,
 	TD_ENDING_WORK_STALLED,
 	TD_ENDING_TWO_DRAINING,
 	TD_ENDING_NO_MAINTAINER,
@@ -92,6 +91,25 @@ enum td_ending {
 	TD_ENDING_TABLES_STALLED,
 	TD_ENDING_LAG_GROWS,
 	TD_ENDING_COUNT
+};
+
+/* Why a pod of the new architecture gets no drain. The table in way.c has the test of each cause,
+ * and the way that follows from it. */
+enum td_way_cause {
+	TD_WAY_CAUSE_NONE,
+	TD_WAY_CAUSE_OLD_VERSION,
+	TD_WAY_CAUSE_PASSWORD,
+	TD_WAY_CAUSE_STORAGE_SINK,
+	TD_WAY_CAUSE_CONNECTIONS,
+	TD_WAY_CAUSE_KEYSPACE,
+	TD_WAY_CAUSE_LATER_VERSION,
+	TD_WAY_CAUSE_SPLIT_TABLE,
+	TD_WAY_CAUSE_FAILING_READS,
+	TD_WAY_CAUSE_HIDDEN_FACTS,
+	TD_WAY_CAUSE_UNPAUSED,
+	TD_WAY_CAUSE_NEW_TABLES,
+	TD_WAY_CAUSE_FOLLOWERS,
+	TD_WAY_CAUSE_COUNT
 };
 
 /* When each event last happened. observations.c updates it. */
@@ -345,7 +363,7 @@ struct td_tables_first {
 	int64_t closed_ms;
 	/* Since when a maintainer has seemed to create tables without a break, or 0. */
 	int64_t creating_ms;
-	/* True if the drain may begin although such tables are left. */
+	/* True if the moves have got nowhere, or have used up their time. */
 	bool has_given_up;
 };
 
@@ -420,6 +438,8 @@ struct td_core {
 	enum td_core_state state;
 	/* The cause of a terminal state other than DryRun. TD_ENDING_NONE in all other states. */
 	enum td_ending ending;
+	/* What rules out a drain now, or did so when the drain ended. */
+	enum td_way_cause way_cause;
 	/* When the current state began. */
 	int64_t entered_ms;
 	struct td_desired desired;

@@ -22,7 +22,6 @@
 #include "core/resignation.h"
 #include "core/stalls.h"
 #include "core/steps.h"
-#include "core/tables_first.h"
 #include "core/timing.h"
 #include "core/turn.h"
 
@@ -394,11 +393,6 @@ static bool stays_unconfirmed(const struct td_core *core)
 	return keeps_maintainers(core) || td_missing_metrics_lack_progress(core, true);
 }
 
-static bool has_uncovered_changefeed(const struct td_core *core)
-{
-	return td_core_uncovered_changefeed(core);
-}
-
 static bool is_handed_off_alone(const struct td_core *core)
 {
 	return td_hand_off_is_over(core) && core->peer_loss.since_ms;
@@ -477,11 +471,8 @@ static const struct ending {
 	[TD_ENDING_NO_DESTINATION] =
 		{"no_destination", UNTIL_MOVED, lacks_destination,
 		 TD_STATE_NOWHERE_TO_GO, watch_other_pods},
-	[TD_ENDING_NO_KEYSPACE] =
-		{"no_keyspace", IN(MOVING_OWNERSHIP) | IN(ASKING) | IN(HANDING_OFF),
-		 has_uncovered_changefeed, TD_STATE_UNDRAINABLE, NULL},
-	[TD_ENDING_NEW_TABLES] =
-		{"new_tables", IN(ASKING), td_tables_first_forbids_drain,
+	[TD_ENDING_PLAIN_STOP] =
+		{"plain_stop", IN(MOVING_OWNERSHIP) | IN(ASKING), td_steps_lead_to_plain_stop,
 		 TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_WORK_STALLED] =
 		{"work_stalled", IN(MOVING), td_stalls_block_all_work, TD_STATE_UNDRAINABLE, NULL},

@@ -153,15 +153,10 @@ bool td_core_can_lose_rows(const struct td_core *core)
 	return core->family != TD_FAMILY_CLASSIC && !core->health.is_classic;
 }
 
-bool td_core_may_move_maintainers(const struct td_core *core)
-{
-	return td_core_is_marked(core) || core->has_slot;
-}
-
 bool td_core_has_begun_drain(const struct td_core *core)
 {
 	bool is_handing_off = core->hand_off.begun &&
 			      (core->state == TD_STATE_HANDING_OFF || core->proof.is_of_tables);
 
-	return td_core_may_move_maintainers(core) || is_handing_off;
+	return td_core_is_marked(core) || core->has_slot || is_handing_off;
 }

@@ -78,9 +78,6 @@ bool td_core_can_lose_rows(const struct td_core *core);
 /* True if TiCDC drains the capture, or the sidecar has begun to move its work. */
 bool td_core_has_begun_drain(const struct td_core *core);
 
-/* True if that is TiCDC's own drain. A hand-off moves no maintainer. */
-bool td_core_may_move_maintainers(const struct td_core *core);
-
 /* True if the local capture is not asked to resign, because it would wait for the sink of
  * blocked_changefeed. */
 bool td_core_spares_blocked_owner(const struct td_core *core);

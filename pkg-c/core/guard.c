@@ -139,15 +139,11 @@ void td_guard_observe_holds(struct td_core *core, bool shows_hold)
 		core->guard.resolved_ms = core->clock.now_ms;
 }
 
-/* True if an emptied pod's look before its stop is due to read all captures. A changefeed has
- * executed the DDLs that a follower may have met when its checkpoint has passed the last move. */
+/* True if an emptied pod's look before its stop is due to read all captures. */
 static bool needs_last_inventory(const struct td_core *core)
 {
 	int64_t emptied_ms = core->health.emptied_ms;
 
-	if (td_core_subject(core, TD_RULE_FOLLOWED))
-		return !td_core_shows(core, TD_RULE_YOUNG_HOLD) ||
-		       td_elapsed(core, emptied_ms, TD_YOUNG_HOLD_MS);
 	if (td_core_subject(core, TD_RULE_OLD_HOLD))
 		return td_elapsed(core, emptied_ms, LAST_JUMP_MS);
 	return td_core_subject(core, TD_RULE_YOUNG_HOLD) &&
@@ -179,18 +175,6 @@ static void watch_holds(struct td_core *core)
 	}
 }
 
-/* Looks for the new tables that followers may meet. A pod that stops undrained gets no last look.
- */
-static void watch_followers(struct td_core *core)
-{
-	bool has_moved = core->state == TD_STATE_MOVING &&
-			 td_elapsed(core, core->entered_ms, STATUS_POLL_MS);
-	bool waits_to_stop = core->state == TD_STATE_ASKING && core->desired.pod_terminating;
-
-	if ((has_moved || waits_to_stop) && td_core_shows(core, TD_RULE_FOLLOWED))
-		td_poll_every(core, TD_REQUEST_INVENTORY, STATUS_POLL_MS);
-}
-
 bool td_core_needs_peer_health(const struct td_core *core)
 {
 	if (!td_core_can_lose_rows(core) || !core->desired.pod_terminating)
@@ -206,5 +190,4 @@ void td_guard_run(struct td_core *core)
 	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
 		td_guard_watch_sinks(core);
 	watch_holds(core);
-	watch_followers(core);
 }

@@ -13,6 +13,7 @@
 #include "core/stalls.h"
 #include "core/steps.h"
 #include "core/timing.h"
+#include "core/way.h"
 
 /* These times apply in the state HandingOff. */
 
@@ -181,7 +182,7 @@ static void move_tables(struct td_core *core)
 
 	if (core->desired.hook_waits && core->counts.dispatchers)
 		watch_versions(core);
-	if (hand_off->obstacle || !td_move_race_allows(core)) {
+	if (td_way_is_plain(core) || !td_move_race_allows(core)) {
 		/* An empty pod waits only for this read. */
 		td_poll_once_after(core, TD_REQUEST_COUNTS, core->entered_event);
 		return;
@@ -231,8 +232,11 @@ static bool is_left_out(const struct td_core *core)
 {
 	bool has_list = td_core_has_listed_changefeeds(core) &&
 			!td_core_is_failing(core, TD_REQUEST_CHECKPOINTS);
+	/* An election hides the versions for a moment, so watch_versions() decides for them. */
+	bool is_plain_for_other_cause =
+		td_way_is_plain(core) && core->way_cause != TD_WAY_CAUSE_OLD_VERSION;
 
-	if (core->hand_off.obstacle || core->hand_off.is_withheld)
+	if (is_plain_for_other_cause || core->hand_off.is_withheld)
 		return true;
 	return has_list && core->health.has_only_unfit_tables && !core->health.has_paused_tables;
 }

@@ -49,12 +49,11 @@ bool td_changefeed_has_first_moves(struct td_changefeed_facts facts)
 	return changefeed->operators.unfinished && begun && begun <= changefeed->first.accepted;
 }
 
-/* True if the sidecar's moves have closed all tables that can leave before the maintainer. While
+/* True if the sidecar's moves have closed all tables that must leave before the maintainer. While
  * those start elsewhere, they stop the checkpoint, but no restart can lose their rows. */
 static bool has_gone_first(struct td_changefeed_facts facts)
 {
-	return td_changefeed_has_first_moves(facts) &&
-	       facts.changefeed->tables <= facts.changefeed->first.unmovable;
+	return td_changefeed_has_first_moves(facts) && !facts.changefeed->tables;
 }
 
 /* An old hold may be a hung puller, which the pod's restart cures. But while a jump is open, both a
@@ -241,20 +240,13 @@ bool td_changefeed_may_be_sick(struct td_changefeed_facts facts)
 	return td_sink_is_slow(facts);
 }
 
-/* Once the moves have begun, a lag may be their own. */
 uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
-	const struct td_first_moves *first = &changefeed->first;
-	bool is_blind = facts.drain->missing_metrics & (TD_METRIC_TABLES | TD_METRIC_MOVES);
 
-	if (!facts.drain->has_load || is_blind || !changefeed->has_maintainer_here)
+	if (!facts.drain->has_load || !changefeed->has_maintainer_here)
 		return 0;
-	if (td_sink_is_stopped(changefeed) || changefeed->tables <= first->unmovable)
-		return 0;
-	if (!first->has_begun && td_changefeed_may_be_sick(facts))
-		return 0;
-	return changefeed->tables - first->unmovable;
+	return td_sink_is_stopped(changefeed) ? 0 : changefeed->tables;
 }
 
 static bool has_followers(struct td_changefeed_facts facts)
@@ -262,15 +254,17 @@ static bool has_followers(struct td_changefeed_facts facts)
 	return td_changefeed_count_followers(facts) > 0;
 }
 
-/* With the pause off, no other rule has waited for the sink to pass the drain's moment. */
+/* Once the moves have begun, a lag may be their own. With the pause off, no other rule has waited
+ * for the sink to pass the drain's moment. */
 bool td_changefeed_may_send_tables(struct td_changefeed_facts facts)
 {
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 
 	if (!has_followers(facts))
 		return false;
-	return changefeed->first.has_begun || td_sink_judge(changefeed) == TD_SINK_UNKNOWN ||
-	       td_sink_has_passed_moment(facts);
+	if (changefeed->first.has_begun)
+		return true;
+	return !td_changefeed_may_be_sick(facts) && td_sink_has_passed_moment(facts);
 }
 
 static bool creates_tables(struct td_changefeed_facts facts)
@@ -314,14 +308,58 @@ static bool may_have_unclosed_table(struct td_changefeed_facts facts)
 	return changefeed->own.value_wall_ms < asked_wall_ms || own_tables_are_still(facts);
 }
 
-/* True if tables have followed the maintainer, and no read has shown whether they met a new table.
- */
-static bool may_hide_new_table(struct td_changefeed_facts facts)
+bool td_changefeed_lacks_details(struct td_changefeed_facts facts)
 {
-	const struct td_changefeed_history *history = &facts.changefeed->history;
+	return is_running(facts) && !facts.changefeed->details.are_read;
+}
 
-	return history->has_followers && !history->has_new_table && !history->has_no_new_table &&
-	       !td_sink_is_stopped(facts.changefeed);
+static bool has_storage_sink(struct td_changefeed_facts facts)
+{
+	return is_running(facts) && facts.changefeed->details.has_storage_sink;
+}
+
+static bool has_split_follower(struct td_changefeed_facts facts)
+{
+	return has_followers(facts) && facts.changefeed->details.has_split_table;
+}
+
+/* True if a missing metric could hide followers, or a refused list could hide a lag. */
+static bool is_partly_hidden(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	bool lacks_metrics = facts.drain->missing_metrics & (TD_METRIC_TABLES | TD_METRIC_MOVES);
+	bool is_here = changefeed->has_maintainer_here || changefeed->has_tables_here;
+
+	if (!facts.drain->has_load || td_sink_is_stopped(changefeed))
+		return false;
+	if (changefeed->has_maintainer_here && lacks_metrics)
+		return true;
+	return is_here && !changefeed->is_listed && !changefeed->is_stopped &&
+	       changefeed->coverage == TD_COVERED;
+}
+
+/* Once the sidecar has moved tables of the changefeed, a lag may be that of their scans. */
+static bool has_foreign_lag(struct td_changefeed_facts facts)
+{
+	return !facts.changefeed->first.has_begun && td_sink_is_slow(facts);
+}
+
+static bool runs_with_foreign_lag(struct td_changefeed_facts facts)
+{
+	return is_running(facts) && has_foreign_lag(facts);
+}
+
+/* True if the changefeed runs, although a move could lose its rows. A pause that was chosen can
+ * have failed, or have been dropped because the changefeed has caught up. */
+static bool runs_unprotected(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	bool has_failed_pause = changefeed->is_chosen_for_pause && is_running(facts) &&
+				(td_sink_is_slow(facts) || !td_sink_has_passed_moment(facts));
+
+	if (td_sink_is_stopped(changefeed))
+		return false;
+	return has_jumped(facts) || has_foreign_lag(facts) || has_failed_pause;
 }
 
 /* A moved table's start can make the checkpoint jump, but only to the time at which that table has
@@ -418,6 +456,20 @@ bool td_core_may_withhold_drain(const struct td_core *core)
 	return td_core_can_lose_rows(core) && !td_core_has_begun_drain(core);
 }
 
+bool td_core_may_withhold_way(const struct td_core *core)
+{
+	return td_core_may_withhold_drain(core) && core->family != TD_FAMILY_MANAGED;
+}
+
+/* A lag that begins after the choice, but before the drain, is not the drain's own. It may be that
+ * of another pod's drain, which is left to end first. */
+static bool may_pause_for_new_lag(const struct td_core *core)
+{
+	if (!td_core_may_pause(core) || !core->pauses.termination.is_choice_made)
+		return false;
+	return td_core_may_withhold_way(core) && !core->peers.has_unfinished_drain;
+}
+
 /* True if another terminating pod may still have a capture. A pod on a dead node stays terminating
  * long after TiCDC has dropped its capture. */
 static bool may_have_terminating_peer(const struct td_core *core)
@@ -446,6 +498,12 @@ bool td_core_heeds_lag(const struct td_core *core)
 {
 	return core->desired.lag_limit_ms && !core->desired.pod_terminating &&
 	       td_core_may_withhold_drain(core);
+}
+
+/* A request waits for a lag instead, and a dry run foresees the pause. */
+static bool may_forgo_drain_for_lag(const struct td_core *core)
+{
+	return td_core_may_withhold_way(core) && !td_core_heeds_lag(core);
 }
 
 /* The wait for the sinks takes at most a quarter of a terminating pod's time. */
@@ -555,6 +613,8 @@ static const struct need_rule rules[] = {
 	 * deletion. */
 	[TD_RULE_PAUSE_LAG]   = {sink_lags_beyond_limit, may_pause_for_lag, TD_NEEDS_PAUSE, NULL},
 	[TD_RULE_PAUSE_LATE]  = {is_clearly_behind, may_pause_after_wait, TD_NEEDS_PAUSE, NULL},
+	[TD_RULE_PAUSE_NEW_LAG] = {runs_with_foreign_lag, may_pause_for_new_lag, TD_NEEDS_PAUSE,
+				   NULL},
 	/* These two also apply once the drain has begun. */
 	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, td_core_may_pause, TD_NEEDS_PAUSE, NULL},
 	[TD_RULE_PAUSE_AGAIN] = {may_have_missed_pause, may_pause_again, TD_NEEDS_PAUSE, NULL},
@@ -612,8 +672,17 @@ static const struct need_rule rules[] = {
 				 TD_NEEDS_LOOK_BEFORE_STOP, NULL},
 	[TD_RULE_OLD_HOLD]    = {may_hide_jump, may_look_for_holds, TD_NEEDS_LOOK_BEFORE_STOP,
 				 NULL},
-	/* Only the next maintainer's metrics show whether a follower has met a new table. */
-	[TD_RULE_FOLLOWED]    = {may_hide_new_table, is_just_emptied, TD_NEEDS_LOOK_BEFORE_STOP,
+
+	/* way.c says why each of the last four rules out a drain. */
+	[TD_RULE_DETAILS]     = {td_changefeed_lacks_details, td_core_may_withhold_way,
+				 TD_NEEDS_DETAILS, NULL},
+	[TD_RULE_STORAGE_SINK] = {has_storage_sink, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
+				  NULL},
+	[TD_RULE_SPLIT_TABLE] = {has_split_follower, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
+				 NULL},
+	[TD_RULE_HIDDEN]      = {is_partly_hidden, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
+				 NULL},
+	[TD_RULE_UNPAUSED]    = {runs_unprotected, may_forgo_drain_for_lag, TD_NEEDS_PLAIN_STOP,
 				 NULL},
 };
 /* clang-format on */

@@ -35,6 +35,10 @@ enum td_changefeed_need {
 	TD_NEEDS_PAUSE,
 	/* The pauser sends no pause beside a jump (pause/steps.h), and the report says why. */
 	TD_NEEDS_TO_KEEP_RUNNING,
+	/* No move begins before the sidecar has read the changefeed's details. */
+	TD_NEEDS_DETAILS,
+	/* The changefeed rules out a drain (way.h). */
+	TD_NEEDS_PLAIN_STOP,
 };
 
 /* The rows of the table that other code asks for. A row after these needs no name. */
@@ -45,6 +49,7 @@ enum td_rule {
 	TD_RULE_GONE_FIRST,
 	TD_RULE_PAUSE_LAG,
 	TD_RULE_PAUSE_LATE,
+	TD_RULE_PAUSE_NEW_LAG,
 	TD_RULE_PAUSE_STILL,
 	TD_RULE_PAUSE_AGAIN,
 	TD_RULE_JUMP,
@@ -64,7 +69,11 @@ enum td_rule {
 	TD_RULE_UNCLOSED,
 	TD_RULE_YOUNG_HOLD,
 	TD_RULE_OLD_HOLD,
-	TD_RULE_FOLLOWED,
+	TD_RULE_DETAILS,
+	TD_RULE_STORAGE_SINK,
+	TD_RULE_SPLIT_TABLE,
+	TD_RULE_HIDDEN,
+	TD_RULE_UNPAUSED,
 	TD_RULE_FIRST_UNNAMED
 };
 
@@ -138,7 +147,7 @@ bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts);
 /* True if a move could leave a table unable to close, or make the checkpoint jump. */
 bool td_changefeed_may_be_sick(struct td_changefeed_facts facts);
 
-/* Returns how many of the tables here would follow the maintainer, and can leave before it. */
+/* Returns how many of the tables here would follow the maintainer. */
 uint32_t td_changefeed_count_followers(struct td_changefeed_facts facts);
 
 /* True if it has such tables, and its sink has shown that they can close. */
@@ -153,11 +162,17 @@ bool td_changefeed_may_be_handed_off(struct td_changefeed_facts facts);
 /* True if the maintainer here has unfinished moves, and the sidecar has requested them all. */
 bool td_changefeed_has_first_moves(struct td_changefeed_facts facts);
 
+/* True if the changefeed runs, and this drain has yet to read its details. */
+bool td_changefeed_lacks_details(struct td_changefeed_facts facts);
+
 /* True if waiting for TiKV can help the changefeed, or if that is not known yet. */
 bool td_hold_is_awaited(const struct td_tikv_hold *hold);
 
 /* True if the drain has yet to begin, in an architecture that can lose rows. */
 bool td_core_may_withhold_drain(const struct td_core *core);
+
+/* True if it has, and way.h has a say. That table does not concern TD_FAMILY_MANAGED. */
+bool td_core_may_withhold_way(const struct td_core *core);
 
 /* True if a lag can withhold the drain. A terminating pod cannot wait, and pauses instead. */
 bool td_core_heeds_lag(const struct td_core *core);

@@ -326,6 +326,7 @@ static void store_response(struct td_core *core, const struct td_response *respo
 	case TD_REQUEST_PODS:
 		store_pods(core, response);
 		break;
+	case TD_REQUEST_DETAILS:
 	case TD_REQUEST_PEERS:
 	case TD_REQUEST_RESIGN:
 	case TD_REQUEST_COUNT:
@@ -382,12 +383,19 @@ static bool breaks_silence(const struct td_core *core, const struct td_response 
 	return response->cause != TD_ERROR_CAUSE_SILENCE;
 }
 
+/* No step must await a read that hangs on the route which has just been given up. */
+static void abandon_old_route(struct td_core *core, enum td_request_kind kind)
+{
+	if (core->polls[kind].via_peer != core->via_peer)
+		core->polls[kind].in_flight = false;
+}
+
 static void record_failure(struct td_core *core, enum td_request_kind kind, const char *error,
 			   enum td_error_cause cause, unsigned strikes)
 {
 	struct td_poll *poll = &core->polls[kind];
 
-	/* A drain can do without the checkpoints, so their error must not hide another. */
+	/* The checkpoints are read most often, so their error must not hide another. */
 	if (kind != TD_REQUEST_CHECKPOINTS) {
 		(void)td_strlcpy_utf8(core->last_error, sizeof(core->last_error), error);
 		core->last_cause = cause;
@@ -404,9 +412,8 @@ static void record_failure(struct td_core *core, enum td_request_kind kind, cons
 		return;
 	poll->strikes = 0;
 	core->via_peer = !poll->via_peer;
-	/* The guard must not await a list of checkpoints that hangs on the old route. */
-	if (core->polls[TD_REQUEST_CHECKPOINTS].via_peer != core->via_peer)
-		core->polls[TD_REQUEST_CHECKPOINTS].in_flight = false;
+	abandon_old_route(core, TD_REQUEST_CHECKPOINTS);
+	abandon_old_route(core, TD_REQUEST_DETAILS);
 }
 
 /* Records that TiCDC has no coordinator. The coordinator is elected in etcd, so all captures get

@@ -18,7 +18,8 @@ static bool is_probe(enum td_request_kind kind)
 bool td_request_may_take_long(enum td_request_kind kind)
 {
 	return kind == TD_REQUEST_COUNTS || kind == TD_REQUEST_SHARING || kind == TD_REQUEST_MOVE ||
-	       is_probe(kind) || kind == TD_REQUEST_CHECKPOINTS || asks_kubernetes(kind);
+	       kind == TD_REQUEST_CHECKPOINTS || kind == TD_REQUEST_DETAILS || is_probe(kind) ||
+	       asks_kubernetes(kind);
 }
 
 bool td_request_returns_status(enum td_request_kind kind)

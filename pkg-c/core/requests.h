@@ -44,6 +44,8 @@ enum td_request_kind {
 	/* Reads the metrics of all captures, to see whether TiKV holds lagging changefeeds back.
 	 * The automatic pause shares these reads. The request does not fail. */
 	TD_REQUEST_INVENTORY,
+	/* Reads the details of each running changefeed whose record lacks them. */
+	TD_REQUEST_DETAILS,
 	TD_REQUEST_COUNT
 };
 

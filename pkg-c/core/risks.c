@@ -149,11 +149,6 @@ static bool was_paused_unchecked(struct risk_facts facts)
 	return facts.changefeed->unchecked_pause_tso;
 }
 
-static bool followers_met_new_table(struct risk_facts facts)
-{
-	return facts.history->has_new_table;
-}
-
 /* If all reads of the metrics have failed, any changefeed may have had work here. */
 static bool was_never_here(struct risk_facts facts)
 {
@@ -304,8 +299,6 @@ static const struct risk_rule rules[] = {
 	{was_spared_by_report,     REPORTED,   TD_RISK_REPORTED_JUMP,   never},
 	/* The pause has discarded rows if the unread metrics hid a jump. */
 	{was_paused_unchecked,     REPORTED,   TD_RISK_UNCHECKED_PAUSE, never},
-	/* A follower may have lifted the checkpoint over the CREATE TABLE. */
-	{followers_met_new_table,  REPORTED,   TD_RISK_NEW_TABLE,       never},
 
 	{was_never_here,           UNREPORTED, TD_RISK_NONE,            never},
 	/* A changefeed that was paused before the drain loses no rows, whatever its metrics say. */

@@ -32,6 +32,7 @@ enum td_risk {
 	TD_RISK_EARLIER_JUMP,
 	TD_RISK_REPORTED_JUMP,
 	TD_RISK_UNCHECKED_PAUSE,
+	/* No rule finds this risk. Reports that 0.17.0 has stored can name it. */
 	TD_RISK_NEW_TABLE,
 	TD_RISK_HANG,
 	TD_RISK_MISSED_PAUSE,

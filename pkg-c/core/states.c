@@ -18,6 +18,7 @@
 #include "core/steps.h"
 #include "core/timing.h"
 #include "core/turn.h"
+#include "core/way.h"
 
 #include <string.h>
 
@@ -417,6 +418,14 @@ static void reconsider_resignation(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_SINKS, RETRY_MS);
 }
 
+/* True if TiCDC is not draining the capture, and the drain needs a step that only the state Asking
+ * takes. That happens if an election has undone the drain, or if an empty capture has got work. */
+static bool must_ask_again(const struct td_core *core)
+{
+	return td_marks_must_wait(core) || td_way_is_plain(core) ||
+	       td_core_needs(core, TD_NEEDS_TABLES_FIRST);
+}
+
 static void moving(struct td_core *core)
 {
 	poll_progress(core);
@@ -431,7 +440,7 @@ static void moving(struct td_core *core)
 	} else if (core->family == TD_FAMILY_UNDRAINABLE) {
 		/* A version that cannot be drained has joined the cluster. */
 		td_core_become(core, TD_STATE_HANDING_OFF);
-	} else if (td_marks_must_wait(core) && td_core_is_read_with_work(core)) {
+	} else if (must_ask_again(core) && td_core_is_read_with_work(core)) {
 		td_core_become(core, TD_STATE_ASKING);
 	} else if (!td_core_yields_slot(core)) {
 		if (gets_nowhere(core))
@@ -573,6 +582,7 @@ void td_core_run_state(struct td_core *core)
 {
 	enum td_core_state state = core->state;
 
+	td_way_choose(core);
 	if (is_withdrawn(core))
 		td_core_become(core, TD_STATE_IDLE);
 	else if (td_state_is_terminal(state))

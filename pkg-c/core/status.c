@@ -9,6 +9,7 @@ struct td_core_status td_core_status(const struct td_core *core)
 	return (struct td_core_status){
 		.state = core->state,
 		.ending = core->ending,
+		.way_cause = core->way_cause,
 		.desired = &core->desired,
 		.capture = &core->status,
 		.counts = core->counts,

@@ -11,6 +11,7 @@
 struct td_core_status {
 	enum td_core_state state;
 	enum td_ending ending;
+	enum td_way_cause way_cause;
 	const struct td_desired *desired;
 
 	/* The last status of the local process. */

@@ -12,11 +12,11 @@
 #include "core/tables_first.h"
 #include "core/timing.h"
 #include "core/turn.h"
+#include "core/way.h"
 
 /* ---- fresh reads ---- */
 
-/* True if the read has had its time. TiCDC can drain a capture whose HTTP server hangs, so the
- * table then decides from what it has read before. */
+/* True if the read has had the time of an optional request. */
 static bool is_unreadable(const struct td_core *core, enum td_request_kind kind)
 {
 	const struct td_poll *poll = &core->polls[kind];
@@ -55,8 +55,12 @@ static bool needs_checkpoints(const struct td_core *core)
 	return is_concerned && td_elapsed(core, listed_ms, CHECKPOINTS_POLL_MS);
 }
 
+/* If the reads keep failing, way.c rules the drain out. A hand-off and a managed drain go on with
+ * what they have read before. */
 static bool awaits_reads(const struct td_core *core)
 {
+	if (td_core_may_withhold_way(core) && core->state != TD_STATE_HANDING_OFF)
+		return needs_metrics(core) || needs_checkpoints(core);
 	if (needs_metrics(core) && !is_unreadable(core, TD_REQUEST_COUNTS))
 		return true;
 	return needs_checkpoints(core) && !is_unreadable(core, TD_REQUEST_CHECKPOINTS);
@@ -84,6 +88,12 @@ static void pursue_reads(struct td_core *core)
 	wake_when_hanging(core, TD_REQUEST_COUNTS);
 	wake_when_hanging(core, TD_REQUEST_CHECKPOINTS);
 	request_reads(core);
+}
+
+static void read_details(struct td_core *core)
+{
+	if (td_core_needs(core, TD_NEEDS_DETAILS))
+		td_poll_every(core, TD_REQUEST_DETAILS, POLL_MEDIUM_MS);
 }
 
 /* ---- the versions of the captures ---- */
@@ -174,6 +184,8 @@ static const struct drain_step steps[] = {
 	/* Only fresh reads show that no changefeed needs one of the steps below. */
 	[TD_STEP_READS]        = {.is_unfinished = awaits_reads, .holds = BEGINNING,
 				  .pursue = pursue_reads},
+	[TD_STEP_DETAILS]      = {.need = TD_NEEDS_DETAILS, .holds = BEGINNING,
+				  .pursue = read_details},
 
 	/* A hold hides whether the sinks work, and only a sink that stays behind is paused. */
 	[TD_STEP_TIKV]         = {.is_unfinished = td_core_waits_for_tikv, .holds = ALL_CHANGES,
@@ -202,6 +214,8 @@ static const struct drain_step steps[] = {
 	/* No long wait may follow the tables' departure, because TiCDC's balancer returns them. */
 	[TD_STEP_VERSIONS]     = {.is_unfinished = awaits_version, .holds = DRAIN_REQUEST,
 				  .pursue = list_captures},
+	/* A protection is still lacking after the steps above, so nothing moves. */
+	[TD_STEP_WAY]          = {.is_unfinished = td_way_is_plain, .holds = BEGINNING},
 	/* The sidecar's own moves must have ended, too, so the gap comes after them. */
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},
@@ -288,6 +302,33 @@ bool td_steps_keep_pod(const struct td_core *core)
 	return core->desired.pod_terminating && first_unfinished(core, STOP) != TD_STEP_COUNT;
 }
 
+/* True if the pod's stop could restart a maintainer amid a move, or disturb another pod's drain.
+ * The endings for a stall bound these waits. */
+static bool would_stop_amid_moves(const struct td_core *core)
+{
+	if (td_core_subject(core, TD_RULE_MOVES) || td_tables_first_await_read(core))
+		return true;
+	return awaits_other_drain(core) || td_step_is_unfinished(core, TD_STEP_HEALTH);
+}
+
+bool td_steps_lead_to_plain_stop(const struct td_core *core)
+{
+	bool is_lasting = td_way_cause_is_lasting(core->way_cause);
+
+	if (!td_way_is_plain(core) || !td_core_has_destination(core))
+		return false;
+	if (core->way_cause == TD_WAY_CAUSE_FAILING_READS)
+		return true;
+	/* Only a fresh read shows that a passing cause has not passed. */
+	if (!is_lasting && awaits_reads(core))
+		return false;
+	if (!core->desired.pod_terminating)
+		return is_lasting || !would_stop_amid_moves(core);
+	if (is_unreadable(core, TD_REQUEST_COUNTS))
+		return true;
+	return !needs_metrics(core) && !would_stop_amid_moves(core);
+}
+
 bool td_step_is_unfinished(const struct td_core *core, enum td_step step)
 {
 	const struct drain_step *row = &steps[step];
@@ -328,11 +369,16 @@ static bool may_delay_dry_run(const struct td_core *core)
 
 void td_steps_watch_dry_run(struct td_core *core)
 {
-	if (may_delay_dry_run(core))
-		request_reads(core);
+	if (!may_delay_dry_run(core))
+		return;
+	request_reads(core);
+	read_details(core);
 }
 
 bool td_steps_delay_dry_run(const struct td_core *core)
 {
-	return may_delay_dry_run(core) && (awaits_reads(core) || td_core_is_guarded(core));
+	if (!may_delay_dry_run(core))
+		return false;
+	return awaits_reads(core) || td_core_needs(core, TD_NEEDS_DETAILS) ||
+	       td_core_is_guarded(core);
 }

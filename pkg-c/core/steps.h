@@ -15,6 +15,7 @@ enum td_step {
 	TD_STEP_MARKS,
 	TD_STEP_SAFE_VERSION,
 	TD_STEP_READS,
+	TD_STEP_DETAILS,
 	TD_STEP_TIKV,
 	TD_STEP_RESUMES,
 	TD_STEP_SINKS,
@@ -26,6 +27,7 @@ enum td_step {
 	TD_STEP_NEW_KEYSPACE,
 	TD_STEP_COVERAGE,
 	TD_STEP_VERSIONS,
+	TD_STEP_WAY,
 	TD_STEP_TABLES_FIRST,
 	TD_STEP_GAP,
 	TD_STEP_CAPTURES,
@@ -68,6 +70,9 @@ bool td_steps_forbid_election(const struct td_core *core);
 /* True if the pod must not stop yet, even if it is empty. Its replacement would set off TiCDC's
  * balancers, and the stop of a coordinator is an election. */
 bool td_steps_keep_pod(const struct td_core *core);
+
+/* True if the way is a plain stop, and no wait that could protect rows is left. */
+bool td_steps_lead_to_plain_stop(const struct td_core *core);
 
 bool td_step_is_unfinished(const struct td_core *core, enum td_step step);
 

@@ -8,6 +8,7 @@
 #include "core/polling.h"
 #include "core/timing.h"
 #include "core/turn.h"
+#include "core/way.h"
 
 /* A maintainer sends a move's next order only every 500 ms (operator_controller.go). If it leaves
  * before it has started a closed table elsewhere, that table waits for the next maintainer. */
@@ -37,15 +38,15 @@ static bool waits_for_sick_changefeed(const struct td_core *core)
 	return td_core_waits_for_tikv(core) || td_core_needs(core, TD_NEEDS_WAIT_FOR_HEALTH);
 }
 
-/* True if the moves wait for a DDL, for the end of a migration, for a sick changefeed, or for moves
- * that another party had begun before them. */
+/* True if the moves wait for a DDL, for the end of a migration, for a sick changefeed, for
+ * another protection, or for moves that another party had begun before them. */
 static bool is_held_up(const struct td_core *core)
 {
 	bool has_begun = core->last.moved_ms >= core->tables_first.since_ms;
 
 	if (td_core_subject(core, TD_RULE_DDL) || td_core_subject(core, TD_RULE_NEW_TABLES))
 		return true;
-	if (waits_for_sick_changefeed(core))
+	if (waits_for_sick_changefeed(core) || td_way_is_plain(core))
 		return true;
 	return !has_begun && td_core_subject(core, TD_RULE_MOVES);
 }
@@ -92,15 +93,21 @@ static bool may_be_failover(const struct td_core *core)
 	return !td_has_lasted(creating_ms, core->clock.now_ms, FAILOVER_MS);
 }
 
-/* A stop beside a table that cannot close would be the very loss, so all moves must have ended. */
-bool td_tables_first_forbids_drain(const struct td_core *core)
+bool td_tables_first_meet_new_tables(const struct td_core *core)
 {
 	if (!core->desired.pod_terminating || !td_core_subject(core, TD_RULE_NEW_TABLES))
 		return false;
-	if (may_be_failover(core))
-		return false;
-	return td_core_has_destination(core) && has_read_after_pass(core) &&
-	       !td_core_subject(core, TD_RULE_MOVES);
+	return !may_be_failover(core);
+}
+
+bool td_tables_first_have_failed(const struct td_core *core)
+{
+	return core->tables_first.has_given_up && has_followers(core);
+}
+
+bool td_tables_first_await_read(const struct td_core *core)
+{
+	return core->tables_first.since_ms && !has_read_after_pass(core);
 }
 
 void td_tables_first_observe(struct td_core *core)
@@ -167,15 +174,12 @@ static bool awaits_start_orders(const struct td_core *core)
 /* True if the tables may have closed, but the last moves have yet to show, or to be complete. */
 static bool awaits_last_moves(const struct td_core *core)
 {
-	bool awaits_read = !has_read_after_pass(core) && !td_core_lacks_metrics(core);
-
-	return awaits_read || awaits_start_orders(core);
+	return !has_read_after_pass(core) || awaits_start_orders(core);
 }
 
 bool td_tables_first_is_unfinished(const struct td_core *core)
 {
-	return core->tables_first.since_ms &&
-	       (td_tables_first_is_under_way(core) || awaits_last_moves(core));
+	return has_followers(core) || (core->tables_first.since_ms && awaits_last_moves(core));
 }
 
 /* Lets passes and reads take turns, because each pass goes by the moves that are unfinished. */

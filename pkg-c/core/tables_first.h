@@ -7,9 +7,7 @@
  * returning them.
  *
  * needs.c says which tables leave first, and moves/first_plan.h how many at a time. If the moves
- * get nowhere, the drain begins without them, and risks.c marks the followers that have met a new
- * table. But if tables are being created, a terminating pod stops undrained, and a request waits.
- */
+ * get nowhere, the way is a plain stop (way.h). Beside new tables, a request waits for a gap. */
 #ifndef TD_CORE_TABLES_FIRST_H
 #define TD_CORE_TABLES_FIRST_H
 
@@ -22,7 +20,7 @@ void td_tables_first_observe(struct td_core *core);
  * before this one are finished (steps.h). */
 void td_tables_first_run(struct td_core *core, bool is_due);
 
-/* True from the beginning of those moves until they have had their effect, or are given up. */
+/* True while any table would follow its maintainer, and until the moves have had their effect. */
 bool td_tables_first_is_unfinished(const struct td_core *core);
 
 /* True if the sidecar may request such moves now. */
@@ -35,7 +33,14 @@ bool td_tables_first_goes_well(const struct td_core *core);
 /* True if the drain request waits for tables that the sidecar is sending away. */
 bool td_tables_first_is_under_way(const struct td_core *core);
 
-/* True if this terminating pod must stop without a drain, because tables are being created. */
-bool td_tables_first_forbids_drain(const struct td_core *core);
+/* True if this terminating pod's tables have not left in their time, and tables are being created.
+ */
+bool td_tables_first_meet_new_tables(const struct td_core *core);
+
+/* True if tables are left, and their moves have been given up. */
+bool td_tables_first_have_failed(const struct td_core *core);
+
+/* True if the sidecar may have requested moves that no read of the metrics has shown yet. */
+bool td_tables_first_await_read(const struct td_core *core);
 
 #endif

@@ -215,6 +215,8 @@ static_assert(CAPTURES_POLL_MS < OTHER_WRITER_MS, "the other daemon's election i
 #define SILENT_AND_DONE_MS (15 * SECOND)
 /* process_silent, coordinator_stuck: how long it may be silent while no work leaves. */
 #define SILENT_AND_STUCK_MS (60 * SECOND)
+/* plain_stop: how long a read that a drain depends on may fail. */
+#define UNREAD_MS (60 * SECOND)
 /* process_silent: how long a move that the sidecar has requested may take. */
 #define OWN_MOVE_MS (20 * SECOND)
 /* all_pods_stop: a replacement that has not been created for this long is not expected. That
@@ -247,6 +249,7 @@ static_assert(CAPTURES_POLL_MS < OTHER_WRITER_MS, "the other daemon's election i
 static_assert(SLOT_FREE_MS + BATCH_PAUSE_MS < TD_LEAVE_MS, "stalled work gets a chance to leave");
 static_assert(LIST_DELAY_MS < RECOVERY_MS, "the tables of a pod that has gone can start elsewhere");
 static_assert(SILENT_AND_STUCK_MS < TD_STALL_MS, "an ending that knows the cause comes first");
+static_assert(TD_ELECTION_MS < UNREAD_MS, "an election costs no drain");
 static_assert(SILENT_AND_DONE_MS < SILENT_AND_STUCK_MS, "work that is left extends the wait");
 static_assert(POD_CREATION_MS < OVERDUE_MS, "a replacement that is in time costs no drain");
 static_assert(OVERDUE_MS + PODS_POLL_MS < NEWCOMER_MS, "a full stop does not wait for newcomers");

@@ -52,7 +52,6 @@ static void choose_first(struct td_driver *driver, struct td_strv *ret_names)
 							    .config = driver->context->config,
 							    .since_ms = since_ms};
 	td_first_plan_begin_pass(&driver->first_plan, td_executor_limit(driver->executor),
-				 td_driver_limited_connections(driver),
 				 td_loop_now_ms(driver->context->loop), ret_names);
 }
 

@@ -34,5 +34,6 @@ void td_driver_on_pods_listed(json_t *list, const struct td_error *err, void *us
 
 /* Receives the end of driver->inventory. */
 void td_driver_on_inventory(void *userdata);
+void td_driver_on_details(const struct td_error *err, void *userdata);
 
 #endif

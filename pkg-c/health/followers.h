@@ -9,29 +9,11 @@
 void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 				     const struct td_operator_counts *counts, int64_t now_ms);
 
-/* Records a read without the maintainer. Call it before has_maintainer_here is updated. */
-void td_followers_note_departure(struct td_known_changefeed *changefeed);
-
 /* Forgets all that is known of the maintainer here. */
 void td_followers_forget_maintainer(struct td_known_changefeed *changefeed);
 
 /* Records the tables here, after the maintainer of the same read. `tables` may be NULL. */
 void td_followers_observe_tables(struct td_known_changefeed *changefeed,
 				 const struct td_dispatcher_counts *tables);
-
-/* Records that TiCDC's drain has begun, and so moves the work of the last read. */
-void td_followers_note_drain(struct td_known_changefeed *changefeed);
-
-/* What a maintainer on another capture shows of new tables. */
-struct td_creations {
-	/* True if such a capture has responded. */
-	bool is_read;
-	bool has_created_table;
-	bool executes_ddl;
-};
-
-/* Records what an inventory shows of the maintainer that tables have followed. */
-void td_followers_add_creations(struct td_known_changefeed *changefeed,
-				const struct td_known_drain *drain, struct td_creations creations);
 
 #endif

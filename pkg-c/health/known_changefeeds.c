@@ -150,7 +150,7 @@ static void begin_history(struct td_changefeed_history *history, bool goes_on)
 {
 	if (!goes_on) {
 		*history = (struct td_changefeed_history){0};
-	} else if (!td_changefeed_has_lagged(history) && !history->has_followers) {
+	} else if (!td_changefeed_has_lagged(history)) {
 		history->first_tso = 0;
 		history->own_wall_ms = 0;
 	}
@@ -177,7 +177,7 @@ void td_known_begin(struct td_known_changefeeds *known, int64_t since_ms, bool i
 		begin_history(&known->at[i].history, is_draining);
 		known->at[i].at_moment_wall_ms = 0;
 		known->at[i].first.has_begun = false;
-		known->at[i].first.unmovable = 0;
+		known->at[i].details = (struct td_changefeed_details){0};
 		/* What explained a lag during a request may no longer do so for the deletion. */
 		if (known->at[i].hold.stage == TD_HOLD_NONE)
 			known->at[i].hold = (struct td_tikv_hold){.stage = TD_HOLD_UNKNOWN};
@@ -219,7 +219,7 @@ static void observe_maintainer(struct td_known_changefeed *changefeed,
 	if (is_here)
 		td_followers_observe_maintainer(changefeed, operators, now_ms);
 	else
-		td_followers_note_departure(changefeed);
+		td_followers_forget_maintainer(changefeed);
 	changefeed->has_maintainer_here = is_here;
 	changefeed->has_moves = is_here && operators->unfinished;
 	changefeed->executes_ddl_here = td_load_executes_ddl(load, changefeed->name);
@@ -330,6 +330,8 @@ static void observe_unlisted(const struct td_known_changefeeds *known,
 			     struct td_known_changefeed *changefeed)
 {
 	changefeed->is_listed = false;
+	/* A paused changefeed can get another sink. */
+	changefeed->details.are_read = false;
 	changefeed->was_listed &= known->empty_lists > 0;
 	changefeed->is_stopped = is_stopped_if_unlisted(known, changefeed->name);
 	td_history_add_unlisted(&changefeed->history, &known->drain.history);
@@ -437,8 +439,6 @@ void td_known_note_progress(struct td_known_changefeeds *known, const struct td_
 
 	/* The end of the process moves its work, too, and so explains a lag that begins with it. */
 	known->drain.history.has_begun |= td_core_has_begun_drain(core) || has_ended;
-	for (size_t i = 0; i < known->count && td_core_may_move_maintainers(core); i++)
-		td_followers_note_drain(&known->at[i]);
 	if (!desired->pod_terminating)
 		return;
 	for (size_t i = 0; i < known->count; i++)

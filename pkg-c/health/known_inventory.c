@@ -3,7 +3,6 @@
 
 #include "core/needs.h"
 #include "core/shared_timing.h"
-#include "health/followers.h"
 #include "health/history.h"
 #include "health/tikv_holds.h"
 #include "view/lookups.h"
@@ -124,23 +123,11 @@ static struct td_hold_reading read_hold(struct td_changefeed_facts facts,
 		.wall_ms = inventory->began_wall_ms};
 }
 
-/* A maintainer also adds the tables that ran nowhere when it started. So its count shows a new
- * table only beside a DDL. */
-static struct td_creations find_creations(const struct td_capture_load *load, const char *name)
-{
-	const struct td_operator_counts *counts = td_load_operators_of(load, name);
-
-	return (struct td_creations){.is_read = true,
-				     .has_created_table = counts->added && counts->ddls,
-				     .executes_ddl = td_load_executes_ddl(load, name)};
-}
-
 static void follow_maintainer(const struct td_known_changefeeds *known,
 			      struct td_known_changefeed *changefeed,
 			      const struct td_inventory *inventory)
 {
 	const char *name = changefeed->name;
-	struct td_creations creations = {0};
 
 	changefeed->has_any_maintainer = false;
 	for (size_t i = 0; i < inventory->count; i++) {
@@ -153,11 +140,7 @@ static void follow_maintainer(const struct td_known_changefeeds *known,
 		 * this. */
 		if (strcmp(load->status.id, known->capture) == 0)
 			changefeed->has_moves |= td_load_operators_of(load, name)->unfinished > 0;
-		else if (!creations.is_read)
-			creations = find_creations(load, name);
 	}
-	if (changefeed->history.has_followers)
-		td_followers_add_creations(changefeed, &known->drain, creations);
 }
 
 /* The counts are comparable only if the previous read belongs to this drain, and has missed no

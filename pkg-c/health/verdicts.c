@@ -107,7 +107,8 @@ void td_verdicts_list_risks(const struct td_known_changefeeds *known, const stru
 	bool can_lose_rows = td_core_can_lose_rows(core) && !known->is_classic;
 
 	td_lagging_list_done(ret);
-	if (!can_lose_rows)
+	/* The risks arise only when the pod stops. */
+	if (!can_lose_rows || !drain.desired->pod_terminating)
 		return;
 	for (size_t i = 0; i < known->count; i++) {
 		const struct td_known_changefeed *changefeed = &known->at[i];
@@ -115,9 +116,6 @@ void td_verdicts_list_risks(const struct td_known_changefeeds *known, const stru
 			td_changefeed_risk(td_known_facts(known, changefeed), stage);
 		struct td_lagging_changefeed *entry;
 
-		/* The other risks arise only when the pod stops. */
-		if (!drain.desired->pod_terminating && !changefeed->history.has_new_table)
-			continue;
 		if (!verdict.is_reported)
 			continue;
 		entry = td_lagging_list_add(ret, changefeed->name, verdict.checkpoint_tso,

@@ -82,28 +82,6 @@ static size_t find_level(const struct td_first_plan *plan, size_t room)
 	return low;
 }
 
-/* Moves that trickle out as connections expire would only be undone by TiCDC's balancer. */
-static void leave_out_unaffordable(struct td_first_plan *plan,
-				   const struct td_connections *connections, int64_t now_ms)
-{
-	size_t total = 0;
-
-	for (size_t i = 0; i < plan->known->count; i++) {
-		struct td_known_changefeed *changefeed = &plan->known->at[i];
-		struct td_first_moves *first = &changefeed->first;
-		size_t cost = (size_t)first->unsent * TD_COST_DIRECT + 2 * (size_t)TD_COST_LISTING;
-
-		if (!may_send(plan, changefeed) || !first->unsent)
-			continue;
-		if (td_connections_suffice(connections, total + cost, now_ms)) {
-			total += cost;
-		} else {
-			first->unmovable += first->unsent;
-			first->unsent = 0;
-		}
-	}
-}
-
 static size_t quota_of(const struct td_first_plan *plan,
 		       const struct td_known_changefeed *changefeed)
 {
@@ -114,10 +92,8 @@ static size_t quota_of(const struct td_first_plan *plan,
 }
 
 void td_first_plan_begin_pass(struct td_first_plan *plan, struct td_move_limit *limit,
-			      const struct td_connections *connections, int64_t now_ms,
-			      struct td_strv *names)
+			      int64_t now_ms, struct td_strv *names)
 {
-	leave_out_unaffordable(plan, connections, now_ms);
 	plan->level = find_level(plan, find_room(plan, limit, now_ms));
 	for (size_t i = 0; i < plan->known->count; i++) {
 		const struct td_known_changefeed *changefeed = &plan->known->at[i];
@@ -136,7 +112,7 @@ bool td_first_plan_is_at_rest(const struct td_first_plan *plan, const char *chan
 }
 
 size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, size_t unsent,
-			  size_t unmovable)
+			  size_t split)
 {
 	struct td_known_changefeed *found = td_known_find(plan->known, changefeed);
 	size_t quota;
@@ -145,7 +121,7 @@ size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, si
 		return 0;
 	quota = smaller(quota_of(plan, found), unsent);
 	found->first.unsent = (uint32_t)(unsent - quota);
-	found->first.unmovable = (uint32_t)unmovable;
+	found->details.has_split_table |= split > 0;
 	return quota;
 }
 

@@ -10,7 +10,6 @@
 #define TD_MOVES_FIRST_PLAN_H
 
 #include "health/known_changefeeds.h"
-#include "moves/connections.h"
 #include "moves/limit.h"
 
 /* To begin an attempt, set the first three members, and zero the rest. */
@@ -26,20 +25,18 @@ struct td_first_plan {
 	size_t level;
 };
 
-/* Adds the changefeeds that get moves in this pass to `names`. Those whose moves the connections
- * cannot pay for are left to TiCDC's drain. `connections` may be NULL. The limit learns of the
- * moves that have finished. */
+/* Adds the changefeeds that get moves in this pass to `names`. The limit learns of the moves
+ * that have finished. */
 void td_first_plan_begin_pass(struct td_first_plan *plan, struct td_move_limit *limit,
-			      const struct td_connections *connections, int64_t now_ms,
-			      struct td_strv *names);
+			      int64_t now_ms, struct td_strv *names);
 
 /* True if the changefeed has no unfinished move, so that each of its tables needs a request. */
 bool td_first_plan_is_at_rest(const struct td_first_plan *plan, const char *changefeed);
 
-/* Takes in a list of the changefeed's tables, of which so many need a request, and so many cannot
- * move. Returns how many of the former this pass may move. */
+/* Takes in a list of the changefeed's tables, of which so many need a request, and so many are
+ * split. Returns how many of the former this pass may move. */
 size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, size_t unsent,
-			  size_t unmovable);
+			  size_t split);
 
 /* Records that TiCDC has accepted a move. */
 void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed);

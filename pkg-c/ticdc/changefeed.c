@@ -1,6 +1,7 @@
 /* Implements changefeed.h. */
 #include "ticdc/changefeed.h"
 
+#include "base/json.h"
 #include "ticdc/call.h"
 #include "ticdc/response.h"
 
@@ -48,14 +49,19 @@ bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret)
 }
 
 /* The schemes are those of TiCDC's pkg/config/sink_protocol.go. They may go on with "+ssl". */
-static bool has_consumers(const char *sink_uri)
+static bool has_scheme(const char *sink_uri, const char *scheme)
 {
-	static const char *const schemes[] = {"kafka", "pulsar", "s3",	  "file", "gcs",
-					      "gs",    "azblob", "azure", "noop"};
-	size_t len = strcspn(sink_uri, ":+");
+	size_t len = sink_uri ? strcspn(sink_uri, ":+") : 0;
+
+	return strlen(scheme) == len && strncasecmp(sink_uri, scheme, len) == 0;
+}
+
+bool td_sink_is_storage(const char *sink_uri)
+{
+	static const char *const schemes[] = {"s3", "file", "gcs", "gs", "azblob", "azure", "noop"};
 
 	for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
-		if (strlen(schemes[i]) == len && strncasecmp(sink_uri, schemes[i], len) == 0)
+		if (has_scheme(sink_uri, schemes[i]))
 			return true;
 	return false;
 }
@@ -65,7 +71,11 @@ static void parse_sink(const json_t *root, struct td_changefeed_info *ret)
 	const char *sink_uri = td_ticdc_text(root, "sink_uri");
 	const json_t *config = json_object_get(root, "config");
 
-	ret->has_consumers = sink_uri && has_consumers(sink_uri);
+	ret->has_storage_sink = td_sink_is_storage(sink_uri);
+	ret->has_consumers = ret->has_storage_sink || has_scheme(sink_uri, "kafka") ||
+			     has_scheme(sink_uri, "pulsar");
+	ret->may_split_tables =
+		json_is_true(td_json_get_path(config, "scheduler.enable_table_across_nodes"));
 	ret->is_bidirectional = json_is_true(json_object_get(config, "bdr_mode"));
 }
 

@@ -23,6 +23,9 @@ enum td_changefeed_state {
 /* Returns false, and leaves *ret unchanged, if the text is NULL or no state of TiCDC's. */
 bool td_changefeed_parse_state(const char *text, enum td_changefeed_state *ret);
 
+/* True for the URI of a storage sink, whose tables close only at its next flush. Accepts NULL. */
+bool td_sink_is_storage(const char *sink_uri);
+
 struct td_changefeed_info {
 	enum td_changefeed_state state;
 	uint64_t checkpoint_tso;
@@ -36,6 +39,9 @@ struct td_changefeed_info {
 	char error[TD_CHANGEFEED_ERROR_MAX];
 	/* True if the sink is a message queue or a storage, from which other programs read. */
 	bool has_consumers;
+	bool has_storage_sink;
+	/* True if the changefeed's configuration lets TiCDC split tables. */
+	bool may_split_tables;
 	/* True in TiCDC's bdr_mode, which leaves out the writes that come from the downstream. */
 	bool is_bidirectional;
 };

@@ -452,6 +452,7 @@ static void serve(struct core_world *w, struct pod *pod, struct call *call)
 	case TD_REQUEST_CHECKPOINTS: /* all advance */
 	case TD_REQUEST_WINNER:	     /* each is registered */
 	case TD_REQUEST_INVENTORY:   /* none lags */
+	case TD_REQUEST_DETAILS:     /* none rules out a drain */
 	case TD_REQUEST_NETWORK:
 	case TD_REQUEST_PODS:
 	case TD_REQUEST_COUNT:

@@ -27,12 +27,8 @@ static void arrange(struct script *s, enum td_ending ending)
 		s->status.liveness = TD_DRAINING;
 		s->stuck_changefeed = "default/orders";
 		break;
-	case TD_ENDING_NO_KEYSPACE:
-		s->found.by[TD_RULE_NO_KEYSPACE] = "shop/orders";
-		break;
-	case TD_ENDING_NEW_TABLES:
-		s->found.by[TD_RULE_FOLLOWERS] = "default/orders";
-		s->found.by[TD_RULE_NEW_TABLES] = "default/orders";
+	case TD_ENDING_PLAIN_STOP:
+		s->found.by[TD_RULE_STORAGE_SINK] = "default/orders";
 		break;
 	case TD_ENDING_WORK_STALLED:
 		s->hopeless_changefeeds = "default/orders";

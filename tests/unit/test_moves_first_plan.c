@@ -14,7 +14,6 @@ static struct {
 	struct td_config config;
 	struct td_first_plan plan;
 	struct td_move_limit limit;
-	struct td_connections *connections;
 	struct td_dispatcher_counts tables[FEEDS];
 	struct td_operator_counts operators[FEEDS];
 	struct td_core core;
@@ -64,7 +63,7 @@ static void expect_pass(uint32_t large, uint32_t small)
 	struct td_strv chosen = {0};
 
 	observe();
-	td_first_plan_begin_pass(&test.plan, &test.limit, test.connections, test.now_ms, &chosen);
+	td_first_plan_begin_pass(&test.plan, &test.limit, test.now_ms, &chosen);
 	for (size_t i = 0; i < chosen.count; i++) {
 		int feed = strcmp(chosen.at[i], names[0]) != 0;
 
@@ -142,18 +141,6 @@ static void a_lagging_changefeed_keeps_its_tables(void **state)
 	expect_pass(0, 5);
 }
 
-static void a_changefeed_that_the_connections_cannot_pay_for_holds_up_no_drain(void **state)
-{
-	struct td_connections connections = {.share = 66};
-
-	(void)state;
-	begin(100, 5);
-	test.connections = &connections;
-	expect_pass(0, 5);
-	observe();
-	assert_false(td_core_shows(&test.core, TD_RULE_FOLLOWERS));
-}
-
 static void only_the_sidecars_closed_moves_are_harmless(void **state)
 {
 	(void)state;
@@ -189,17 +176,6 @@ static void an_added_table_is_new_only_beside_a_new_ddl(void **state)
 	assert_false(td_core_shows(&test.core, TD_RULE_NEW_TABLES));
 }
 
-static void tables_also_follow_a_maintainer_that_the_balancer_takes_before_the_drain(void **state)
-{
-	(void)state;
-	begin(5, 5);
-	observe();
-	assert_false(td_core_shows(&test.core, TD_RULE_FOLLOWED));
-	test.maintainers = 1;
-	observe();
-	assert_string_equal(td_core_shown(&test.core, TD_RULE_FOLLOWED), names[1]);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -209,9 +185,7 @@ int main(void)
 		cmocka_unit_test(the_batch_size_limits_quick_moves),
 		cmocka_unit_test(a_changefeed_with_a_redo_log_leaves_whole_in_the_last_pass),
 		cmocka_unit_test(a_lagging_changefeed_keeps_its_tables),
-		cmocka_unit_test(a_changefeed_that_the_connections_cannot_pay_for_holds_up_no_drain),
 		cmocka_unit_test(only_the_sidecars_closed_moves_are_harmless),
-		cmocka_unit_test(tables_also_follow_a_maintainer_that_the_balancer_takes_before_the_drain),
 		cmocka_unit_test(an_added_table_is_new_only_beside_a_new_ddl),
 	};
 

@@ -17,7 +17,7 @@ static struct td_ticdc_call *send_about(struct td_ticdc_client *client, const st
 	struct td_ticdc_call *call = send_request(client, peer, route, timeout_ms, userdata);
 
 	call->feed = parse_changefeed(changefeed);
-	judge_changefeed_request(call->daemon);
+	judge_changefeed_request(call->daemon, route->reach == REACH_COORDINATOR);
 	return call;
 }
 
@@ -113,6 +113,7 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 	if (changefeed->has_failed)
 		info->state = TD_CHANGEFEED_FAILED;
 	info->has_consumers = writes_to_kafka(call->feed);
+	info->may_split_tables = world.ticdc.feeds[call->feed].split_tables > 0;
 	info->is_bidirectional = changefeed->is_bidirectional;
 	info->has_error = starts[call->feed].has_warning && !changefeed->is_shown_stopped;
 	if (info->has_error)

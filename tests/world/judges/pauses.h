@@ -48,7 +48,7 @@ bool has_open_pause(int feed);
 bool may_wait_for_pauses(const struct pod *pod);
 bool may_wait_for_pause_of(const struct pod *pod, int feed); /* the same for one changefeed */
 
-void judge_changefeed_request(const struct daemon *caller);
+void judge_changefeed_request(const struct daemon *caller, bool is_read);
 void judge_pause_sent(const struct daemon *caller, int feed);
 void judge_pause_served(const struct daemon *caller, int feed);
 void judge_resume_served(const struct daemon *caller, int feed, int64_t end_ms);
