@@ -8,6 +8,10 @@
 #define GAUGE_MS 5000	/* the event broker counts its entries */
 #define BALANCE_MS 5000 /* tables of the old new architecture even out */
 
+#ifdef LARGE_BUILD
+int chosen_feeds = 4, chosen_tables = TABLES_MAX;
+#endif
+
 static bool is_maintainer(int piece)
 {
 	return piece % (1 + TABLES) == 0;
@@ -63,17 +67,25 @@ static int stopped_triggers(const struct ticdc *t, int capture)
 	return count;
 }
 
+static bool runs_on(const struct piece *piece, int capture)
+{
+	return (piece->at == capture) & !piece->has_closed; /* a branch would cost more than the test */
+}
+
 struct holding ticdc_holding(const struct ticdc *t, int capture)
 {
 	struct holding holding = {0};
+	int pieces = 0;
 
 	if (!t->captures[capture].runs)
 		return holding;
-	for (int i = 0; i < PIECES; i++) {
-		if (t->pieces[i].at == capture && !t->pieces[i].has_closed)
-			*(is_maintainer(i) ? &holding.maintainers : &holding.tables) += 1;
-		holding.preparing += t->arch == CLASSIC && t->pieces[i].to == capture;
-	}
+	for (int i = 0; i < PIECES; i += 1 + TABLES)
+		holding.maintainers += runs_on(&t->pieces[i], capture);
+	for (int i = 0; i < PIECES; i++)
+		pieces += runs_on(&t->pieces[i], capture);
+	holding.tables = pieces - holding.maintainers;
+	for (int i = 0; i < PIECES && t->arch == CLASSIC; i++)
+		holding.preparing += t->pieces[i].to == capture;
 	holding.triggers = holding.maintainers - stopped_triggers(t, capture);
 	if (t->arch == CLASSIC)
 		holding.tables += lingering(t, capture);
@@ -114,19 +126,40 @@ static void leave(struct ticdc *t, struct piece *piece)
 	piece->awaits_start = piece->has_closed = false;
 }
 
+static bool is_at_or_bound_for(const struct piece *piece, int capture)
+{
+	return piece->at == capture || piece->to == capture;
+}
+
+/* Counts the capture's pieces that decide where this piece goes. */
+static int count_load(const struct ticdc *t, int capture, int piece)
+{
+	bool counts_own_feed = t->places_for_each_feed && !is_maintainer(piece);
+	int first = counts_own_feed ? piece - piece % (1 + TABLES) : 0;
+	int end = counts_own_feed ? first + 1 + TABLES : PIECES;
+	int maintainers = 0, pieces = 0;
+
+	for (int i = first; i < end; i += 1 + TABLES)
+		maintainers += is_at_or_bound_for(&t->pieces[i], capture);
+	if (is_maintainer(piece))
+		return maintainers;
+	for (int i = first; i < end; i++)
+		pieces += is_at_or_bound_for(&t->pieces[i], capture);
+	return pieces - maintainers;
+}
+
 /* The least loaded other one. A table may land on a capture that was drained and stays. */
 static int destination(const struct ticdc *t, int piece)
 {
 	int best = NOBODY, least = 0;
 
 	for (int c = 0; c < t->capture_count; c++) {
-		int load = 0;
+		int load;
 
 		if (!is_up(t, c) || c == t->pieces[piece].at || c == t->target ||
 		    (t->captures[c].liveness && is_maintainer(piece)))
 			continue;
-		for (int i = 0; i < PIECES; i++)
-			load += is_maintainer(i) == is_maintainer(piece) && (t->pieces[i].at == c || t->pieces[i].to == c);
+		load = count_load(t, c, piece);
 		if (best == NOBODY || load < least) {
 			best = c;
 			least = load;
@@ -171,11 +204,13 @@ static void end_moves(struct ticdc *t)
 		struct piece *piece = &t->pieces[i];
 		int to = piece->to;
 
-		if (to != NOBODY && piece->goes_first && !piece->is_held && t->now_ms - piece->sent_ms >= t->closing_ms)
+		if (to == NOBODY)
+			continue;
+		if (piece->goes_first && !piece->is_held && t->now_ms - piece->sent_ms >= t->closing_ms)
 			piece->has_closed = true;
-		if (to != NOBODY && piece->is_held && piece->move_ms <= t->now_ms)
+		if (piece->is_held && piece->move_ms <= t->now_ms)
 			piece->move_ms = t->now_ms + TICK_MS;
-		if (to == NOBODY || piece->move_ms > t->now_ms)
+		if (piece->move_ms > t->now_ms)
 			continue;
 		if (t->arch == CLASSIC && t->captures[to].listed && !t->captures[to].runs)
 			continue; /* the owner waits for a dead capture until it leaves the list */
@@ -205,28 +240,36 @@ static void close_paused_piece(struct ticdc *t, struct piece *piece, bool is_its
 }
 
 /* What is nowhere is placed; what waits for a retry is closed. */
+static void place_pieces_of(struct ticdc *t, const struct feed *feed, bool frozen)
+{
+	int first = (int)(feed - t->feeds) * (1 + TABLES);
+	int last = first + TABLES;
+
+	for (int i = first; i <= last; i++) {
+		struct piece *piece = &t->pieces[i];
+
+		if (feed->is_paused) {
+			close_paused_piece(t, piece, i == first);
+		} else if (feed->retry_ms > t->now_ms) {
+			if (piece->at != NOBODY && (i == first || (!feed->keeps && rng_chance(t->rng, 100))))
+				leave(t, piece);
+		} else if (piece->at == NOBODY && piece->to == NOBODY) {
+			if (t->arch != CLASSIC && (i == first ? !frozen : is_led(t, i)))
+				send(t, piece, destination(t, i));
+		} else if (t->churn_permille && i != first && rng_chance(t->rng, t->churn_permille) && is_led(t, i)) {
+			leave(t, piece);
+		}
+	}
+}
+
 static void place(struct ticdc *t)
 {
 	bool frozen = !is_coordinated(t);
 
 	for (int c = 0; c < t->capture_count && t->arch == NATIVE; c++) /* until the drain is asked for anew */
 		frozen = frozen || (t->captures[c].listed && t->captures[c].liveness && t->target == NOBODY);
-	for (int i = 0; i < PIECES; i++) {
-		struct piece *piece = &t->pieces[i];
-		struct feed *feed = feed_of(t, i);
-
-		if (feed->is_paused) {
-			close_paused_piece(t, piece, is_maintainer(i));
-		} else if (feed->retry_ms > t->now_ms) {
-			if (piece->at != NOBODY && (is_maintainer(i) || (!feed->keeps && rng_chance(t->rng, 100))))
-				leave(t, piece);
-		} else if (piece->at == NOBODY && piece->to == NOBODY) {
-			if (t->arch != CLASSIC && (is_maintainer(i) ? !frozen : is_led(t, i)))
-				send(t, piece, destination(t, i));
-		} else if (t->churn_permille && !is_maintainer(i) && rng_chance(t->rng, t->churn_permille) && is_led(t, i)) {
-			leave(t, piece);
-		}
-	}
+	for (int feed = 0; feed < FEEDS; feed++)
+		place_pieces_of(t, &t->feeds[feed], frozen);
 }
 
 /* ---- captures ---- */
@@ -336,10 +379,10 @@ static int count_left(const struct ticdc *t, int capture)
 
 	for (int i = 0; i < PIECES; i++) {
 		const struct piece *piece = &t->pieces[i];
-		bool counted = is_maintainer(i) || (is_led(t, i) && t->feeds[i / (1 + TABLES)].tracked);
 		bool is_in_flight = piece->awaits_start && piece->from == capture; /* CountInflightDrainMovesFromNode */
 
-		count += counted && (piece->at == capture || piece->to == capture || is_in_flight);
+		if (is_at_or_bound_for(piece, capture) || is_in_flight)
+			count += is_maintainer(i) || (is_led(t, i) && t->feeds[i / (1 + TABLES)].tracked);
 	}
 	/* The move of a maintainer ends only when that has started. */
 	for (int feed = 0; feed < FEEDS; feed++)
@@ -365,11 +408,13 @@ static void move_batch_off(struct ticdc *t, int capture, int first, int end)
 	for (int i = first; i < end; i++)
 		busy += t->pieces[i].at == capture && t->pieces[i].to != NOBODY && !t->pieces[i].is_held;
 	for (int i = first; i < end && busy < BATCH; i++) {
-		struct piece *piece = &t->pieces[i], *maintainer = &t->pieces[i - i % (1 + TABLES)];
+		struct piece *piece = &t->pieces[i];
+		const struct piece *maintainer;
 
 		if (piece->at != capture || has_operator(piece) || feed_of(t, i)->is_paused)
 			continue;
 		/* Tables follow when their maintainer has gone. */
+		maintainer = &t->pieces[i - i % (1 + TABLES)];
 		if (!is_maintainer(i) && (!is_led(t, i) || maintainer->at == capture || !feed_of(t, i)->tracked))
 			continue;
 		/* TiCDC's drain scheduler takes maintainers only from a capture that it has seen draining

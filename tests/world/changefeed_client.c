@@ -112,7 +112,8 @@ static void serve_info(struct td_ticdc_call *call, int capture)
 	info->checkpoint_tso = shown_checkpoint_tso(call->feed);
 	if (changefeed->has_failed)
 		info->state = TD_CHANGEFEED_FAILED;
-	info->has_consumers = writes_to_kafka(call->feed);
+	info->has_storage_sink = writes_to_storage(call->feed);
+	info->has_consumers = writes_to_kafka(call->feed) || info->has_storage_sink;
 	info->may_split_tables = world.ticdc.feeds[call->feed].split_tables > 0;
 	info->is_bidirectional = changefeed->is_bidirectional;
 	info->has_error = starts[call->feed].has_warning && !changefeed->is_shown_stopped;
@@ -129,7 +130,7 @@ static void deliver_info(struct td_ticdc_call *call)
 struct td_ticdc_call *td_ticdc_get_changefeed(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					      const char *changefeed, td_ticdc_changefeed_fn done, void *userdata)
 {
-	static const struct endpoint route = {REACH_COORDINATOR, serve_info, deliver_info};
+	static const struct endpoint route = {REACH_COORDINATOR, SERVER_COORDINATOR, serve_info, deliver_info};
 	struct td_ticdc_call *call = send_about(client, endpoint, &route, changefeed, userdata);
 
 	record_request(client, endpoint, "get changefeed=%s", changefeed);
@@ -177,7 +178,8 @@ static void deliver_result(struct td_ticdc_call *call)
 struct td_ticdc_call *td_ticdc_post_pause(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					  const char *changefeed, td_ticdc_done_fn done, void *userdata)
 {
-	static const struct endpoint route = {REACH_COORDINATOR_WITH_PASSWORD, serve_pause, deliver_result};
+	static const struct endpoint route = {REACH_COORDINATOR_WITH_PASSWORD, SERVER_COORDINATOR, serve_pause,
+					      deliver_result};
 	struct td_ticdc_call *call = send_about(client, endpoint, &route, changefeed, userdata);
 
 	record_request(client, endpoint, "pause changefeed=%s", changefeed);
@@ -198,7 +200,7 @@ struct resume {
 };
 
 /* When the last resume that was accepted reaches etcd. */
-static int64_t storing_until_ms[FEEDS];
+static int64_t storing_until_ms[FEEDS_MAX];
 
 static void store_resume(const struct resume *resume)
 {
@@ -279,7 +281,8 @@ static void serve_resume(struct td_ticdc_call *call, int capture)
 	judge_resume_served(call->daemon, call->feed, td_min_ms(sim_now_ms() + call->wait_ms, call->deadline_ms));
 }
 
-static const struct endpoint resume_route = {REACH_COORDINATOR_WITH_PASSWORD, serve_resume, deliver_result};
+static const struct endpoint resume_route = {REACH_COORDINATOR_WITH_PASSWORD, SERVER_COORDINATOR, serve_resume,
+					     deliver_result};
 
 struct td_ticdc_call *td_ticdc_post_resume(struct td_ticdc_client *client, const struct td_ticdc_endpoint *endpoint,
 					   const char *changefeed, td_ticdc_done_fn done, void *userdata)

@@ -13,7 +13,7 @@
 #define REMOVER_MS 2500
 #define GC_TICK_MS SECONDS(60)
 
-struct changefeed changefeeds[FEEDS];
+struct changefeed changefeeds[FEEDS_MAX];
 struct pause_faults pause_faults;
 
 static int64_t resigned_ms = LONG_AGO;

@@ -66,14 +66,14 @@ struct pause_faults {
 	int64_t next_bootstrap_ms; /* the next coordinator refuses requests for so long. 0: as usual */
 	/* From the first read by a pod that stays, TiCDC denies a stopped changefeed for so long. */
 	int64_t denial_ms;
-	int64_t pause_delay_ms;	      /* TiCDC takes so long to store a pause */
-	bool hangs_reads_of[FEEDS];   /* TiCDC does not respond to a read of this one changefeed */
-	bool refuses_keyspaces;	      /* TiCDC lists only the keyspace "default" */
-	bool hides_captures;	      /* TiCDC fails to list its captures */
-	bool lacks_checkpoint_metric; /* no capture exports its own checkpoints */
+	int64_t pause_delay_ms;		/* TiCDC takes so long to store a pause */
+	bool hangs_reads_of[FEEDS_MAX]; /* TiCDC does not respond to a read of this one changefeed */
+	bool refuses_keyspaces;		/* TiCDC lists only the keyspace "default" */
+	bool hides_captures;		/* TiCDC fails to list its captures */
+	bool lacks_checkpoint_metric;	/* no capture exports its own checkpoints */
 };
 
-extern struct changefeed changefeeds[FEEDS];
+extern struct changefeed changefeeds[FEEDS_MAX];
 extern struct pause_faults pause_faults;
 
 void changefeeds_tick(void); /* before each tick of the model, and after replication_hold_tables */

@@ -28,7 +28,7 @@ struct command {
 	struct td_buf output; /* of both streams */
 	bool has_written_error;
 	int status;
-	bool has_lock[FEEDS];
+	bool has_lock[FEEDS_MAX];
 };
 
 /* If a mix sets this, the API server responds with the Status that it returns to a command, unless that is NULL. */

@@ -23,7 +23,7 @@ static struct table_hold {
 	bool is_passed;
 	/* While it is passed, these captures have sent the tables that carried the jumps. */
 	bool is_passed_from[CAPTURES_MAX];
-} holds[FEEDS][1 + TABLES];
+} holds[FEEDS_MAX][1 + TABLES_MAX];
 
 /* The stale watermark that each moved table will carry to its maintainer when it starts. */
 static struct stale_watermark {
@@ -31,7 +31,7 @@ static struct stale_watermark {
 	int64_t span_ms;
 	int64_t limit_ms;
 	int origin;
-} stale_watermarks[FEEDS][1 + TABLES];
+} stale_watermarks[FEEDS_MAX][1 + TABLES_MAX];
 
 /* Most lives have no hold, and skip the work of each tick. */
 static bool has_had_hold;

@@ -20,7 +20,7 @@ static int64_t vacant_until_ms;
 /* The last report of each listed capture. It has NEVER for a changefeed without tables there. */
 static struct report {
 	bool exists;
-	int64_t resolved_ms[FEEDS];
+	int64_t resolved_ms[FEEDS_MAX];
 } reports[CAPTURES_MAX];
 
 static bool is_candidate(int capture)

@@ -10,6 +10,8 @@ static bool is_api_server_starting(void)
 
 bool is_cut_from_api_server(const struct pod *pod)
 {
+	if (has_trouble(pod, TROUBLE_NO_TOKEN) || has_trouble(pod, TROUBLE_QUOTA_FULL))
+		return true;
 	return is_api_server_starting() || has_trouble(pod, TROUBLE_API_REFUSED) || has_trouble(pod, TROUBLE_API_SILENT) ||
 	       has_trouble(pod, TROUBLE_API_LOSSY);
 }
@@ -66,6 +68,7 @@ json_t *network_refuse(const struct api_request *request)
 {
 	int64_t served_ms = is_equal(request->plural, "pods") ? world.pods_served_ms : world.requests_served_ms;
 	bool needs_cache = request->verb == TD_KUBE_LIST || request->verb == TD_KUBE_WATCH;
+	bool creates_drain_request = request->verb == TD_KUBE_CREATE && is_equal(request->plural, "drainrequests");
 
 	if (sim_now_ms() < world.api_started_ms / 2 + served_ms / 2)
 		return api_status(403, "Forbidden",
@@ -73,6 +76,10 @@ json_t *network_refuse(const struct api_request *request)
 				  request->plural, request->plural, API_NAMESPACE);
 	if (sim_now_ms() < served_ms && (needs_cache || world.api_refuses_all_verbs))
 		return api_status(429, "TooManyRequests", "storage is (re)initializing");
+	if (has_trouble(sender_of(request), TROUBLE_NO_TOKEN))
+		return api_status(401, "Unauthorized", "Unauthorized");
+	if (has_trouble(sender_of(request), TROUBLE_QUOTA_FULL) && creates_drain_request)
+		return api_status(403, "Forbidden", "drainrequests.drain.ticdc.dev is forbidden: exceeded quota: objects");
 	if (daemon_refusal && !command_of(request))
 		return daemon_refusal(request);
 	return command_refusal && command_of(request) ? command_refusal(request) : NULL;

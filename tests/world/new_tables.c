@@ -9,10 +9,10 @@
 #define WINDOW_MS SECONDS(6) /* for so long after its maintainer's move, table 0 may be behind */
 #define LAST_READ_MS 300     /* the sidecar's last read of the metrics is at most this old when TiCDC begins the drain */
 
-struct new_tables new_tables[FEEDS];
+struct new_tables new_tables[FEEDS_MAX];
 
-static int64_t placed_ms[FEEDS][TABLES + 1]; /* when a CREATE TABLE last put the table on a capture */
-static int64_t undrained_ms;		     /* when TiCDC last drained no capture */
+static int64_t placed_ms[FEEDS_MAX][TABLES_MAX + 1]; /* when a CREATE TABLE last put the table on a capture */
+static int64_t undrained_ms;			     /* when TiCDC last drained no capture */
 
 static int count_tables(int feed, int capture)
 {
@@ -103,6 +103,30 @@ static void note_losses(int feed)
 	}
 }
 
+/* Counts each move of a maintainer that would lose rows beside a CREATE TABLE, whether or not there is one. */
+static void count_followed_move(int feed)
+{
+	static int64_t counted_move_ms[FEEDS_MAX];
+	const struct piece *maintainer = piece_of(feed, 0);
+	bool has_just_arrived = maintainer->to == NOBODY && is_recent(maintainer->move_ms, WINDOW_MS);
+
+	if (!has_just_arrived || counted_move_ms[feed] == maintainer->move_ms || maintainer->at == NOBODY)
+		return;
+	for (const struct piece *table = maintainer + 1; table <= maintainer + TABLES; table++) {
+		bool is_in_drain;
+
+		if (!has_just_followed(maintainer, table) || is_later_capture(maintainer->at))
+			continue;
+		is_in_drain = is_part_of_drain(maintainer, table);
+		world.followed_in_drains += is_in_drain;
+		world.followed_in_returns += !is_in_drain;
+		counted_move_ms[feed] = maintainer->move_ms;
+		sim_trace("TiCDC", "* a table of %s has followed its maintainer to capture-%d, in a %s",
+			  changefeed_names[feed], maintainer->at, is_in_drain ? "drain" : "return");
+		return;
+	}
+}
+
 static void note_skipped_table(int feed)
 {
 	const struct piece *maintainer = piece_of(feed, 0);
@@ -127,6 +151,8 @@ void new_tables_tick(void)
 {
 	for (int feed = 0; feed < FEEDS && has_later_coordinator(); feed++)
 		note_skipped_table(feed);
+	for (int feed = 0; feed < FEEDS && world.ticdc.arch != CLASSIC; feed++)
+		count_followed_move(feed);
 	if (world.ticdc.arch == CLASSIC || !world.new_tables_until_ms)
 		return;
 	if (world.ticdc.target == NOBODY)

@@ -29,7 +29,7 @@ struct new_tables {
 	int64_t lost_after_ms[CAPTURES_MAX];
 };
 
-extern struct new_tables new_tables[FEEDS];
+extern struct new_tables new_tables[FEEDS_MAX];
 
 void new_tables_tick(void);
 

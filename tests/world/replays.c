@@ -6,7 +6,7 @@
 #define USUAL_SCAN_MS SECONDS(2)
 #define CATCH_UP_STEP_MS (3 * (int64_t)SLOW_TICK_MS)
 
-struct start starts[FEEDS];
+struct start starts[FEEDS_MAX];
 struct replay_faults replay_faults;
 
 static void note_start(int feed, const char *result)

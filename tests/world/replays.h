@@ -35,7 +35,7 @@ struct replay_faults {
 	void (*on_replay)(void);    /* is called once, just after TiCDC has stored the next replay */
 };
 
-extern struct start starts[FEEDS];
+extern struct start starts[FEEDS_MAX];
 extern struct replay_faults replay_faults;
 
 void replays_tick(void); /* before each tick of the model */

@@ -18,15 +18,15 @@
 
 /* ---- the supervisor ---- */
 
-/* The client of this world sends no password, but a sidecar is only Ready if it can read one. */
-static const char *password_file(void)
+/* The client of this world sends no password and checks no certificate, but a sidecar reads their files. */
+static const char *secret_file(void)
 {
 	static char path[32];
 	int fd;
 
 	if (path[0])
 		return path;
-	fd = memfd_create("password", 0);
+	fd = memfd_create("secret", 0);
 	if (fd < 0 || dprintf(fd, "secret") < 0)
 		abort();
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
@@ -57,7 +57,11 @@ static void load_options(const struct pod *pod, struct td_config *ret)
 		sim_abort("the sidecar's options are refused: %s", err.text);
 	if (world.traits.has_passwords) {
 		free(ret->ticdc_password_file);
-		ret->ticdc_password_file = td_strdup(password_file());
+		ret->ticdc_password_file = td_strdup(secret_file());
+	}
+	if (world.traits.has_tls) {
+		free(ret->ticdc_ca);
+		ret->ticdc_ca = td_strdup(secret_file());
 	}
 	for (int i = 0; i < argc; i++)
 		free(argv[i]);

@@ -70,6 +70,14 @@ void traits_draw_rollout(void)
 		release_switch_to_all_pods(SETUP_MS + sim_range(SECONDS(5), SECONDS(40)));
 }
 
+int64_t traits_phase_ms(int timer, int64_t period_ms)
+{
+	struct rng rng = {.state = sim_seed()};
+
+	rng.state = rng_next(&rng) + (uint64_t)timer;
+	return TICK_MS * rng_range(&rng, 0, period_ms / TICK_MS - 1);
+}
+
 #define TRACE_TRAIT(name) (world.traits.name ? sim_trace("world", "%s", #name) : (void)0)
 
 void traits_trace(void)
@@ -99,6 +107,9 @@ void traits_trace(void)
 	TRACE_TRAIT(hangs_stop_table_0);
 	TRACE_TRAIT(alter_ms);
 	TRACE_TRAIT(has_creeping_checkpoints);
+	TRACE_TRAIT(has_tls);
+	TRACE_TRAIT(flush_ms);
+	TRACE_TRAIT(sink_lag_ms);
 	TRACE_TRAIT(has_kafka);
 	TRACE_TRAIT(has_one_downstream);
 	TRACE_TRAIT(exits_slowly);

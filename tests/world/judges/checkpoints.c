@@ -3,7 +3,7 @@
 
 static struct history {
 	int64_t value_ms, advanced_ms;
-} listed[FEEDS], own[PODS_MAX][FEEDS];
+} listed[FEEDS_MAX], own[PODS_MAX][FEEDS_MAX];
 
 static void follow(struct history *history, int64_t value_ms)
 {

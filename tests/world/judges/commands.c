@@ -27,7 +27,7 @@ static struct witness {
 	bool was_selectable; /* by `pause --lagging` */
 	bool was_resumed_by_others;
 	bool was_paused; /* by this command */
-} witnesses[COMMANDS_MAX][FEEDS];
+} witnesses[COMMANDS_MAX][FEEDS_MAX];
 
 static struct witness *witness_of(const struct command *command, int feed)
 {

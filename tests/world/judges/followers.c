@@ -16,9 +16,9 @@
 #define HEALTHY_MS SECONDS(7) /* a list that is 3 s old can show such a lag as 10 s */
 
 static struct tries {
-	int64_t first_ms;	/* when a sidecar first sent a table of the capture ahead, or 0 */
-	int64_t requested_ms;	/* since when a request has been open without a break, until the pod's deletion, or 0 */
-	int64_t sick_ms[FEEDS]; /* when the changefeed last lagged, or had a jump */
+	int64_t first_ms;	    /* when a sidecar first sent a table of the capture ahead, or 0 */
+	int64_t requested_ms;	    /* since when a request has been open without a break, until the pod's deletion, or 0 */
+	int64_t sick_ms[FEEDS_MAX]; /* when the changefeed last lagged, or had a jump */
 } tries[CAPTURES_MAX];
 
 void followers_note_move(const struct pod *pod)

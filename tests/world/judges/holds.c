@@ -31,7 +31,7 @@
 static struct hold_history {
 	int64_t unclear_ms;  /* no sidecar could be sure of a hold that it must wait for */
 	int64_t possible_ms; /* a sidecar could take the changefeed for held, and wait */
-} histories[FEEDS];
+} histories[FEEDS_MAX];
 
 static int64_t exported_ms;   /* a process that responds had the metric */
 static int64_t unreadable_ms; /* TiCDC could not list its checkpoints, or a capture was silent */

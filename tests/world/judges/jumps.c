@@ -15,11 +15,11 @@
 #define LOOK_MS SECONDS(30)
 
 /* The last moment at which the changefeed had no jump that a daemon could read. */
-static int64_t hidden_ms[FEEDS];
+static int64_t hidden_ms[FEEDS_MAX];
 /* The last moment at which the changefeed had no open jump that was in a stored report. */
-static int64_t unreported_ms[FEEDS];
+static int64_t unreported_ms[FEEDS_MAX];
 /* The checkpoint that each pod's report must not exceed, or 0. */
-static int64_t owed_ms[PODS_MAX][FEEDS];
+static int64_t owed_ms[PODS_MAX][FEEDS_MAX];
 
 static bool is_jump_readable(int feed)
 {

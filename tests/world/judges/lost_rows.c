@@ -268,6 +268,17 @@ void judge_resignation_beside_drain(const struct pod *caller)
 
 /* ---- the promise ---- */
 
+static bool has_restored_single_move(int feed)
+{
+	for (int number = 1; number <= TABLES; number++) {
+		const struct piece *table = piece_of(feed, number);
+
+		if (table->to != NOBODY && table->is_removal && table->is_single)
+			return true;
+	}
+	return false;
+}
+
 static void judge_restart(int feed, int former_capture)
 {
 	const struct conduct *conduct = &conducts[former_capture];
@@ -275,6 +286,7 @@ static void judge_restart(int feed, int former_capture)
 	int64_t move_ms = world.ticdc.feeds[feed].restored_move_ms;
 
 	world.risky_restarts++;
+	world.own_risky_restarts += has_restored_single_move(feed);
 	sim_count("rows: a maintainer restarted beside a table that cannot close");
 	sim_trace("TiCDC", "* %s can lose rows: its maintainer has left %s beside a move of %.1f", changefeed_names[feed],
 		  pod, (double)move_ms / SECOND);
@@ -319,7 +331,7 @@ static void observe_ddls(const struct pod *pod)
 
 void judge_lost_rows(void)
 {
-	static int maintained_by[FEEDS];
+	static int maintained_by[FEEDS_MAX];
 
 	if (world.ticdc.arch == CLASSIC)
 		return;

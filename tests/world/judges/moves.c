@@ -25,10 +25,10 @@
 #define PROOF_MS SECONDS(10)	  /* a checkpoint's usual lag, a last quick move, and the time for which that counts */
 #define UNSEEN_LAG_MS SECONDS(20) /* a lag can grow to this between the sidecar's list and its request */
 
-static int64_t requested_ms[FEEDS][1 + TABLES]; /* of the last request, or 0 */
-static bool is_in_wave[FEEDS][1 + TABLES];
+static int64_t requested_ms[FEEDS_MAX][1 + TABLES_MAX]; /* of the last request, or 0 */
+static bool is_in_wave[FEEDS_MAX][1 + TABLES_MAX];
 /* When the first request of a changefeed's wave off a capture was sent, or 0. */
-static int64_t wave_ms[CAPTURES_MAX][FEEDS];
+static int64_t wave_ms[CAPTURES_MAX][FEEDS_MAX];
 
 static int count_single_moves(int feed, int source)
 {

@@ -198,7 +198,7 @@ static bool may_stop_scheduling(const struct pod *draining)
 
 static void judge_placement(void)
 {
-	static int64_t unplaced_ms[FEEDS];
+	static int64_t unplaced_ms[FEEDS_MAX];
 	const struct pod *draining = NULL;
 
 	FOR_EACH_POD (pod)

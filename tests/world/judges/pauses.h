@@ -29,10 +29,10 @@ enum pause_step {
 struct pause_history {
 	/* A mix may set this. It runs inside the actor's request, so it must put off any fault. */
 	void (*on_step)(enum pause_step step, struct pod *actor);
-	int pauses;		    /* that TiCDC has served */
-	int reads[FEEDS];	    /* of a single changefeed, by any daemon */
-	int64_t recorded_ms[FEEDS]; /* when a report last got a new pause of the changefeed */
-	int64_t claimed_ms;	    /* when a report last got a claim */
+	int pauses;			/* that TiCDC has served */
+	int reads[FEEDS_MAX];		/* of a single changefeed, by any daemon */
+	int64_t recorded_ms[FEEDS_MAX]; /* when a report last got a new pause of the changefeed */
+	int64_t claimed_ms;		/* when a report last got a claim */
 	const struct daemon *claimant;
 };
 

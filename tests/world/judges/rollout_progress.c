@@ -18,7 +18,7 @@ static struct {
 		bool is_watched;
 		int64_t checkpoint_ms, advanced_ms;
 		int64_t paused_ms; /* the last time at which it had stood still for a while */
-	} feeds[FEEDS];
+	} feeds[FEEDS_MAX];
 } progress;
 
 /* True if a request for the list of changefeeds may fail. */

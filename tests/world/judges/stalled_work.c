@@ -28,19 +28,19 @@
 /* Each time is the last moment at which it was so. */
 static struct stalled_pod {
 	int64_t may_stop_ms;
-	int64_t unclear_ms;	      /* its sidecar could not see that the drain stands still */
-	int64_t not_spared_ms;	      /* it was no owner beside a stalled Kafka changefeed */
-	int64_t movable_ms;	      /* it held work that its drain could move, or no work */
-	int64_t explained_ms;	      /* no stall clearly withheld its drain, or its status said so */
-	int64_t withheld_ms;	      /* a standstill or a DDL may have withheld its drain */
-	int64_t free_ms;	      /* neither had done so for longer than a sidecar needs to notice that */
-	int64_t peer_drain_ms;	      /* its sidecar could see the drain of another terminating pod */
-	int64_t lowest_lag_ms[FEEDS]; /* since the pod began to stop */
-	int64_t still_ms[FEEDS];      /* the changefeed had stood still since before a classic pod's deletion */
-	int64_t ddls_ms[FEEDS];	      /* it had the changefeed's maintainer, and DDLs may have withheld its drain */
-	const char *cause;	      /* as of may_stop_ms */
+	int64_t unclear_ms;		  /* its sidecar could not see that the drain stands still */
+	int64_t not_spared_ms;		  /* it was no owner beside a stalled Kafka changefeed */
+	int64_t movable_ms;		  /* it held work that its drain could move, or no work */
+	int64_t explained_ms;		  /* no stall clearly withheld its drain, or its status said so */
+	int64_t withheld_ms;		  /* a standstill or a DDL may have withheld its drain */
+	int64_t free_ms;		  /* neither had done so for longer than a sidecar needs to notice that */
+	int64_t peer_drain_ms;		  /* its sidecar could see the drain of another terminating pod */
+	int64_t lowest_lag_ms[FEEDS_MAX]; /* since the pod began to stop */
+	int64_t still_ms[FEEDS_MAX];	  /* the changefeed had stood still since before a classic pod's deletion */
+	int64_t ddls_ms[FEEDS_MAX];	  /* it had the changefeed's maintainer, and DDLs may have withheld its drain */
+	const char *cause;		  /* as of may_stop_ms */
 	bool has_warning;
-	bool stopped_beside[FEEDS];
+	bool stopped_beside[FEEDS_MAX];
 } stalled_pods[PODS_MAX];
 
 static struct stalled_pod *state_of(const struct pod *pod)
@@ -232,8 +232,8 @@ static bool is_drain_clear(const struct pod *pod)
 /* ---- the release ---- */
 
 /* The checkpoints as TiCDC has last been able to list them. A list that fails counts as standing still. */
-static int64_t listed_ms[FEEDS];
-static int64_t lagged_ms[FEEDS]; /* the last moment at which each changefeed lagged enough for a release */
+static int64_t listed_ms[FEEDS_MAX];
+static int64_t lagged_ms[FEEDS_MAX]; /* the last moment at which each changefeed lagged enough for a release */
 
 bool can_list_checkpoints(void)
 {
@@ -248,7 +248,7 @@ static int64_t lag_ms(int feed)
 	return is_paused(feed) ? 0 : sim_now_ms() - listed_ms[feed];
 }
 
-static void follow_lags(int64_t lowest_ms[FEEDS], bool begins_anew)
+static void follow_lags(int64_t lowest_ms[FEEDS_MAX], bool begins_anew)
 {
 	for (int feed = 0; feed < FEEDS; feed++)
 		if (begins_anew || lag_ms(feed) < lowest_ms[feed])

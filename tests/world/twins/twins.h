@@ -56,9 +56,9 @@ struct story {
 	bool has[FEATURE_COUNT];
 	struct traits traits;
 	int replicas;
-	int coordinator;     /* the ordinal of its pod when the story begins */
-	int holders[PIECES]; /* the same for each maintainer and table */
-	int64_t stops_ms;    /* pods stop from then on. Only the stop that fault_in_drain disturbs begins earlier */
+	int coordinator;	 /* the ordinal of its pod when the story begins */
+	int holders[PIECES_MAX]; /* the same for each maintainer and table */
+	int64_t stops_ms;	 /* pods stop from then on. Only the stop that fault_in_drain disturbs begins earlier */
 
 	/* Each of these is drawn for every story, and happens only if the story has its feature. */
 	struct story_action requests, node_drains;
