@@ -55,15 +55,17 @@ static bool needs_checkpoints(const struct td_core *core)
 	return is_concerned && td_elapsed(core, listed_ms, CHECKPOINTS_POLL_MS);
 }
 
-/* If the reads keep failing, way.c rules the drain out. A hand-off and a managed drain go on with
- * what they have read before. */
 static bool awaits_reads(const struct td_core *core)
 {
-	if (td_core_may_withhold_way(core) && core->state != TD_STATE_HANDING_OFF)
-		return needs_metrics(core) || needs_checkpoints(core);
 	if (needs_metrics(core) && !is_unreadable(core, TD_REQUEST_COUNTS))
 		return true;
 	return needs_checkpoints(core) && !is_unreadable(core, TD_REQUEST_CHECKPOINTS);
+}
+
+/* True if a drain would rely on old reads. If they keep failing, way.c rules it out. */
+static bool lacks_reads(const struct td_core *core)
+{
+	return td_core_may_withhold_way(core) && (needs_metrics(core) || needs_checkpoints(core));
 }
 
 static void request_reads(struct td_core *core)
@@ -184,6 +186,8 @@ static const struct drain_step steps[] = {
 	/* Only fresh reads show that no changefeed needs one of the steps below. */
 	[TD_STEP_READS]        = {.is_unfinished = awaits_reads, .holds = BEGINNING,
 				  .pursue = pursue_reads},
+	/* An election can cure reads that fail, so only the drain itself waits for them to work. */
+	[TD_STEP_WORKING_READS] = {.is_unfinished = lacks_reads, .holds = DRAIN_REQUEST},
 	[TD_STEP_DETAILS]      = {.need = TD_NEEDS_DETAILS, .holds = BEGINNING,
 				  .pursue = read_details},
 
@@ -320,7 +324,7 @@ bool td_steps_lead_to_plain_stop(const struct td_core *core)
 	if (core->way_cause == TD_WAY_CAUSE_FAILING_READS)
 		return true;
 	/* Only a fresh read shows that a passing cause has not passed. */
-	if (!is_lasting && awaits_reads(core))
+	if (!is_lasting && lacks_reads(core))
 		return false;
 	if (!core->desired.pod_terminating)
 		return is_lasting || !would_stop_amid_moves(core);

@@ -477,7 +477,7 @@ static void a_silent_process_that_was_known_is_drained_through_another_capture(v
 	struct script s;
 
 	(void)state;
-	script_begin(&s, TD_FAMILY_NATIVE);
+	script_begin(&s, TD_FAMILY_CLASSIC);
 	td_core_init(&s.core, &memory, s.now_ms);
 	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
 	script_delete(&s);

@@ -109,18 +109,13 @@ static void neither_a_stall_elsewhere_nor_old_metrics_end_a_drain_that_has_begun
 	script_until(&s, TD_STATE_UNDRAINABLE, 2000);
 }
 
-static void a_read_that_fails_is_awaited_for_ten_seconds_but_clears_no_risk(void **state)
+static void a_read_that_fails_clears_no_risk(void **state)
 {
 	static const enum td_request_kind reads[] = {TD_REQUEST_COUNTS, TD_REQUEST_CHECKPOINTS};
 	struct script s;
 
 	(void)state;
 	for (size_t i = 0; i < 2; i++) {
-		begin(&s, &healthy);
-		s.fails[reads[i]] = "500";
-		script_delete(&s);
-		assert_in_range(script_until(&s, TD_STATE_MOVING, 12000), 10000, 10500);
-
 		begin(&s, &moving);
 		script_delete(&s);
 		script_pass(&s, 1000);
@@ -511,7 +506,7 @@ static void a_request_that_waits_long_for_a_sink_reads_all_metrics_only_twice_a_
 	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 }
 
-static void a_request_does_not_wait_for_its_moment_while_the_lists_fail(void **state)
+static void a_request_ends_when_the_lists_have_failed_for_a_minute(void **state)
 {
 	struct script s;
 
@@ -520,7 +515,8 @@ static void a_request_does_not_wait_for_its_moment_while_the_lists_fail(void **s
 	request(&s);
 	script_pass(&s, 1000);
 	s.fails[TD_REQUEST_CHECKPOINTS] = "500";
-	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 10000, 13000);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 70000), 60000, 63000);
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
 }
 
 /* Those give a silent capture more time. */
@@ -556,7 +552,7 @@ int main(void)
 		cmocka_unit_test(a_queued_request_is_guarded_each_time),
 		cmocka_unit_test(neither_a_stall_elsewhere_nor_old_metrics_end_a_drain_that_has_begun),
 		cmocka_unit_test(a_classic_drain_and_a_drain_that_has_begun_go_on),
-		cmocka_unit_test(a_read_that_fails_is_awaited_for_ten_seconds_but_clears_no_risk),
+		cmocka_unit_test(a_read_that_fails_clears_no_risk),
 		cmocka_unit_test(a_stall_releases_only_a_terminating_pod_without_hold),
 		cmocka_unit_test(a_pod_with_moves_outlasts_each_pod_of_higher_precedence),
 		cmocka_unit_test(the_wait_for_a_pod_holds_back_other_endings_and_outlasts_an_election),
@@ -577,7 +573,7 @@ int main(void)
 		cmocka_unit_test(a_drain_begins_just_after_the_changefeeds_have_passed_its_moment),
 		cmocka_unit_test(a_terminating_pod_waits_30_s_for_a_sink_and_reads_the_cause_of_its_lag),
 		cmocka_unit_test(a_request_that_waits_long_for_a_sink_reads_all_metrics_only_twice_a_minute),
-		cmocka_unit_test(a_request_does_not_wait_for_its_moment_while_the_lists_fail),
+		cmocka_unit_test(a_request_ends_when_the_lists_have_failed_for_a_minute),
 		cmocka_unit_test(a_pod_leaves_the_inventories_to_its_pauser_while_that_is_busy),
 		cmocka_unit_test(a_short_wait_for_the_sinks_is_no_reason_to_report),
 	};

@@ -1143,14 +1143,13 @@ static void an_older_build_that_was_taken_for_a_newer_one_is_found_out(void **st
 
 /* TiCDC refuses the question for its family. Of ten answers to the drain call, the last ones are 10 instead of 0. Returns the state after a minute,
  * or the end that came before. */
-static enum td_core_state drain_an_unknown_family(unsigned tens, bool is_silent)
+static enum td_core_state drain_an_unknown_family(unsigned tens)
 {
 	struct script s;
 
 	script_begin(&s, TD_FAMILY_MANAGED);
 	script_pass(&s, 100);
 	s.fails[TD_REQUEST_FAMILY] = "500";
-	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = is_silent;
 	script_delete(&s);
 	for (int i = 0; i < 600 && !td_state_is_terminal(s.core.state); i++) {
 		s.left = s.asked[TD_REQUEST_DRAIN] % 10 < 10 - tens ? 0 : 10;
@@ -1162,11 +1161,9 @@ static enum td_core_state drain_an_unknown_family(unsigned tens, bool is_silent)
 static void a_drain_call_that_counts_calls_delays_no_pod_where_the_family_is_unknown(void **state)
 {
 	(void)state;
-	assert_int_equal(drain_an_unknown_family(1, false), TD_STATE_UNDRAINABLE);
-	assert_int_equal(drain_an_unknown_family(1, true), TD_STATE_UNRESPONSIVE);
+	assert_int_equal(drain_an_unknown_family(1), TD_STATE_UNDRAINABLE);
 	/* Two in a row are a count of tables. */
-	assert_int_equal(drain_an_unknown_family(2, false), TD_STATE_ASKING);
-	assert_int_equal(drain_an_unknown_family(2, true), TD_STATE_ASKING);
+	assert_int_equal(drain_an_unknown_family(2), TD_STATE_ASKING);
 }
 
 /* The helper's password is right, so it knows the family, and its drain may take longer than a hand-off. */
@@ -1537,19 +1534,18 @@ static void a_silent_process_is_waited_for_while_ticdc_moves_its_work(void **sta
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
-	script_pass(&s, 100);
+	script_drain(&s);
 	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
-	script_delete(&s);
-	script_until(&s, TD_STATE_MOVING, 10500); /* after the guard's wait for its metrics */
 	for (s.left = 30; s.left; s.left--)
 		script_pass(&s, 10000);
 	assert_int_equal(s.core.state, TD_STATE_MOVING);
 	assert_in_range(script_until(&s, TD_STATE_UNRESPONSIVE, 30000), 14000, 20000);
 }
 
-static void a_silent_process_is_waited_for_when_ticdc_begins_late(void **state)
+static void a_drain_that_ticdc_has_put_off_is_not_requested_again_for_a_silent_process(void **state)
 {
 	struct script s;
+	unsigned requests;
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_NATIVE);
@@ -1558,11 +1554,12 @@ static void a_silent_process_is_waited_for_when_ticdc_begins_late(void **state)
 	script_until(&s, TD_STATE_ASKING, 1000);
 	script_pass(&s, 1000);
 	s.silent[TD_REQUEST_STATUS] = s.silent[TD_REQUEST_COUNTS] = true;
-	script_pass(&s, 50000);
+	script_pass(&s, 2000);
+	requests = s.asked[TD_REQUEST_DRAIN];
 	s.left = 10;
-	script_until(&s, TD_STATE_MOVING, 5000);
-	script_pass(&s, 50000);
-	assert_int_equal(s.core.state, TD_STATE_MOVING);
+	script_pass(&s, 70000);
+	assert_true(td_state_is_terminal(s.core.state));
+	assert_int_equal(s.asked[TD_REQUEST_DRAIN], requests);
 }
 
 /* What we move leaves, whatever TiCDC counts. */
@@ -1842,7 +1839,7 @@ int main(void)
 		cmocka_unit_test(handing_off_takes_a_minute_at_most),
 		cmocka_unit_test(another_coordinator_may_be_able_to_drain),
 		cmocka_unit_test(a_silent_process_is_waited_for_while_ticdc_moves_its_work),
-		cmocka_unit_test(a_silent_process_is_waited_for_when_ticdc_begins_late),
+		cmocka_unit_test(a_drain_that_ticdc_has_put_off_is_not_requested_again_for_a_silent_process),
 		cmocka_unit_test(a_silent_process_is_waited_for_while_its_tables_are_moved_by_us),
 		cmocka_unit_test(a_silent_process_whose_tables_nobody_can_move_is_undrainable),
 		cmocka_unit_test(a_silent_process_whose_work_does_not_move_is_let_go_after_a_minute),
