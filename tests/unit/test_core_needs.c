@@ -38,6 +38,13 @@ static void begin(int64_t lag_ms, int64_t still_ms)
 						       .has_tables_here = true};
 }
 
+/* The changefeeds to pause have been chosen, and the drain has begun. */
+static void begin_own_moves(void)
+{
+	test.core.pauses.termination.is_choice_made = true;
+	test.core.status.liveness = TD_DRAINING;
+}
+
 static bool needs(enum td_changefeed_need need)
 {
 	test.known.at = &test.changefeed;
@@ -78,7 +85,7 @@ static void a_lag_beyond_the_limit_needs_a_pause_until_the_lags_are_judged(void 
 	assert_false(needs(TD_NEEDS_PAUSE));
 	begin(LIMIT_MS + 1, 0);
 	assert_true(needs(TD_NEEDS_PAUSE));
-	test.core.pauses.termination.is_choice_made = true;
+	begin_own_moves();
 	assert_false(needs(TD_NEEDS_PAUSE));
 }
 
@@ -86,7 +93,7 @@ static void a_long_standstill_needs_a_pause_even_after_the_lags_are_judged(void 
 {
 	(void)state;
 	begin(90000, 90000);
-	test.core.pauses.termination.is_choice_made = true;
+	begin_own_moves();
 	assert_true(needs(TD_NEEDS_PAUSE));
 	test.changefeed.listed = checkpoint(90000, LIMIT_MS - 1);
 	assert_false(needs(TD_NEEDS_PAUSE));
@@ -210,8 +217,7 @@ static void a_backlog_below_the_limit_needs_the_same_although_it_has_passed_the_
 
 static void no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judged(void **state)
 {
-	bool *const reasons[] = {&test.changefeed.is_stopped, &test.changefeed.is_chosen_for_pause,
-				 &test.core.pauses.termination.is_choice_made};
+	bool *const reasons[] = {&test.changefeed.is_stopped, &test.changefeed.is_chosen_for_pause};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(reasons); i++) {
@@ -219,6 +225,9 @@ static void no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judge
 		*reasons[i] = true;
 		assert_needs_nothing();
 	}
+	begin(20000, 0);
+	begin_own_moves();
+	assert_needs_nothing();
 }
 
 /* The resolved time lags steadily by this much, and the checkpoint has advanced by 5 s since the moment. */
@@ -486,9 +495,66 @@ static void a_stuck_move_does_not_make_a_missed_pause_look_like_a_stop(void **)
 	assert_false(needs(TD_NEEDS_WAIT_FOR_HEALTH));
 }
 
+static void a_lag_between_the_choice_and_the_drain_needs_a_pause_unless_another_pod_drains(void **state)
+{
+	(void)state;
+	begin(20000, 0);
+	test.core.pauses.termination.is_choice_made = true;
+	assert_true(needs(TD_NEEDS_PAUSE));
+	test.core.peers.has_unfinished_drain = true;
+	assert_false(needs(TD_NEEDS_PAUSE));
+}
+
+static void a_changefeed_that_runs_with_a_lag_or_a_jump_rules_out_the_drain(void **state)
+{
+	(void)state;
+	begin(0, 0);
+	assert_false(needs(TD_NEEDS_PLAIN_STOP));
+	test.changefeed.jump.true_tso = 1;
+	assert_true(needs(TD_NEEDS_PLAIN_STOP));
+	begin(20000, 0);
+	assert_true(needs(TD_NEEDS_PLAIN_STOP));
+	test.changefeed.first.has_begun = true;
+	assert_false(needs(TD_NEEDS_PLAIN_STOP));
+	test.changefeed.is_chosen_for_pause = true;
+	assert_true(needs(TD_NEEDS_PLAIN_STOP));
+	test.changefeed.is_stopped = true;
+	assert_false(needs(TD_NEEDS_PLAIN_STOP));
+}
+
+static void a_storage_sink_rules_out_the_drain_only_while_it_runs(void **state)
+{
+	(void)state;
+	begin(0, 0);
+	assert_true(needs(TD_NEEDS_DETAILS));
+	test.changefeed.details = (struct td_changefeed_details){.are_read = true, .has_storage_sink = true};
+	assert_false(needs(TD_NEEDS_DETAILS));
+	assert_true(needs(TD_NEEDS_PLAIN_STOP));
+	test.changefeed.is_stopped = true;
+	assert_false(needs(TD_NEEDS_PLAIN_STOP));
+}
+
+static void a_split_table_or_a_missing_metric_rules_out_the_drain_only_beside_the_maintainer(void **state)
+{
+	(void)state;
+	for (int is_split = 0; is_split <= 1; is_split++) {
+		begin(0, 0);
+		test.changefeed.tables = is_split;
+		test.changefeed.details.has_split_table = is_split;
+		test.known.drain.missing_metrics = is_split ? 0 : TD_METRIC_TABLES;
+		assert_false(needs(TD_NEEDS_PLAIN_STOP));
+		test.changefeed.has_maintainer_here = true;
+		assert_true(needs(TD_NEEDS_PLAIN_STOP));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_lag_between_the_choice_and_the_drain_needs_a_pause_unless_another_pod_drains),
+		cmocka_unit_test(a_changefeed_that_runs_with_a_lag_or_a_jump_rules_out_the_drain),
+		cmocka_unit_test(a_storage_sink_rules_out_the_drain_only_while_it_runs),
+		cmocka_unit_test(a_split_table_or_a_missing_metric_rules_out_the_drain_only_beside_the_maintainer),
 		cmocka_unit_test(a_lag_of_unknown_cause_needs_a_wait_before_its_pause),
 		cmocka_unit_test(a_presumed_hold_needs_a_wait_that_does_not_put_off_the_pause),
 		cmocka_unit_test(a_lag_beyond_the_limit_needs_a_pause_until_the_lags_are_judged),

@@ -79,6 +79,10 @@ static void the_error_the_sink_and_the_mode_are_read(void **state)
 	assert_string_equal(last_info.error, "read-only");
 	get(*state, 200, INFO_WITH("'state':'normal','sink_uri':'tidb://s3:x@a','config':{'bdr_mode':true}"));
 	assert_true(!last_info.has_error && !last_info.has_consumers && last_info.is_bidirectional);
+	assert_true(!last_info.has_storage_sink && !last_info.may_split_tables);
+	get(*state, 200,
+	    INFO_WITH("'state':'normal','sink_uri':'S3://a','config':{'scheduler':{'enable_table_across_nodes':true}}"));
+	assert_true(last_info.has_storage_sink && last_info.has_consumers && last_info.may_split_tables);
 }
 
 static void on_done(const struct td_error *err, void *userdata)
