@@ -48,12 +48,12 @@ def _describe(error: Exception) -> str:
     return str(error)
 
 
-def request(address, method, path, body=None, seconds=_REQUEST_S):
+def request(address, method, path, body=None, seconds=_REQUEST_S, headers=()):
     """Sends one request, never through a proxy."""
     connection = http.client.HTTPConnection(address, timeout=seconds)
     try:
         text = None if body is None else json.dumps(body)
-        connection.request(method, path, text, {"Content-Type": "application/json"})
+        connection.request(method, path, text, {"Content-Type": "application/json", **dict(headers)})
         response = connection.getresponse()
         return Response(response.status, response.headers.get_content_type(), response.read().decode(errors="replace"))
     except (OSError, http.client.HTTPException) as error:

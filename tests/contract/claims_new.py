@@ -2,7 +2,7 @@
 
 import time
 
-from capture import samples
+from capture import request, samples
 from registry import holds_for
 from targets import MANAGED, NATIVE, UNDRAINABLE
 from ticdc import CHANGEFEED, DEFAULT_LEASE_S, SCOPE
@@ -82,6 +82,23 @@ def claim_one_process_exports_an_advancing_resolved_ts(ticdc):
     expect("the processes that export it", [each for each in captures if resolved_ms(each)], [exporter])
     now_ms = time.time() * 1000
     until("it passes the present time", lambda: any(0 < ms - now_ms < 60000 for ms in resolved_ms(exporter)))
+
+
+@holds_for(NATIVE)
+def claim_a_request_that_counts_as_forwarded_three_times_is_not_forwarded(ticdc):
+    """With TLS, the sidecar keeps its connection for such requests, because only a forward leaks another."""
+    owner, capture, _ = ticdc.begin()
+    path, headers = f"/api/v2/changefeeds/{CHANGEFEED}?{SCOPE}", {"TiCDC-ForwardTimes": "3"}
+    statuses = [request(each.address, "GET", path, headers=headers).status for each in (owner, capture)]
+    expect("the statuses of the coordinator and of another capture", statuses, [200, 500])
+
+
+@holds_for(NATIVE)
+def claim_the_detail_of_a_changefeed_has_the_scheme_of_its_sink(ticdc):
+    """A storage sink rules out a drain."""
+    owner, *_ = ticdc.begin()
+    sink_uri = owner.get(f"/api/v2/changefeeds/{CHANGEFEED}?{SCOPE}")["sink_uri"]
+    expect("the scheme", sink_uri.partition(":")[0], "blackhole")
 
 
 @holds_for(UNDRAINABLE, MANAGED)

@@ -162,12 +162,24 @@ class Connections(unittest.TestCase):
         sim.ask(sim.third, "/api/v2/captures")
         self.assertEqual(sim.connections(), [1, 0, 0])
 
-    def test_a_call_about_tables_leaves_two_at_the_coordinator_or_one_if_sent_to_the_maintainer(self):
+    def test_each_way_to_the_tables_leaves_as_many_as_on_a_real_ticdc(self):
+        """These were counted on v8.5.8, at the coordinator, the maintainer and the third capture."""
+        close, unforwarded = {"connection": "close"}, {"ticdc-forwardtimes": "3"}
+        for receiver, headers, status, left in (
+                ("maintainer", {}, 200, [1, 1, 0]), ("maintainer", close, 200, [1, 1, 0]),
+                ("maintainer", unforwarded, 200, [1, 1, 0]),
+                ("coordinator", {}, 200, [2, 2, 0]), ("coordinator", close, 200, [2, 1, 0]),
+                ("coordinator", unforwarded, 500, [1, 0, 0]),
+                ("third", {}, 200, [2, 2, 1]), ("third", close, 200, [2, 1, 1]), ("third", unforwarded, 500, [1, 0, 1])):
+            with self.subTest(receiver=receiver, headers=headers):
+                sim = Large(tables=3, tls=True)
+                response = sim.ask(getattr(sim, receiver), f"{PATH}/tables", **headers)
+                self.assertEqual((response.status, sim.connections()), (status, left))
+
+    def test_a_request_that_forbids_a_forward_leaves_none(self):
         sim = Large(tls=True)
-        sim.ask(sim.third, f"{PATH}/tables", connection="close")
-        self.assertEqual(sim.connections(), [2, 1, 1])
-        sim.ask(sim.maintainer, f"{PATH}/tables", connection="close")
-        self.assertEqual(sim.connections(), [3, 2, 1])
+        statuses = [sim.ask(address, PATH, **{"ticdc-forwardtimes": "3"}).status for address in (sim.coordinator, sim.third)]
+        self.assertEqual((statuses, sim.connections()), ([200, 500], [0, 0, 0]))
 
     def test_they_close_when_their_opener_exits(self):
         sim = Large(tls=True)

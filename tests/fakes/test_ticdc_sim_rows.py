@@ -7,6 +7,7 @@ import re
 import unittest
 
 import test_ticdc_sim
+from ticdc_sim import sinks
 from ticdc_sim.scans import Scans
 
 HEALTHY, NAME = "changefeed-000", "changefeed-001"
@@ -57,6 +58,38 @@ def with_stuck_move(family="N1"):
     sim.move()
     sim.sleep(12)
     return sim
+
+
+class StorageSinks(unittest.TestCase):
+    def setUp(self):
+        self.sim = Sim(move_ms=100)
+        self.sim.fault("tables_unbalanced")
+        self.sim.cluster.changefeeds[NAME].sink_uri = "s3://bucket/orders?protocol=csv"
+        self.tables = self.sim.tables(NAME)[self.sim.id(self.sim.sick)]
+
+    def begin_move(self):
+        self.sim.table = self.tables.pop()
+        self.sim.move()
+
+    def ms_until_closed(self):
+        before = self.sim.truth(self.sim.sick)["dispatchers"]
+        return self.sim.took(lambda: self.sim.truth(self.sim.sick)["dispatchers"] < before)
+
+    def wait_for_flush(self):
+        self.begin_move()
+        self.assertLessEqual(self.ms_until_closed(), sinks.FLUSH_MS + 100)
+
+    def test_a_table_closes_at_the_next_flush(self):
+        self.wait_for_flush()
+        self.sim.sleep(2)
+        self.begin_move()
+        self.assertAlmostEqual(self.ms_until_closed(), sinks.FLUSH_MS - 2000, delta=100)
+
+    def test_a_maintainer_that_restarts_before_that_flush_is_unsafe(self):
+        self.wait_for_flush()
+        self.begin_move()
+        self.sim.drain_origin()
+        self.assertEqual(len(self.sim.unsafe_restarts()), 1)
 
 
 class Removals(unittest.TestCase):

@@ -1,11 +1,11 @@
 """The endpoints that create and remove a changefeed in all families, and the pause and the resume of family C.
 
-A changefeed gets the tables of Cluster.schema that its filter names. Wildcards and sinks are not simulated.
+A changefeed gets the tables of Cluster.schema that its filter names. Wildcards are not simulated.
 """
 
 import json
 
-from . import endpoints, pauses
+from . import endpoints, pauses, sinks
 from .errors import ApiError
 
 
@@ -26,6 +26,7 @@ def create(cluster, capture, request):
                                redo=config.get("consistent", {}).get("level") == "eventual",
                                keyspace=body.get("namespace", "default"),
                                splits=config.get("scheduler", {}).get("enable_table_across_nodes", False))
+        cluster.changefeeds[name].sink_uri = body.get("sink_uri", sinks.DEFAULT_URI)
     return endpoints.answer({"id": name})
 
 

@@ -14,6 +14,8 @@ The rest was seen beside a hung MySQL connection or a silent Kafka broker. It is
 cannot make a sink hang. Not simulated: that Kafka's timeouts end such a wait after some minutes.
 """
 
+from . import sinks
+
 
 def _named(cluster, name, capture):
     fault = capture and capture.up and cluster.faults.find(name, capture)
@@ -30,7 +32,9 @@ def _unflushed(cluster, capture):
 def keeps_table(cluster, operator):
     """True if the operator moves a table that its origin cannot close."""
     origin = hasattr(operator, "span") and cluster.registered(operator.origin)
-    return operator.changefeed.id in _unflushed(cluster, origin)
+    if not origin:
+        return False
+    return operator.changefeed.id in _unflushed(cluster, origin) or sinks.awaits_flush(cluster, operator)
 
 
 def hung_in(cluster, capture):
