@@ -134,7 +134,7 @@ static bool is_at_or_bound_for(const struct piece *piece, int capture)
 /* Counts the capture's pieces that decide where this piece goes. */
 static int count_load(const struct ticdc *t, int capture, int piece)
 {
-	bool counts_own_feed = t->places_for_each_feed && !is_maintainer(piece);
+	bool counts_own_feed = t->has_real_schedulers && !is_maintainer(piece);
 	int first = counts_own_feed ? piece - piece % (1 + TABLES) : 0;
 	int end = counts_own_feed ? first + 1 + TABLES : PIECES;
 	int maintainers = 0, pieces = 0;
@@ -227,6 +227,15 @@ static void end_moves(struct ticdc *t)
 	}
 }
 
+static bool may_send_maintainer(const struct ticdc *t)
+{
+	int moving = 0;
+
+	for (int i = 0; i < PIECES; i += 1 + TABLES)
+		moving += t->pieces[i].to != NOBODY;
+	return moving < MAINTAINER_MOVES_MAX;
+}
+
 static void close_paused_piece(struct ticdc *t, struct piece *piece, bool is_its_maintainer)
 {
 	bool stays = piece->cannot_close;
@@ -240,7 +249,7 @@ static void close_paused_piece(struct ticdc *t, struct piece *piece, bool is_its
 }
 
 /* What is nowhere is placed; what waits for a retry is closed. */
-static void place_pieces_of(struct ticdc *t, const struct feed *feed, bool frozen)
+static void place_pieces_of(struct ticdc *t, const struct feed *feed, bool places_maintainer)
 {
 	int first = (int)(feed - t->feeds) * (1 + TABLES);
 	int last = first + TABLES;
@@ -254,7 +263,7 @@ static void place_pieces_of(struct ticdc *t, const struct feed *feed, bool froze
 			if (piece->at != NOBODY && (i == first || (!feed->keeps && rng_chance(t->rng, 100))))
 				leave(t, piece);
 		} else if (piece->at == NOBODY && piece->to == NOBODY) {
-			if (t->arch != CLASSIC && (i == first ? !frozen : is_led(t, i)))
+			if (t->arch != CLASSIC && (i == first ? places_maintainer : is_led(t, i)))
 				send(t, piece, destination(t, i));
 		} else if (t->churn_permille && i != first && rng_chance(t->rng, t->churn_permille) && is_led(t, i)) {
 			leave(t, piece);
@@ -268,8 +277,13 @@ static void place(struct ticdc *t)
 
 	for (int c = 0; c < t->capture_count && t->arch == NATIVE; c++) /* until the drain is asked for anew */
 		frozen = frozen || (t->captures[c].listed && t->captures[c].liveness && t->target == NOBODY);
-	for (int feed = 0; feed < FEEDS; feed++)
-		place_pieces_of(t, &t->feeds[feed], frozen);
+	for (int feed = 0; feed < FEEDS; feed++) {
+		const struct piece *maintainer = &t->pieces[feed * (1 + TABLES)];
+
+		if (maintainer->at == NOBODY && maintainer->to == NOBODY)
+			frozen = frozen || !may_send_maintainer(t);
+		place_pieces_of(t, &t->feeds[feed], !frozen);
+	}
 }
 
 /* ---- captures ---- */
@@ -421,6 +435,8 @@ static void move_batch_off(struct ticdc *t, int capture, int first, int end)
 		 * (GetDrainingOrStoppingNodes), so none hangs in an unmarked capture. */
 		if (is_maintainer(i) && t->ddls_to_come && !t->captures[capture].liveness)
 			continue;
+		if (is_maintainer(i) && (t->now_ms < t->maintainers_ms || !may_send_maintainer(t)))
+			continue;
 		send(t, piece, destination(t, i));
 		if (is_maintainer(i) && piece->to != NOBODY && t->ddls_to_come)
 			meet_ddl(t, piece, feed_of(t, i));
@@ -477,6 +493,8 @@ static enum drain_verdict drain_native(struct ticdc *t, int capture, int *ret_le
 			return ACCEPTED;
 		}
 		begin_drain(t, capture);
+		if (t->has_real_schedulers)
+			t->maintainers_ms = soon(t, 100, 1200); /* an idle drain scheduler looks once a second */
 		for (int i = 0; i < PIECES; i += 1 + TABLES)
 			feed_of(t, i)->tracked = is_led(t, i) && t->pieces[i].to == NOBODY && !feed_of(t, i)->is_forgotten;
 	}

@@ -25,6 +25,7 @@
 #define REPLICAS 3
 #define SETTLED_MS SECONDS(50) /* all first pods have their share of the work by then, and no fault has begun */
 #define OLDEST_HANG_MS SECONDS(60)
+#define LONGEST_RESTART_MS SECONDS(1800)
 #define USUAL_RESTARTS 10
 #define FULL_RESTARTS 200 /* so many measure the share of full drains, without an allowance for chance */
 #define DRAINED_PERCENT 95
@@ -122,7 +123,7 @@ static void draw_cluster(void)
 				  .has_tls = kind->has_tls,
 				  .has_merged_sidecars = true,
 				  .has_batch_for_each_feed = true,
-				  .places_for_each_feed = true,
+				  .has_real_schedulers = true,
 				  .has_no_slow_joins = true,
 				  .fastest_move_ms = 700,
 				  .request_ms = 2,
@@ -281,6 +282,17 @@ static void await_pauses(void *)
 	sim_after(TICK_MS, await_pauses, NULL);
 }
 
+/* The balancer returns only a batch of maintainers in each period. The life must last until all have returned. */
+static void await_returns(void *)
+{
+	int batches = FEEDS / REPLICAS / MAINTAINER_MOVES_MAX;
+
+	if (world.pods[0].is_gone || sim_now_ms() > restart_ms + LONGEST_RESTART_MS)
+		return;
+	world.busy_until_ms = later(world.busy_until_ms, sim_now_ms() + SECONDS(2) + batches * MAINTAINERS_PERIOD_MS);
+	sim_after(SECOND, await_returns, NULL);
+}
+
 static void count_drained_pods(void)
 {
 	for (const struct pod *pod = world.pods; pod < world.pods + REPLICAS; pod++) {
@@ -295,6 +307,7 @@ static void play(enum side side)
 {
 	outcome = &outcomes[side];
 	sim_after(restart_ms, forget_exposures, NULL);
+	sim_after(restart_ms, await_returns, NULL);
 	add_incident(INCIDENT_ROLLING_RESTART, THE_WHOLE_CLUSTER, restart_ms, 0);
 	world_live();
 	count_drained_pods();
@@ -375,7 +388,7 @@ static void live(void)
 	kind = chosen_kinds[sim_seed() % chosen_count];
 	outcomes = sim_shared_memory(SIDE_COUNT * sizeof(*outcomes));
 	/* The first deletion meets any moment of the coordinator's balancer. */
-	restart_ms = SETTLED_MS + TICK_MS * sim_range(0, SECONDS(15) / TICK_MS);
+	restart_ms = SETTLED_MS + TICK_MS * sim_range(0, MAINTAINERS_PERIOD_MS / TICK_MS);
 	draw_cluster();
 	draw_condition();
 	sim_branch(play_with_ticdc_drain);
