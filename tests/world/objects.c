@@ -7,9 +7,13 @@
 
 json_t *node_at(const json_t *object, const char *path)
 {
-	size_t len = strcspn(path, ".");
-	json_t *node = json_object_getn(object, path, len);
+	size_t len;
+	json_t *node;
 
+	if (!object)
+		return NULL;
+	len = (size_t)(strchrnul(path, '.') - path);
+	node = json_object_getn(object, path, len);
 	return path[len] && node ? node_at(node, path + len + 1) : node;
 }
 
