@@ -99,11 +99,11 @@ def scenario_budget_beside_a_job(name):
                      "spec": {"template": template}})
         world.kubectl("wait", "job/create-changefeed", "--for=condition=Complete", "--timeout=90s")
         pod, began = world.pod("ticdc-1"), time.time()
-        world.sim("POST", "/sim/fault", {"name": "freeze"})
+        world.freeze_drains()
         assert evict(world, pod), world.kubectl("describe", "pdb")
         wait_for("the budget refuses a second eviction", lambda: is_eviction_refused(world), 90)
         said = plugin(world, "check", check=False)
         assert "NOTE   a PodDisruptionBudget" in said and "maxUnavailable" not in said, said
-        world.sim("POST", "/sim/fault", {"name": "freeze", "enabled": False})
+        world.freeze_drains(False)
         expect_drained(world, "eviction beside a Job's pod", pod, began)
         return world.finish()

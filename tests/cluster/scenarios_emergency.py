@@ -32,12 +32,13 @@ def timer_runs(world, pod):
 def scenario_off_on_and_abort(name):
     """No move ends, and the exit timer takes 300 s, so only the plugin can end a pod in time."""
     own_grace = {"terminationGracePeriodSeconds": 300}
-    with OnCall(name, 4, move_ms=600000, deploy=False, pod_spec=own_grace) as world:
+    with OnCall(name, 4, deploy=False, pod_spec=own_grace) as world:
         world.ticdc.update(command=start_command(world, "exec {}"), args=[])
         world.early_allowed = True
         world.upgrade("sidecarTemplate.rollout=AllPods,maxDrainSeconds=400")
         world.wait_injecting()
         world.deploy_bare()
+        world.freeze_drains()
         world.stop_controller()
         settings = world.settings_file()
         _, undrained, draining = world.pods()

@@ -108,6 +108,7 @@ def pause_and_replay(world):
 
 def stop_a_pod_beside_a_hang(world):
     """Returns the checkpoint in the pod's report."""
+    world.early_allowed = True  # no drain begins beside a hang that is not paused
     _, sick, healthy = world.pods()
     world.fault("connection_hangs", capture=world.capture(sick)["id"], changefeeds=[CHANGEFEED], ago_ms=LAG_MS)
     assert sick["metadata"]["name"] in listed(world)

@@ -102,7 +102,8 @@ def scenario_on_call_guide(name):
 @alarms.expect_risk()  # The pod stops amid moves that never end.
 def scenario_on_call_ends_the_hook(name):
     """The pod stops long before its grace period ends, although its drain would take longer still."""
-    with World(name, pods=2, grace=600, move_ms=600000) as world:
+    with World(name, pods=2, grace=600) as world:
+        world.freeze_drains()
         world.early_allowed = True
         pod = world.pod("ticdc-1")
         delete(world, pod)

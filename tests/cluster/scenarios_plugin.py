@@ -100,10 +100,11 @@ def lose_sidecar(world, name):
     wait_for(f"the sidecar of {name} is down", is_down)
 
 
-@alarms.expect_risk()  # The pods stop amid moves that have held the checkpoints back.
+@alarms.expect_risk()  # The pods stop amid moves that never end.
 def scenario_plugin_way_out(name):
     """A pod hangs, with its sidecar alive or dead: the command that `explain` ends with lets it go."""
-    with World(name, grace=300, move_ms=60000) as world:
+    with World(name, grace=300) as world:
+        world.freeze_drains()
         world.early_allowed = True
         world.stop_controller()
         lose_sidecar(world, "ticdc-1")

@@ -57,8 +57,9 @@ def assert_outlives_grace(world, pod, grace_s):
 def scenario_slow_exit_of_process_1(name):
     """A shorter grace period kills nothing, whether it comes while the hook waits or after SIGTERM."""
     own_grace = {"terminationGracePeriodSeconds": 600}
-    with World(name, pods=2, grace=600, move_ms=600000, pod_spec=own_grace, start=False) as world:
+    with World(name, pods=2, grace=600, pod_spec=own_grace, start=False) as world:
         deploy(world, "exec {}")
+        world.freeze_drains()
         pod = world.pod("ticdc-1")
         delete(world, pod)
         wait_for("the hook waits", lambda: hook_runs(world, pod))
