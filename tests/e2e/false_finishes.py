@@ -69,7 +69,8 @@ ROWS = {
                                 sidecar=PAUSE_OFF),
     "backoff_in_the_middle": Row("the same", (("backoff", {"changefeeds": 3, "ms": UNTIL_ENDED_MS}),), from_the_start=False),
     "not_bootstrapped": Row("maintainers list table 0 alone", (("unbootstrapped", {"changefeeds": 3}),), says_zero=True),
-    "placed_nowhere": Row("listed under node ''", (("spans_nowhere", {"capture": "mine"}), ("freeze", {"work": "dispatchers"}))),
+    "placed_nowhere": Row("listed under node ''", (("spans_nowhere", {"capture": "mine"}), ("freeze", {"work": "dispatchers"})),
+                          from_the_start=False),
     "redo": Row("only mode 0 has left", (("freeze", {"work": "dispatchers", "mode": 1}),), sim=("--redo", "6")),
     "maintainers": Row("only tables have left", (("freeze", {"work": "maintainers"}),)),
     # These changefeeds also stand still, and a classic pod only waits for them with Hold.
@@ -115,7 +116,8 @@ def set_faults_in_the_middle(cluster, stop, faults):
     wait_for("tables begin to leave", lambda: is_moving(stop) and not stop.truth()["maintainers"]
              and cluster.sim("GET", "/sim/state")["moving"]["dispatchers"])
     set_faults(cluster, stop, faults)
-    cluster.fault("freeze", enabled=False)
+    if "freeze" not in dict(faults):
+        cluster.fault("freeze", enabled=False)
 
 
 def heal(cluster):

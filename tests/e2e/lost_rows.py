@@ -5,7 +5,8 @@ that the sidecar says counts. A request or a release is excused if the move bega
 A release is also excused at a deadline that ticdc-drain did not shorten, or if no other pod should have stopped first.
 
 ticdc-sim also records the rows that a held table loses behind a jump of its checkpoint (holds.py).
-Nothing excuses those, nor what a drain does to a later version: a skipped CREATE TABLE, or writes that stop.
+Nothing excuses those, nor the rows that a drain costs a new table (new_tables.py), nor what a drain does to a later
+version: a skipped CREATE TABLE, or writes that stop.
 """
 
 import dataclasses
@@ -100,20 +101,6 @@ def of_new_tables(cluster):
     """Returns the losses of new tables' rows that a table has caused by following its maintainer in a drain."""
     return [event for event in cluster.judge().get("timeline", ())
             if event["event"] == "new_table_loses_rows" and not event["in_return"]]
-
-
-def unmarked_new_tables(cluster):
-    """Returns the changefeeds with such a loss that no report marks as at risk. A request has only its Warning."""
-    damaged = {event["changefeed"] for event in of_new_tables(cluster)}
-    if not damaged:
-        return damaged
-    drains = cluster.kube_sim("GET", "/sim/drainrequests")
-    entries = [entry for drain in drains for entry in drain.get("status", {}).get("laggingChangefeeds", ())]
-    stopped = {drain["spec"].get("podUID") for drain in drains}
-    warnings = " ".join(event["message"] for event in cluster.events()
-                        if event["reason"] == "RowsAtRisk" and event["involvedObject"]["uid"] not in stopped)
-    damaged = {name for name in damaged if name not in warnings}
-    return damaged - {entry["changefeed"].split("/")[1] for entry in entries if entry.get("atRisk")}
 
 
 def provoked(cluster):

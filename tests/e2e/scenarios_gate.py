@@ -10,10 +10,10 @@ import tempfile
 import alarms
 from certificates import make_authority, sign
 from claims import Stop, cluster_of, daemon_of, holds, is_moving
-from harness import PATIENCE_S, call, wait_for
+from harness import call, wait_for
 from steps import frozen_moves
 
-SLOW_MOVE_S = 45
+HOOK_ASKS_S = 60
 
 
 def first_process(cluster, pod):
@@ -146,10 +146,11 @@ def scenario_account_is_gone_and_the_container_restarts():
         wait_for("it is ready", lambda: cluster.is_ready(other.pod))
 
 
-@alarms.expect("ChangefeedsPaused")  # These moves keep the checkpoints still for longer than the limit of the pause.
 def scenario_restored_into_another_namespace():
     """A backup tool makes the pods anew with all that they had: their hooks still name the old ones. It takes longer than curl would ask again."""
-    with cluster_of("N1", sim_args=("--move-ms", f"{SLOW_MOVE_S}000"), changefeeds=9, tables=30,
-                    hook_args=("--header", "Pod: before/ticdc-9")) as cluster:
-        cluster.configure("tables_unbalanced")  # each return of a table would cost two of these slow moves
-        Stop(cluster).delete().drained(PATIENCE_S + 3 * SLOW_MOVE_S)
+    with cluster_of("N1", changefeeds=9, tables=30, hook_args=("--header", "Pod: before/ticdc-9")) as cluster:
+        cluster.configure("freeze")
+        stop = Stop(cluster).delete()
+        stop.hold(HOOK_ASKS_S + 10)
+        cluster.configure("freeze", enabled=False)
+        stop.drained()

@@ -1,13 +1,6 @@
 """A table that follows its maintainer can cost a new table its first rows, so the tables leave first."""
 
-import time
-
-import alarms
 from claims import Stop, cluster_of
-from harness import wait_for
-from scenarios_outages import fault_once_draining
-
-FIRST_THREE = [f"changefeed-{number:03}" for number in range(3)]
 
 
 def followers_of(cluster, stop: Stop) -> list[str]:
@@ -57,22 +50,3 @@ def scenario_tables_leave_first_when_the_name_of_their_pod_is_gone():
         stop.drained()
         assert not followers_of(cluster, stop)
         assert '"event":"move_refused"' not in cluster.log_of(stop.pod)
-
-
-@alarms.expect_risk()
-def scenario_tables_that_must_follow_are_marked_only_beside_a_new_table():
-    """Only the labels of the real metrics tell which changefeeds create tables. In virtual time, all of them do."""
-    with cluster_of("N1", changefeeds=6, tables=54, sim_args=("--split", "6", "--parts", "2")) as cluster:
-        stop = Stop(cluster)
-        began_ms = time.time() * 1000
-        with fault_once_draining(stop, "creates_tables", changefeeds=FIRST_THREE, every_ms=300):
-            stop.delete()
-        stop.drained()
-        followed = {name.split("/")[0] for name in followers_of(cluster, stop)}
-        assert followed & set(FIRST_THREE) and followed - set(FIRST_THREE), followed
-        wait_for("the report is finished", lambda: "completionTime" in stop.status())
-        marks = {entry["changefeed"].split("/")[1]: entry
-                 for entry in stop.status().get("laggingChangefeeds", ()) if entry.get("atRisk")}
-        assert marks.keys() == followed & set(FIRST_THREE), marks
-        for entry in marks.values():
-            assert entry["reason"] == "NewTable" and int(entry["checkpointTs"]) >> 18 <= began_ms, entry

@@ -40,7 +40,13 @@ def scenario_process_cannot_reach_the_coordinator_managed():
 
 
 def scenario_metrics_take_11_s():
-    bothered("N1", "http", path_prefix="/metrics", action="slow", delay_ms=11000)
+    """They become so slow when the drain has begun. Earlier, they could not show that the tables are still away."""
+    with cluster_of("N1") as cluster:
+        with frozen_moves(cluster):
+            stop = Stop(cluster).delete()
+            wait_for("its drain is on", lambda: is_moving(stop))
+            cluster.fault("http", capture=stop.address, path_prefix="/metrics", action="slow", delay_ms=11000)
+        stop.drained()
 
 
 def scenario_metrics_have_several_mib():
@@ -86,10 +92,22 @@ def scenario_330000_tables():
 def scenario_process_hangs():
     """Nobody can prove that it is empty, but TiCDC moves its work, and says so: it is let go, long before the end of its grace period."""
     with cluster_of("N1") as cluster:
+        with frozen_moves(cluster):
+            stop = Stop(cluster).delete()
+            wait_for("its drain is on", lambda: is_moving(stop))
+            cluster.fault("http", capture=stop.address, path_prefix="/", action="hang")
+        stop.undrained("NoAnswer")
+        assert not holds(wait_for("the judge has its stop", stop.stop)["truth"]), stop.stop()
+        assert any(answer["count"] == 0 for answer in stop.answers()), "no other capture was asked"
+
+
+def scenario_process_hangs_before_its_drain():
+    """No read can show that its tables have left before their maintainers, so no drain begins."""
+    with cluster_of("N1", early_allowed=True) as cluster:
         stop = Stop(cluster)
         cluster.fault("http", capture=stop.address, path_prefix="/", action="hang")
-        stop.delete().undrained("NoAnswer")
-        assert not holds(wait_for("the judge has its stop", stop.stop)["truth"]), stop.stop()
+        opened = stop.delete().end(PATIENCE_S + SILENT_AND_STUCK_S)
+        assert opened["phase"] == "Undrained" and not stop.answers(), (opened, stop.answers())
 
 
 # The slow moves cause a lag that a sidecar without metrics may take for a risk. Those alarms are false, because the pod

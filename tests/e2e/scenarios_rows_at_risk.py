@@ -58,13 +58,13 @@ def assert_is_reported(stop, entry):
                  lambda pod=pod: RISK_SAMPLE in stop.cluster.ask_sidecar(pod, "/metrics"))
 
 
-@alarms.expect(*alarms.RISK)
-def scenario_rows_at_risk_beside_a_drained_pod():
-    """The hang is in another pod."""
-    with cluster_of("N1", sidecar_args=PAUSE_OFF, **SMALL) as cluster:
+@alarms.expect("Undrained", *alarms.RISK)
+def scenario_rows_at_risk_beside_an_unpaused_hang():
+    """The hang is in another pod, and rules out the drain."""
+    with cluster_of("N1", early_allowed=True, sidecar_args=PAUSE_OFF, **SMALL) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         entry = hang_in(sick)
-        healthy.delete().drained()
+        healthy.delete().stopped_plainly(entry["changefeed"], "is not paused")
         assert_is_reported(healthy, entry)
 
 

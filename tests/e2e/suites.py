@@ -48,8 +48,8 @@ PLUMBING = (
     "host_network_without_a_port_holds_no_pod",
     # TiCDC's responses and metrics, through the real parsers.
     "hold_of_all_tables_causes_no_pause_and_no_alarm", "jump_is_marked_and_spared_by_the_automatic_pause",
-    "guard_holds_a_request_until_the_changefeed_is_paused", "rows_at_risk_beside_a_drained_pod",
-    "tables_that_must_follow_are_marked_only_beside_a_new_table", "repair_outlasts_a_second_replay",
+    "guard_holds_a_request_until_the_changefeed_is_paused", "rows_at_risk_beside_an_unpaused_hang",
+    "split_table_rules_out_the_drain", "storage_sink_rules_out_the_drain", "repair_outlasts_a_second_replay",
     "false_finish_zero_at_once", "false_finish_garbage", "false_finish_field_is_missing",
     "version_of_a_peer_decides_whether_a_pod_is_drained", "later_version_hands_its_tables_off_without_a_drain",
     # Files, signals and processes.
