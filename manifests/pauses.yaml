@@ -21,7 +21,9 @@ spec:
       - {apiGroups: [drain.ticdc.dev], apiVersions: ["*"], operations: [DELETE], resources: [drainrequests], scope: "*"}
   variables:
     - name: open
-      expression: dyn(oldObject).?status.?pause.?changefeeds.orValue([]).filter(pause, pause.state != 'Ended')
+      expression: >-
+        (dyn(oldObject).?status.?pause.?changefeeds.orValue([]) + dyn(oldObject).?status.?pause.?furtherChangefeeds.orValue([]))
+        .filter(pause, pause.state != 'Ended')
     - name: changefeed # the status is anybody's text, and this part of it enters a command
       expression: >-
         variables.open[0].changefeed.matches('^[A-Za-z0-9][A-Za-z0-9_/-]{0,300}$') ? string(variables.open[0].changefeed) : 'NAME'

@@ -1,4 +1,8 @@
-/* No other write of a status names this field, so it outlasts the merge patches of all versions. */
+/* No other write of a status names this field, so it outlasts the merge patches of all versions.
+ *
+ * A daemon of 0.17.0 reads TD_PAUSES_FIRST_MAX entries of the list "changefeeds", and writes only
+ * those back. So any further pauses are in a second list, which its patches do not name. They have
+ * no messages, because etcd stores no object above 1.5 MiB. */
 #include "api/pause_field.h"
 
 #include "base/clock.h"
@@ -7,6 +11,9 @@
 #include "messages/message.h"
 
 #include <inttypes.h>
+
+#define FIRST_LIST "changefeeds"
+#define FURTHER_LIST "furtherChangefeeds"
 
 json_t *td_pause_field_get(const json_t *object)
 {
@@ -58,21 +65,34 @@ static bool read_entry(const json_t *entry, struct td_pause *ret)
 	return td_is_changefeed_name(ret->changefeed) && td_pause_state_name(ret->state);
 }
 
-void td_pause_field_read(const json_t *field, struct td_pause_record *ret)
+static void read_list(const json_t *entries, struct td_pause_record *ret)
 {
 	const json_t *entry;
 	size_t i;
 
-	td_pause_record_done(ret);
-	ret->pods = read_count(field, "pods");
-	ret->due_wall_ms = read_time(field, "resumeDueTime");
-	(void)read_text(field, "message", ret->message, sizeof(ret->message));
-	json_array_foreach (json_object_get(field, "changefeeds"), i, entry) {
+	json_array_foreach (entries, i, entry) {
 		struct td_pause pause;
 
 		if (ret->count < TD_PAUSES_MAX && read_entry(entry, &pause))
 			td_pause_record_add(ret, &pause);
 	}
+}
+
+void td_pause_field_read(const json_t *field, struct td_pause_record *ret)
+{
+	td_pause_record_done(ret);
+	ret->pods = read_count(field, "pods");
+	ret->due_wall_ms = read_time(field, "resumeDueTime");
+	(void)read_text(field, "message", ret->message, sizeof(ret->message));
+	read_list(json_object_get(field, FIRST_LIST), ret);
+	read_list(json_object_get(field, FURTHER_LIST), ret);
+}
+
+bool td_pause_field_is_pruned(const json_t *stored, const json_t *written)
+{
+	if (!stored)
+		return true;
+	return td_json_get_path(written, FURTHER_LIST) && !td_json_get_path(stored, FURTHER_LIST);
 }
 
 void td_pause_field_summarize(const json_t *field, struct td_pause_summary *ret)
@@ -143,14 +163,69 @@ static json_t *new_entry(const struct td_pause *pause)
 	return entry;
 }
 
-json_t *td_pause_field_patch(const struct td_pause_record *record)
+/* The order of a record with two lists. The first list then shows 0.17.0 whether any pause is open,
+ * and whether a request is under way. */
+enum entry_rank {
+	RANK_RESUMING,
+	RANK_PAUSING,
+	RANK_PAUSED,
+	RANK_NOTABLE,
+	RANK_RUNNING,
+	RANK_COUNT
+};
+
+static enum entry_rank rank_of(const struct td_pause *pause)
 {
-	json_t *entries = json_array();
+	if (pause->state == TD_PAUSE_RESUMING)
+		return RANK_RESUMING;
+	if (pause->state == TD_PAUSE_PAUSING)
+		return RANK_PAUSING;
+	if (pause->state == TD_PAUSE_PAUSED)
+		return RANK_PAUSED;
+	return pause->reason == TD_PAUSE_RUNNING ? RANK_RUNNING : RANK_NOTABLE;
+}
+
+static bool is_stored(const struct td_pause *pause)
+{
+	return td_pause_state_name(pause->state) != NULL;
+}
+
+static bool needs_further_list(const struct td_pause_record *record)
+{
+	size_t count = 0;
 
 	for (size_t i = 0; i < record->count; i++)
-		if (td_pause_state_name(record->at[i].state))
-			(void)json_array_append_new(entries, new_entry(&record->at[i]));
-	return json_pack("{s:{s:{s:o, s:i, s:o?, s:o?}}}", "status", "pause", "changefeeds",
-			 entries, "pods", (int)record->pods, "resumeDueTime",
+		count += is_stored(&record->at[i]);
+	return count > TD_PAUSES_FIRST_MAX;
+}
+
+static void append_entry(json_t *first, json_t *further, const struct td_pause *pause)
+{
+	json_t *entry = new_entry(pause);
+
+	if (json_array_size(first) < TD_PAUSES_FIRST_MAX) {
+		(void)json_array_append_new(first, entry);
+		return;
+	}
+	(void)json_object_del(entry, "message");
+	(void)json_array_append_new(further, entry);
+}
+
+json_t *td_pause_field_patch(const struct td_pause_record *record)
+{
+	json_t *first = json_array();
+	json_t *further = needs_further_list(record) ? json_array() : NULL;
+
+	for (enum entry_rank rank = 0; rank < RANK_COUNT; rank++) {
+		for (size_t i = 0; i < record->count; i++) {
+			const struct td_pause *pause = &record->at[i];
+			enum entry_rank own_rank = further ? rank_of(pause) : 0;
+
+			if (is_stored(pause) && own_rank == rank)
+				append_entry(first, further, pause);
+		}
+	}
+	return json_pack("{s:{s:{s:o, s:o?, s:i, s:o?, s:o?}}}", "status", "pause", FIRST_LIST,
+			 first, FURTHER_LIST, further, "pods", (int)record->pods, "resumeDueTime",
 			 new_time(record->due_wall_ms), "message", new_text(record->message));
 }

@@ -65,16 +65,54 @@ static bool replaces_reason(const struct td_lagging_changefeed *newer, enum td_r
 	return before == TD_RISK_NONE || (newer->risk != TD_RISK_NONE && !newer->is_undecided);
 }
 
-/* Appends a copy of the changefeed, unless it is among the list's first known_count entries. Such
- * an entry takes the changefeed's verdict, and the older of both checkpoints. */
-static void put(struct td_lagging_list *list, size_t known_count,
+/* The names of a list's entries, sorted, with their positions. The list may grow meanwhile. */
+struct name_index {
+	struct indexed_name {
+		const char *name;
+		size_t position;
+	} *at;
+	size_t count;
+};
+
+static int compare_names(const void *left, const void *right)
+{
+	return strcmp(((const struct indexed_name *)left)->name,
+		      ((const struct indexed_name *)right)->name);
+}
+
+/* The caller frees the member `at`. */
+static struct name_index index_names(const struct td_lagging_list *list)
+{
+	const struct name_index index = {.at = td_alloc(list->count * sizeof(*index.at)),
+					 .count = list->count};
+
+	for (size_t i = 0; i < list->count; i++)
+		index.at[i] = (struct indexed_name){.name = list->at[i].name, .position = i};
+	if (index.count)
+		qsort(index.at, index.count, sizeof(*index.at), compare_names);
+	return index;
+}
+
+/* Returns NULL if the list's index lacks the name. */
+static struct td_lagging_changefeed *find(const struct td_lagging_list *list,
+					  const struct name_index *index, const char *name)
+{
+	const struct indexed_name key = {.name = name};
+	const struct indexed_name *found;
+
+	if (!index->count)
+		return NULL;
+	found = bsearch(&key, index->at, index->count, sizeof(key), compare_names);
+	return found ? &list->at[found->position] : NULL;
+}
+
+/* Appends a copy of the changefeed, unless the list's index has its name. That entry then takes the
+ * changefeed's verdict, and the older of both checkpoints. */
+static void put(struct td_lagging_list *list, const struct name_index *known,
 		const struct td_lagging_changefeed *changefeed)
 {
-	struct td_lagging_changefeed *entry = NULL;
+	struct td_lagging_changefeed *entry = find(list, known, changefeed->name);
 
-	for (size_t i = 0; i < known_count && !entry; i++)
-		if (strcmp(list->at[i].name, changefeed->name) == 0)
-			entry = &list->at[i];
 	if (!entry)
 		entry = td_lagging_list_add(list, changefeed->name, changefeed->checkpoint_tso,
 					    false);
@@ -84,6 +122,15 @@ static void put(struct td_lagging_list *list, size_t known_count,
 		entry->risk = changefeed->risk;
 	entry->is_at_risk = changefeed->is_at_risk;
 	entry->is_undecided = changefeed->is_undecided;
+}
+
+static void put_all(struct td_lagging_list *list, const struct td_lagging_list *added)
+{
+	const struct name_index known = index_names(list);
+
+	for (size_t i = 0; i < added->count; i++)
+		put(list, &known, &added->at[i]);
+	free(known.at);
 }
 
 static size_t larger(size_t a, size_t b)
@@ -109,7 +156,7 @@ void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
 	struct td_lagging_list single = {0};
 
 	td_lagging_list_add(&single, name, checkpoint_tso, true)->risk = risk;
-	put(list, list->count, single.at);
+	put_all(list, &single);
 	td_lagging_list_sort_and_cut(list);
 	td_lagging_list_done(&single);
 }
@@ -117,10 +164,8 @@ void td_lagging_list_add_risk(struct td_lagging_list *list, const char *name,
 void td_lagging_list_merge(const struct td_lagging_list *a, const struct td_lagging_list *b,
 			   struct td_lagging_list *ret)
 {
-	for (size_t i = 0; i < a->count; i++)
-		put(ret, 0, &a->at[i]);
-	for (size_t i = 0; i < b->count; i++)
-		put(ret, a->count, &b->at[i]);
+	put_all(ret, a);
+	put_all(ret, b);
 	ret->omitted = larger(a->omitted, b->omitted);
 	td_lagging_list_sort_and_cut(ret);
 }
@@ -139,34 +184,26 @@ uint64_t td_lagging_list_hash(const struct td_lagging_list *list)
 	return hash;
 }
 
-static uint64_t oldest_tso(const struct td_lagging_changefeed *changefeed,
-			   const struct td_lagging_list *stored)
-{
-	for (size_t i = 0; i < stored->count; i++) {
-		const struct td_lagging_changefeed *other = &stored->at[i];
-
-		if (strcmp(other->name, changefeed->name) == 0 &&
-		    compare_age(other, changefeed) < 0)
-			return other->checkpoint_tso;
-	}
-	return changefeed->checkpoint_tso;
-}
-
 void td_lagging_list_select_risks(const struct td_lagging_list *list,
 				  const struct td_lagging_list *stored, struct td_lagging_list *ret)
 {
-	size_t known_count = ret->count;
+	const struct name_index known = index_names(ret);
+	const struct name_index stored_names = index_names(stored);
 
 	for (size_t i = 0; i < list->count; i++) {
 		struct td_lagging_changefeed risk = list->at[i];
+		const struct td_lagging_changefeed *former = find(stored, &stored_names, risk.name);
 
 		if (!risk.is_at_risk)
 			continue;
-		risk.checkpoint_tso = oldest_tso(&risk, stored);
+		if (former && former->checkpoint_tso < risk.checkpoint_tso)
+			risk.checkpoint_tso = former->checkpoint_tso;
 		risk.is_undecided = false;
 		risk.risk = TD_RISK_NONE;
-		put(ret, known_count, &risk);
+		put(ret, &known, &risk);
 	}
+	free(known.at);
+	free(stored_names.at);
 	td_lagging_list_sort_and_cut(ret);
 }
 

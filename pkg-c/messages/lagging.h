@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 /* A report, and the log, name at most this many changefeeds. */
-#define TD_LAGGING_MAX 100
+#define TD_LAGGING_MAX 1000
 
 /* The message of a finished report begins with this text if a changefeed is at risk. */
 #define TD_ROWS_AT_RISK_NOTICE                                                                     \

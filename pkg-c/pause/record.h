@@ -6,7 +6,7 @@
 #include "ticdc/changefeed.h"
 
 /* A report records at most this many pauses. */
-#define TD_PAUSES_MAX 100
+#define TD_PAUSES_MAX 1000
 #define TD_PAUSE_MESSAGE_MAX 640
 
 enum td_pause_state {

@@ -139,7 +139,8 @@ static void on_patched(json_t *object, const struct td_error *err, void *userdat
 	}
 	if (!accept_or_fail(store, object, err))
 		return;
-	if (!td_pause_field_get(object)) {
+	if (td_pause_field_is_pruned(td_pause_field_get(object),
+				     td_pause_field_get(store->patch))) {
 		fail(store, "the API server has dropped status.pause. Upgrade the CRD of "
 			    "DrainRequest, which the system chart installs");
 		return;

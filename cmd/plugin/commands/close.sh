@@ -11,6 +11,9 @@ CLOSE_QUERY='go-template=
 {{range .status.pause.changefeeds}}
   {{if ne (print .state) "Ended"}}{{$has_open_pause = true}}{{end}}
 {{end}}
+{{range .status.pause.furtherChangefeeds}}
+  {{if ne (print .state) "Ended"}}{{$has_open_pause = true}}{{end}}
+{{end}}
 <name>
   {{if not .spec.podUID}}request
   {{else if not .status.completionTime}}unfinished

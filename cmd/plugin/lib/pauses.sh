@@ -10,6 +10,9 @@ PAUSE_RUNBOOK=docs/operations.md#ticdcchangefeedleftpaused
 # The alert TicdcChangefeedLeftPaused has the same limit.
 RESUME_OVERDUE_SECONDS=300
 
+# Of each report, so many open pauses are shown. It can have 1,000.
+SHOWN_PAUSES=20
+
 report_pauses() {
   report_held_pauses
   report_skipped_pauses
@@ -44,15 +47,26 @@ report_open_pauses() (
   if contains "$load_errors" 'Forbidden): drainrequests'; then
     say "${2:-}cannot tell whether a pause is open, because you may not list DrainRequests"
   fi
-  rows pause | while IFS='|' read -r report changefeed state reason since due message; do
+  rows pause | awk -F '|' -v shown="$SHOWN_PAUSES" '++count[$1] <= shown' |
+    describe_open_pauses "${1:-}" "${2:-}"
+  rows pause | cut -d '|' -f 1 | uniq -c | while read -r count report; do
+    [ "$count" -gt "$SHOWN_PAUSES" ] || continue
+    say "${2:-}the report $report has $((count - SHOWN_PAUSES)) more open pauses. To see each:" \
+      "$plugin changefeeds"
+  done
+)
+
+# describe_open_pauses OVERDUE_PREFIX NOTE_PREFIX: reads rows of the kind pause.
+describe_open_pauses() (
+  while IFS='|' read -r report changefeed state reason since due message; do
     line="changefeed $changefeed has had an open pause since $since"
     line="$line ($state${reason:+, $reason}, report $report)."
     if [ -z "$due" ]; then
-      line="${2:-}$line A sidecar or the controller resumes it after the restart."
+      line="$2$line A sidecar or the controller resumes it after the restart."
     elif has_passed "$due" "$RESUME_OVERDUE_SECONDS"; then
-      line="${1:-}$line Its resume is OVERDUE: it was due at $due ($PAUSE_RUNBOOK)."
+      line="$1$line Its resume is OVERDUE: it was due at $due ($PAUSE_RUNBOOK)."
     else
-      line="${2:-}$line Its resume has been due since $due."
+      line="$2$line Its resume has been due since $due."
     fi
     say "$line${message:+${BREAK}The report says: $(with_options "$message")}"
   done

@@ -34,7 +34,8 @@ def admit(resource, obj, old=None):
 def admit_deletion(resource, obj):
     if resource is not DRAINREQUESTS:
         return
-    pauses = ((obj.get("status") or {}).get("pause") or {}).get("changefeeds") or []
+    record = (obj.get("status") or {}).get("pause") or {}
+    pauses = (record.get("changefeeds") or []) + (record.get("furtherChangefeeds") or [])
     if any(pause.get("state") != "Ended" for pause in pauses):
         raise ApiError(403, f'{resource.qualified} "{obj["metadata"]["name"]}" is forbidden: ValidatingAdmissionPolicy \'ticdc-drain-pauses\' '
                             "with binding 'ticdc-drain-pauses' denied request: this report is the only record of an open pause")
