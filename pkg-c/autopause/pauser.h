@@ -32,7 +32,8 @@ bool td_pauser_is_busy(const struct td_pauser *pauser);
 bool td_pauser_has_requested(const struct td_pauser *pauser);
 
 /* Begins a batch, unless the report could not be written before. No pause of it is requested after
- * until_ms. The pauser must not be busy. */
+ * until_ms. The pauser must not be busy. If the batch is too large for its time, it sets
+ * is_due_for_pause again in the records of the changefeeds that it leaves out. */
 void td_pauser_begin(struct td_pauser *pauser, const struct td_strv *changefeeds, int64_t until_ms);
 
 #endif

@@ -60,6 +60,18 @@ struct td_jump {
 	uint64_t ended_report_tso;
 };
 
+/* Whether a move waits for the sink. health/unclosed_moves.h follows that, from a "first read" on.
+ * The struct is zeroed if the last read has ruled it out. */
+struct td_unclosed_moves {
+	int64_t first_read_ms;
+	/* What that read has shown: by how much the slowest capture was behind the resolved time,
+	 * and how many moves the maintainer had begun. */
+	int64_t unwritten_ms;
+	uint32_t begun;
+	/* When the last read began, if that has shown such a move, or else 0. */
+	int64_t shown_ms;
+};
+
 /* A lag that the pod's own drain cannot have caused. */
 struct td_prior_lag {
 	bool exists;
@@ -187,6 +199,7 @@ struct td_known_changefeed {
 	int64_t resolved_lag_ms;
 	int64_t resolved_read_ms;
 	struct td_jump jump;
+	struct td_unclosed_moves unclosed;
 	/* True if the last read has compared the checkpoints of all its tables. */
 	bool is_compared;
 	/* When the last read that did so began, or 0. */
@@ -206,6 +219,8 @@ struct td_known_changefeed {
 	struct td_changefeed_wave wave;
 	/* Its checkpoint before a pause that was sent while is_compared was false, or 0. */
 	uint64_t unchecked_pause_tso;
+	/* True if the pauser has found it listed as stopped, and in no open automatic pause. */
+	bool has_users_pause;
 
 	/* ---- from the core ---- */
 

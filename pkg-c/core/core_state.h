@@ -231,6 +231,8 @@ struct td_pause_clocks {
 
 	/* This struct is zeroed until the pod terminates. */
 	struct td_termination_pauses {
+		/* When this process first saw the pod terminate. */
+		int64_t began_ms;
 		/* Only reads after this time count. It is when the pod began to terminate, or when
 		 * the sidecar woke from a suspension. */
 		int64_t since_ms;

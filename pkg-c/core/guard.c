@@ -175,6 +175,15 @@ static void watch_holds(struct td_core *core)
 	}
 }
 
+static void watch_moves(struct td_core *core)
+{
+	if (td_state_is_terminal(core->state) || !td_core_needs(core, TD_NEEDS_INVENTORIES))
+		return;
+	td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_SLOW_MS);
+	if (!td_pauses_have_batch(core))
+		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_SLOW_MS);
+}
+
 bool td_core_needs_peer_health(const struct td_core *core)
 {
 	if (!td_core_can_lose_rows(core) || !core->desired.pod_terminating)
@@ -190,4 +199,5 @@ void td_guard_run(struct td_core *core)
 	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
 		td_guard_watch_sinks(core);
 	watch_holds(core);
+	watch_moves(core);
 }

@@ -110,12 +110,18 @@ static bool sink_lags_beyond_limit(struct td_changefeed_facts facts)
 	       td_sink_lag_ms(facts) > facts.drain->lag_limit_ms;
 }
 
-/* A short grace period can end the wait before even a healthy changefeed has passed the moment. */
-static bool is_clearly_behind(struct td_changefeed_facts facts)
+/* True if the changefeed has yet to pass the moment, but neither lags nor stands still. A short
+ * grace period can end the sinks' time before even a healthy changefeed has passed. */
+static bool is_undecided(struct td_changefeed_facts facts)
 {
 	bool is_still = td_checkpoint_is_still_for(&facts.changefeed->listed, TD_STILL_MS);
 
-	return is_running(facts) && is_behind(facts) && (has_slow_sink(facts) || is_still);
+	return is_behind(facts) && !has_slow_sink(facts) && !is_still;
+}
+
+static bool is_clearly_behind(struct td_changefeed_facts facts)
+{
+	return is_running(facts) && is_behind(facts) && !is_undecided(facts);
 }
 
 static bool is_still_beyond_limit(struct td_changefeed_facts facts)
@@ -124,11 +130,56 @@ static bool is_still_beyond_limit(struct td_changefeed_facts facts)
 	       td_checkpoint_is_still_for(&facts.changefeed->listed, PAUSE_STILL_MIN_MS);
 }
 
+/* A storage sink writes only every few seconds, and gets none of the sidecar's moves. */
+static bool closes_tables_at_once(struct td_changefeed_facts facts)
+{
+	return is_running(facts) && !facts.changefeed->details.has_storage_sink;
+}
+
+/* True if a move waits for the sink, and the lists show the time that the changefeed has lost. A
+ * pause would make a long DDL begin again. With a redo log, each table waits for the logs of all
+ * others, also of those that are between two pods. */
+static bool has_unclosed_move(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	int64_t shown_ms = changefeed->unclosed.shown_ms;
+	bool is_shown = shown_ms && changefeed->listed.listed_ms - shown_ms < RETRY_MS;
+	int64_t limit_ms = changefeed->has_redo ? TD_STILL_MS : UNCLOSED_MS;
+
+	if (!closes_tables_at_once(facts) || !is_shown)
+		return false;
+	if (changefeed->runs_any_ddl && !changefeed->has_ended_ddl)
+		return false;
+	return changefeed->listed.added_lag_ms >= limit_ms;
+}
+
+static bool has_young_lag(const struct td_checkpoint *checkpoint, int64_t limit_ms)
+{
+	return checkpoint->added_lag_ms >= limit_ms && checkpoint->added_lag_ms <= TD_LAG_MS;
+}
+
+/* True if the tables here have begun to lose time, or if the changefeed has while the pod waits for
+ * it. An older lag has reads of its own. */
+static bool may_have_unclosed_move(struct td_changefeed_facts facts)
+{
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+	bool is_awaited = changefeed->has_moves || is_behind(facts);
+
+	if (!closes_tables_at_once(facts) || changefeed->is_chosen_for_pause)
+		return false;
+	if (changefeed->has_own_checkpoint && has_young_lag(&changefeed->own, OWN_LAG_MS))
+		return true;
+	return is_awaited && has_young_lag(&changefeed->listed, UNCLOSED_MS);
+}
+
 /* True if the drain would restart the maintainer of a changefeed that an open pause may have
  * missed. The list then shows it as stopped, and only the pauser's own reads show that it runs. */
 static bool may_have_missed_pause(struct td_changefeed_facts facts)
 {
-	return facts.changefeed->is_stopped && facts.changefeed->has_maintainer_here;
+	const struct td_known_changefeed *changefeed = facts.changefeed;
+
+	return changefeed->is_stopped && changefeed->has_maintainer_here &&
+	       !changefeed->has_users_pause;
 }
 
 /* True if another capture executes a DDL of the changefeed, and this one is known to have neither
@@ -515,26 +566,26 @@ static bool have_sinks_had_time(const struct td_core *core)
 	return td_elapsed(core, desired->since_ms, td_min_ms(SINKS_WAIT_MS, quarter_ms));
 }
 
-/* With less time than this, no pause could follow the wait, and a wait alone only gives TiCDC's
- * balancers their chance. */
-static bool may_pause_late(const struct td_core *core)
-{
-	return may_pause_for_lag(core) &&
-	       core->desired.deadline_ms - core->desired.since_ms >= SINKS_WAIT_MS;
-}
-
 static bool may_pause_after_wait(const struct td_core *core)
 {
-	return may_pause_late(core) && have_sinks_had_time(core);
+	return may_pause_for_lag(core) && have_sinks_had_time(core);
 }
 
 /* A request needs no bound, but it does not wait for a list that keeps failing. */
 static bool may_wait_for_sinks(const struct td_core *core)
 {
 	if (core->desired.pod_terminating)
-		return may_pause_late(core) && !have_sinks_had_time(core);
+		return may_pause_for_lag(core) && !have_sinks_had_time(core);
 	return td_core_heeds_lag(core) &&
 	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS);
+}
+
+/* Within TD_LAG_MS, the lists show that a changefeed has passed, or that it needs a pause. */
+static bool may_await_decision(const struct td_core *core)
+{
+	return may_pause_for_lag(core) &&
+	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS) &&
+	       !td_core_is_hanging(core, TD_REQUEST_CHECKPOINTS);
 }
 
 /* The family is unknown for a moment after an election. */
@@ -615,8 +666,10 @@ static const struct need_rule rules[] = {
 	[TD_RULE_PAUSE_LATE]  = {is_clearly_behind, may_pause_after_wait, TD_NEEDS_PAUSE, NULL},
 	[TD_RULE_PAUSE_NEW_LAG] = {runs_with_foreign_lag, may_pause_for_new_lag, TD_NEEDS_PAUSE,
 				   NULL},
-	/* These two also apply once the drain has begun. */
+	/* These three also apply once the drain has begun. TiCDC's balancer may move a maintainer
+	 * at any moment, so a move that cannot close gets its pause within seconds. */
 	[TD_RULE_PAUSE_STILL] = {is_still_beyond_limit, td_core_may_pause, TD_NEEDS_PAUSE, NULL},
+	[TD_RULE_PAUSE_UNCLOSED] = {has_unclosed_move, td_core_may_pause, TD_NEEDS_PAUSE, NULL},
 	[TD_RULE_PAUSE_AGAIN] = {may_have_missed_pause, may_pause_again, TD_NEEDS_PAUSE, NULL},
 	/* But after a jump, a pause would restart the table beyond its rows. That also goes for a
 	 * jump from an earlier read or from a report, until a read of all tables shows none. */
@@ -684,6 +737,10 @@ static const struct need_rule rules[] = {
 				 NULL},
 	[TD_RULE_UNPAUSED]    = {runs_unprotected, may_forgo_drain_for_lag, TD_NEEDS_PLAIN_STOP,
 				 NULL},
+
+	/* The end of the sinks' time lets no changefeed through that may yet need a pause. */
+	{is_undecided, may_await_decision, TD_NEEDS_WAIT_FOR_SINK, NULL},
+	{may_have_unclosed_move, td_core_may_pause, TD_NEEDS_INVENTORIES, NULL},
 };
 /* clang-format on */
 static constexpr unsigned RULE_COUNT = sizeof(rules) / sizeof(rules[0]);

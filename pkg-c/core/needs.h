@@ -32,6 +32,8 @@ enum td_changefeed_need {
 	TD_NEEDS_LOOK_BEFORE_STOP,
 	/* Nothing is done for the changefeed, and its pause is put off. */
 	TD_NEEDS_TO_BE_LEFT_ALONE,
+	/* The pod reads all captures' metrics every second, to see whether a move cannot close. */
+	TD_NEEDS_INVENTORIES,
 	TD_NEEDS_PAUSE,
 	/* The pauser sends no pause beside a jump (pause/steps.h), and the report says why. */
 	TD_NEEDS_TO_KEEP_RUNNING,
@@ -51,6 +53,7 @@ enum td_rule {
 	TD_RULE_PAUSE_LATE,
 	TD_RULE_PAUSE_NEW_LAG,
 	TD_RULE_PAUSE_STILL,
+	TD_RULE_PAUSE_UNCLOSED,
 	TD_RULE_PAUSE_AGAIN,
 	TD_RULE_JUMP,
 	TD_RULE_PRESUMED_HOLD,

@@ -10,6 +10,8 @@
 static constexpr int64_t LIST_WAIT_MS = 10000;
 /* How long it waits for a list that shows its pauses. */
 static constexpr int64_t RELIST_WAIT_MS = 3000;
+/* A batch needs about this long for its notice, its requests, and the second look. */
+static constexpr int64_t BATCH_MIN_MS = TD_PAUSE_NOTICE_MS + TD_PAUSE_QUIET_MS + SECOND;
 /* A pod stops waiting for a pause to close this long before its deadline. Its stop would then be an
  * election anyway, and a resignation leaves it the time to drain. */
 static constexpr int64_t LAST_ELECTION_MS = 20000;
@@ -50,17 +52,39 @@ static bool waits_for_sinks(const struct td_core *core)
 
 /* ---- the choice of the changefeeds ---- */
 
-bool td_pauses_have_batch(const struct td_core *core)
+static bool has_due_pause(const struct td_core *core)
 {
 	for (size_t i = 0; i < records(core)->count; i++)
 		if (records(core)->at[i].is_due_for_pause)
 			return true;
-	return core->desired.pauses.is_pauser_busy;
+	return false;
 }
 
+bool td_pauses_have_batch(const struct td_core *core)
+{
+	return has_due_pause(core) || core->desired.pauses.is_pauser_busy;
+}
+
+/* No drain may follow a pause that is missing, so a short grace period serves the pause first. */
 int64_t td_pauses_batch_end_ms(const struct td_core *core)
 {
-	return wait_end_ms(core, core->pauses.termination.wait_ms, TD_PAUSE_WAIT_MS);
+	int64_t from_ms = core->pauses.termination.wait_ms;
+	int64_t earliest_ms = td_min_ms(from_ms + BATCH_MIN_MS, core->desired.deadline_ms);
+
+	return td_max_ms(wait_end_ms(core, from_ms, TD_PAUSE_WAIT_MS), earliest_ms);
+}
+
+/* A sidecar that has just restarted may have asked for a resignation before. */
+bool td_pauses_may_follow_own_election(const struct td_core *core)
+{
+	const struct td_poll *resignation = &core->polls[TD_REQUEST_RESIGN];
+	int64_t ended_ms = td_max_ms(resignation->received_ms, resignation->failed_ms);
+
+	if (!td_elapsed(core, core->desired.since_ms, TD_PAUSE_SEEN_MS))
+		return false;
+	return resignation->in_flight ||
+	       !td_elapsed(core, td_max_ms(ended_ms, core->pauses.termination.began_ms),
+			   TD_PAUSE_QUIET_MS);
 }
 
 /* True if a list since the termination comes from a TiCDC of the new architecture. */
@@ -389,12 +413,14 @@ static void run_termination(struct td_core *core)
 {
 	struct td_termination_pauses *state = &core->pauses.termination;
 
-	if (!state->since_ms)
+	if (!state->since_ms) {
+		state->began_ms = core->clock.now_ms;
 		begin_waits(state, core->desired.since_ms);
+	}
 	follow_suspension(core);
 	observe_pauses(core);
 	reopen_choice(core);
-	if (td_core_waits_for_tikv(core) || waits_for_sinks(core))
+	if (td_core_waits_for_tikv(core) || waits_for_sinks(core) || has_due_pause(core))
 		state->wait_ms = core->clock.now_ms;
 	if (may_choose(core))
 		choose_changefeeds(core);

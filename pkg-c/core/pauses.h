@@ -27,6 +27,9 @@ bool td_pauses_have_batch(const struct td_core *core);
 /* Returns the time after which no pause of the batch that is due may be requested. */
 int64_t td_pauses_batch_end_ms(const struct td_core *core);
 
+/* True if an election that this sidecar has caused may not be over yet. */
+bool td_pauses_may_follow_own_election(const struct td_core *core);
+
 /* True if the pause needs the metrics of all captures, to find jumps or to see pauses finished. */
 bool td_pauses_need_inventory(const struct td_core *core);
 

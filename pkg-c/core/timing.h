@@ -158,6 +158,11 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
 /* Any state of a terminating pod: its own moves stop checkpoints, so a checkpoint must stand still
  * for at least this long to be paused for that. */
 #define PAUSE_STILL_MIN_MS (30 * SECOND)
+/* Any state of a terminating pod: a changefeed with a move that cannot close is paused when it has
+ * lost the first of these times. The pod looks for such moves when its tables have lost the second.
+ */
+#define UNCLOSED_MS (3 * SECOND)
+#define OWN_LAG_MS (2 * SECOND)
 /* Proving: by this time after the last table has left, it has started, and any jump is listed. */
 #define LAST_JUMP_MS (3 * SECOND)
 /* Proving: an emptied pod's looks end after this time, even if its last inventory has not. */

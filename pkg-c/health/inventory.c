@@ -251,6 +251,30 @@ struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inv
 	return hazards;
 }
 
+struct td_move_reading td_inventory_read_moves(const struct td_inventory *inventory,
+					       const char *changefeed)
+{
+	int64_t listed_wall_ms = listed_wall_ms_of(inventory, changefeed);
+	struct td_move_reading reading = {
+		.began_ms = inventory->began_ms,
+		.resolved_wall_ms = td_inventory_resolved_wall_ms(inventory, changefeed)};
+
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_capture_load *load = inventory->captures[i].load;
+		const struct td_dispatcher_counts *tables = td_load_find_tables(load, changefeed);
+
+		if (td_load_has(load, TD_WORK_MAINTAINERS, changefeed)) {
+			reading.begun += td_load_operators_of(load, changefeed)->begun;
+			reading.unfinished += td_load_operators_of(load, changefeed)->unfinished;
+		}
+		if (!tables || !tables->checkpoint_wall_ms || is_leftover(tables, listed_wall_ms))
+			continue;
+		if (!reading.tables_wall_ms || tables->checkpoint_wall_ms < reading.tables_wall_ms)
+			reading.tables_wall_ms = tables->checkpoint_wall_ms;
+	}
+	return reading;
+}
+
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed)
 {
 	return json_integer_value(json_object_get(inventory->resolved, changefeed));

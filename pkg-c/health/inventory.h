@@ -8,6 +8,7 @@
 #define TD_HEALTH_INVENTORY_H
 
 #include "health/jump_reports.h"
+#include "health/unclosed_moves.h"
 #include "pause/steps.h"
 #include "view/survey.h"
 
@@ -81,6 +82,9 @@ void td_inventory_done(struct td_inventory *inventory);
  * they may hide a jump, a reported jump counts, too. The string is borrowed. */
 struct td_pause_hazards td_inventory_find_hazards(const struct td_inventory *inventory,
 						  const char *changefeed);
+
+struct td_move_reading td_inventory_read_moves(const struct td_inventory *inventory,
+					       const char *changefeed);
 
 /* Returns 0 if no capture has shown a resolved time of the changefeed. */
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed);

@@ -182,8 +182,11 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 		const struct td_changefeed_facts facts = td_known_facts(known, changefeed);
+		const struct td_move_reading moves =
+			td_inventory_read_moves(inventory, changefeed->name);
 		struct td_hold_reading reading;
 
+		td_unclosed_moves_observe(&changefeed->unclosed, &moves);
 		td_known_add_hazards(changefeed, inventory);
 		follow_ddls(changefeed, inventory, follows_full_read);
 		follow_maintainer(known, changefeed, inventory);

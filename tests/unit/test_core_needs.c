@@ -291,7 +291,7 @@ static void a_clock_that_is_behind_hides_neither_a_backlog_nor_a_young_hang(void
 	assert_true(needs(TD_NEEDS_PAUSE));
 }
 
-static void a_short_grace_period_ends_the_wait_after_a_quarter_and_pauses_no_healthy_changefeed(void **state)
+static void after_the_time_of_the_sinks_a_changefeed_is_awaited_until_it_passes_or_lags(void **state)
 {
 	(void)state;
 	begin(3000, 0);
@@ -299,19 +299,21 @@ static void a_short_grace_period_ends_the_wait_after_a_quarter_and_pauses_no_hea
 	test.core.clock.now_ms = NOW_MS + 7499;
 	assert_needs_only_wait_for_sink();
 	test.core.clock.now_ms++;
+	assert_needs_only_wait_for_sink();
+	test.changefeed.listed = checkpoint(0, 0);
 	assert_needs_nothing();
 	test.changefeed.listed = checkpoint(10000, 0);
 	assert_true(needs(TD_NEEDS_PAUSE));
 }
 
-static void a_grace_period_too_short_for_a_late_pause_has_no_wait(void **state)
+static void any_grace_period_has_the_wait_and_the_pause(void **state)
 {
 	(void)state;
 	begin(20000, 0);
-	test.core.desired.deadline_ms = NOW_MS + 29999;
-	assert_needs_nothing();
-	test.core.clock.now_ms = NOW_MS + 10000;
-	assert_needs_nothing();
+	test.core.desired.deadline_ms = NOW_MS + 12000;
+	assert_needs_only_wait_for_sink();
+	test.core.clock.now_ms = NOW_MS + 3000;
+	assert_true(needs(TD_NEEDS_PAUSE));
 }
 
 /* A backlog can creep up to the resolved time of a hold. */
@@ -377,7 +379,7 @@ static void a_still_checkpoint_before_the_moment_needs_a_pause_even_if_its_lag_s
 	begin_beside_lag_of_tikv(140000, 1000);
 	set_age_of_moment(30000);
 	test.changefeed.at_moment_wall_ms = test.changefeed.listed.value_wall_ms;
-	assert_needs_nothing();
+	assert_needs_only_wait_for_sink();
 	test.changefeed.listed = checkpoint(141000, 10000);
 	assert_true(needs(TD_NEEDS_PAUSE));
 }
@@ -476,7 +478,7 @@ static void a_changefeed_that_has_missed_a_users_pause_needs_the_wait_but_gets_n
 		assert_int_equal(needs(TD_NEEDS_WAIT_FOR_SINK), lag_ms > 0);
 		assert_false(needs(TD_NEEDS_PAUSE));
 		test.core.clock.now_ms += 30000;
-		assert_false(needs(TD_NEEDS_WAIT_FOR_SINK));
+		assert_int_equal(needs(TD_NEEDS_WAIT_FOR_SINK), lag_ms > 0 && lag_ms < TD_LAG_MS);
 		assert_false(needs(TD_NEEDS_PAUSE));
 	}
 }
@@ -567,7 +569,7 @@ int main(void)
 		cmocka_unit_test(a_young_hang_needs_a_wait_and_after_30_s_a_pause),
 		cmocka_unit_test(a_backlog_below_the_limit_needs_the_same_although_it_has_passed_the_moment),
 		cmocka_unit_test(no_wait_is_needed_by_a_changefeed_that_is_stopped_or_chosen_or_judged),
-		cmocka_unit_test(a_grace_period_too_short_for_a_late_pause_has_no_wait),
+		cmocka_unit_test(any_grace_period_has_the_wait_and_the_pause),
 		cmocka_unit_test(a_resolved_time_explains_a_lag_only_while_it_advances),
 		cmocka_unit_test(an_old_read_of_the_resolved_time_explains_no_lag),
 		cmocka_unit_test(a_ddl_elsewhere_spares_no_changefeed_that_advances),
@@ -575,7 +577,7 @@ int main(void)
 		cmocka_unit_test(a_sink_that_flushes_rarely_passes_until_its_next_flush_is_due),
 		cmocka_unit_test(a_lag_of_tikv_hides_neither_a_backlog_nor_a_young_hang),
 		cmocka_unit_test(a_clock_that_is_behind_hides_neither_a_backlog_nor_a_young_hang),
-		cmocka_unit_test(a_short_grace_period_ends_the_wait_after_a_quarter_and_pauses_no_healthy_changefeed),
+		cmocka_unit_test(after_the_time_of_the_sinks_a_changefeed_is_awaited_until_it_passes_or_lags),
 		cmocka_unit_test(a_still_checkpoint_before_the_moment_needs_a_pause_even_if_its_lag_seems_explained),
 		cmocka_unit_test(no_sink_is_awaited_or_paused_if_the_pause_is_off_or_ticdc_is_classic),
 		cmocka_unit_test(a_request_waits_for_a_slow_sink_without_a_bound_and_pauses_nothing),

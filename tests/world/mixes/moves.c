@@ -2,7 +2,9 @@
  *
  * One life for each seed: pods with hundreds of tables are drained. The changefeeds have split tables or a redo log,
  * or TiCDC's drain forgets them, and a scan can take more than a minute. Some pods run v8.5.7.
- * Nothing else goes wrong. */
+ * Nothing else goes wrong, except that in every tenth life a sink hangs amid the batches. */
+#include "../judges/pauses.h"
+#include "../judges/truth.h"
 #include "../world.h"
 
 #define FIRST_MS SECONDS(40)
@@ -34,7 +36,54 @@ static void make_long_and_quick(struct traits *traits, bool has_small_batches)
 	traits->has_small_batches = has_small_batches;
 }
 
-static void live(void)
+/* ---- a hang amid the batches ---- */
+
+#define HUNG_BATCH "moves: a sink hung amid a batch"
+#define OWN_PACE 10 /* of TiCDC's drain, in each changefeed */
+#define PAUSE_MS SECONDS(10)
+
+static void demand_pauses(void *)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		if (has_stuck_move(feed))
+			sim_fail("moves: those of %s cannot close, and have had no pause", changefeed_names[feed]);
+	if (pause_history.pauses)
+		sim_count(HUNG_BATCH);
+}
+
+static void hang_amid_batch(void *userdata)
+{
+	const struct pod *pod = userdata;
+
+	if (pod->is_gone)
+		return;
+	if (!is_draining(pod) || count_unfinished_moves(SICK_FEED, NEVER) <= OWN_PACE) {
+		sim_after(SLOW_TICK_MS, hang_amid_batch, userdata);
+		return;
+	}
+	incidents_add((struct incident){.kind = INCIDENT_SINK_HUNG, .at_ms = sim_now_ms(), .span_ms = SECONDS(60)});
+	sim_after(PAUSE_MS, demand_pauses, NULL);
+}
+
+static void live_with_hang(void)
+{
+	world.owners[world.owner_count++] = (struct owner){.name = "ticdc"};
+	world.traits.arch = NATIVE;
+	world.traits.has_merged_sidecars = true;
+	world.traits.has_one_downstream = true;
+	world.traits.first_version = (struct version){FIRST_VERSION, FIRST_VERSION};
+	world.traits.slowest_move_ms = SECOND;
+	world.traits.latency_ms = 20;
+	world.traits.grace_s = 600;
+	make_long_and_quick(&world.traits, false);
+	incidents_add((struct incident){.kind = INCIDENT_DELETION, .at_ms = FIRST_MS});
+	sim_after(FIRST_MS, hang_amid_batch, &world.pods[0]);
+	world_live();
+}
+
+/* ---- the lives ---- */
+
+static void live_without_fault(void)
 {
 	struct traits *traits = &world.traits;
 	enum incident_kind first = sim_chance(500) ? INCIDENT_DELETION : INCIDENT_REQUEST;
@@ -65,12 +114,20 @@ static void live(void)
 	world_live();
 }
 
+static void live(void)
+{
+	if (sim_seed() % 10 == 0)
+		live_with_hang();
+	else
+		live_without_fault();
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const required_counts[] = {
 		"moves: a table was moved in a batch",	   "moves: a redo dispatcher was moved in a batch",
 		"moves: a table was moved in a wave",	   "moves: a forgotten table was moved",
-		"moves: a classic table was moved singly", NULL,
+		"moves: a classic table was moved singly", HUNG_BATCH, NULL,
 	};
 	const struct simulation simulation = {
 		.make_target = "simulate-moves", .live = live, .usual_lives = 100, .required_counts = required_counts};
