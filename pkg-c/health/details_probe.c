@@ -9,27 +9,30 @@ static void look_up_next(struct td_details_probe *probe, struct td_details_looku
 
 void td_details_probe_cancel(struct td_details_probe *probe)
 {
-	for (size_t i = 0; i < TD_DETAILS_LOOKUPS; i++)
-		probe->lookups[i].call = td_ticdc_cancel(probe->lookups[i].call);
+	for (size_t i = 0; i < TD_DETAILS_LOOKUPS; i++) {
+		td_reader_done(&probe->lookups[i].details);
+		probe->lookups[i].tables = td_ticdc_cancel(probe->lookups[i].tables);
+	}
 	td_strv_done(&probe->changefeeds);
 	probe->requested = 0;
 	probe->answered = 0;
 }
 
-static void end_lookup(struct td_details_lookup *lookup, const struct td_error *err)
+/* The error is a copy, because the end of the round frees the reading that it comes from. */
+static void end_lookup(struct td_details_lookup *lookup, struct td_error err)
 {
 	struct td_details_probe *probe = lookup->probe;
 	struct td_known_changefeed *changefeed = td_known_find(probe->known, lookup->changefeed);
 
-	if (changefeed && err->code == TD_OK)
+	if (changefeed && err.code == TD_OK)
 		changefeed->details.are_read = true;
 	probe->answered++;
-	if (err->code == TD_OK && probe->answered < probe->changefeeds.count) {
+	if (err.code == TD_OK && probe->answered < probe->changefeeds.count) {
 		look_up_next(probe, lookup);
 		return;
 	}
 	td_details_probe_cancel(probe);
-	probe->done(err, probe->userdata);
+	probe->done(&err, probe->userdata);
 }
 
 static void on_tables(const struct td_table_list *list, const struct td_error *err, void *userdata)
@@ -38,30 +41,29 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 	struct td_known_changefeed *changefeed =
 		td_known_find(lookup->probe->known, lookup->changefeed);
 
-	lookup->call = NULL;
+	lookup->tables = NULL;
 	for (size_t i = 0; changefeed && i < list->count; i++)
 		changefeed->details.has_split_table |= list->tables[i].is_shared;
-	end_lookup(lookup, err);
+	end_lookup(lookup, *err);
 }
 
-static void on_details(const struct td_changefeed_info *info, const struct td_error *err,
-		       void *userdata)
+static void on_details(const struct td_reading *reading, void *userdata)
 {
+	const struct td_changefeed_info *info = reading->info;
 	struct td_details_lookup *lookup = userdata;
 	struct td_details_probe *probe = lookup->probe;
 	struct td_known_changefeed *changefeed = td_known_find(probe->known, lookup->changefeed);
 	bool may_have_followers =
 		changefeed && changefeed->has_maintainer_here && changefeed->has_tables_here;
 
-	lookup->call = NULL;
 	if (info && changefeed)
 		changefeed->details.has_storage_sink = info->has_storage_sink;
 	if (info && info->may_split_tables && may_have_followers)
-		lookup->call = td_ticdc_get_tables(probe->context->ticdc, TD_FAMILY_NATIVE,
-						   &probe->through, lookup->changefeed,
-						   probe->known->capture, on_tables, lookup);
+		lookup->tables = td_ticdc_get_tables(probe->context->ticdc, TD_FAMILY_NATIVE,
+						     &probe->through, lookup->changefeed,
+						     probe->known->capture, on_tables, lookup);
 	else
-		end_lookup(lookup, err);
+		end_lookup(lookup, reading->err);
 }
 
 static void look_up_next(struct td_details_probe *probe, struct td_details_lookup *lookup)
@@ -70,8 +72,12 @@ static void look_up_next(struct td_details_probe *probe, struct td_details_looku
 		return;
 	lookup->probe = probe;
 	lookup->changefeed = probe->changefeeds.at[probe->requested++];
-	lookup->call = td_ticdc_get_changefeed(probe->context->ticdc, &probe->through,
-					       lookup->changefeed, on_details, lookup);
+	lookup->details.context = probe->context;
+	lookup->details.done = on_details;
+	lookup->details.userdata = lookup;
+	td_view_demand(&lookup->details, &(struct td_demand){.part = TD_VIEW_ONE_CHANGEFEED,
+							     .changefeed = lookup->changefeed,
+							     .endpoint = &probe->through});
 }
 
 bool td_details_probe_start(struct td_details_probe *probe, const struct td_ticdc_endpoint *through)

@@ -5,8 +5,8 @@
 #ifndef TD_HEALTH_DETAILS_PROBE_H
 #define TD_HEALTH_DETAILS_PROBE_H
 
-#include "api/context.h"
 #include "health/known_changefeeds.h"
+#include "view/view.h"
 
 /* So many changefeeds are read at a time. */
 #define TD_DETAILS_LOOKUPS 8
@@ -28,7 +28,8 @@ struct td_details_probe {
 	size_t answered;
 	struct td_details_lookup {
 		struct td_details_probe *probe;
-		struct td_ticdc_call *call;
+		struct td_reader details;
+		struct td_ticdc_call *tables;
 		const char *changefeed;
 	} lookups[TD_DETAILS_LOOKUPS];
 };
