@@ -6,7 +6,9 @@
  * Each table gets one request. Only if TiCDC will not move it does a later pass try again, with a
  * backoff while no work leaves. A wave also repeats the requests that TiCDC has refused.
  *
- * A rebalance turns that around. Its plan supplies the tables, and it has one destination.
+ * A pass for the tables that leave first lists all its changefeeds, and then ends them together.
+ *
+ * A rebalance moves tables the other way. Its plan supplies the tables, and it has one destination.
  *
  * The other schedulers (managed/) use it for their moves. The balance scheduler leaves the source
  * its fair share. The basic scheduler reports absent maintainers as the source's work, because a
@@ -21,7 +23,10 @@
 #include "moves/shares.h"
 #include "ticdc/client.h"
 
-#define TD_LISTS_MAX (TD_MOVES_MAX / TD_OWN_PACE)
+/* How many lists a pass can keep. Only a pass with TD_MOVES_FIRST uses more than TD_PACED_LISTS,
+ * which suffice to fill the limiter. */
+constexpr size_t TD_LISTS_MAX = TD_MOVES_MAX;
+constexpr size_t TD_PACED_LISTS = TD_MOVES_MAX / TD_OWN_PACE;
 
 /* The tables of a changefeed that wait for their moves. */
 struct td_list {

@@ -435,7 +435,7 @@ static void what_shall_stay_stays(void **state)
 
 static void changefeeds_are_listed_side_by_side(void **state)
 {
-	struct td_drain_action listings[TD_LISTS_MAX], order;
+	struct td_drain_action listings[TD_PACED_LISTS], order;
 	struct world world;
 
 	(void)state;
@@ -446,7 +446,7 @@ static void changefeeds_are_listed_side_by_side(void **state)
 	}
 	(void)place(&world, 0);
 	see(&world, 0);
-	for (size_t i = 0; i < TD_LISTS_MAX; i++)
+	for (size_t i = 0; i < TD_PACED_LISTS; i++)
 		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &listings[i]) && !listings[i].move);
 	assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
 	assert_true(world.scheduler.pass.is_open);
@@ -455,11 +455,46 @@ static void changefeeds_are_listed_side_by_side(void **state)
 	assert_non_null(order.move);
 	assert_string_equal(order.move->changefeed, listings[3].list->changefeed);
 	obey(&world, 0, order.move);
-	for (size_t i = 0; i < TD_LISTS_MAX; i++)
+	for (size_t i = 0; i < TD_PACED_LISTS; i++)
 		if (i != 3)
 			list(&world, 0, &listings[i]);
 	(void)run(&world, 0, 100000);
 	assert_int_equal(count(&world, TD_WORK_DISPATCHERS, 0), 0);
+	td_drain_scheduler_done(&world.scheduler);
+}
+
+/* Changefeed number c has 2 * c + 1 tables on the source. */
+static void the_tables_that_leave_first_are_all_listed_and_then_end_together(void **state)
+{
+	struct td_drain_action listings[CHANGEFEEDS], order;
+	int left[CHANGEFEEDS], moves = CHANGEFEEDS * CHANGEFEEDS;
+	struct world world;
+
+	(void)state;
+	begin(&world, 1, NULL);
+	world.scheduler.family = TD_FAMILY_NATIVE;
+	for (int c = 0; c < CHANGEFEEDS; c++) {
+		left[c] = 2 * c + 1;
+		for (int t = 1; t <= TABLES; t++)
+			world.tables[c][t].at = t <= left[c] ? 0 : 1;
+	}
+	(void)place(&world, 0);
+	see(&world, 0);
+	td_drain_scheduler_begin_pass(&world.scheduler, TD_MOVES_FIRST, world.now_ms);
+	for (int c = 0; c < CHANGEFEEDS; c++)
+		assert_true(td_drain_scheduler_next(&world.scheduler, world.now_ms, &listings[c]) && !listings[c].move);
+	for (int c = 0; c < CHANGEFEEDS; c++) {
+		assert_false(td_drain_scheduler_next(&world.scheduler, world.now_ms, &order));
+		list(&world, 0, &listings[c]);
+	}
+	for (; td_drain_scheduler_next(&world.scheduler, world.now_ms, &order); moves--) {
+		bool is_last = --left[number_at(strchr(order.move->changefeed, '/') + 1)] == 0;
+
+		assert_int_equal(is_last, moves <= CHANGEFEEDS);
+		respond(&world, order.move, TD_MOVE_ACCEPTED);
+	}
+	assert_int_equal(moves, 0);
+	assert_false(world.scheduler.pass.is_open);
 	td_drain_scheduler_done(&world.scheduler);
 }
 
@@ -527,6 +562,7 @@ int main(void)
 		cmocka_unit_test(what_is_entrusted_to_ticdc_is_not_waited_for),
 		cmocka_unit_test(what_shall_stay_stays),
 		cmocka_unit_test(changefeeds_are_listed_side_by_side),
+		cmocka_unit_test(the_tables_that_leave_first_are_all_listed_and_then_end_together),
 		cmocka_unit_test(without_batches_ten_tables_move_in_all),
 		cmocka_unit_test(a_slow_classic_move_counts_until_it_looks_like_a_split_table),
 	};
