@@ -172,6 +172,8 @@ struct td_known_changefeed {
 	/* ---- from the capture's metrics ---- */
 
 	bool has_maintainer_here;
+	/* When that maintainer was seen to have left, or 0 once it has settled elsewhere. */
+	int64_t maintainer_left_ms;
 	bool has_tables_here;
 	/* The number of those tables' dispatchers, and whether any of them writes a redo log. */
 	uint32_t tables;

@@ -361,8 +361,6 @@ struct td_tables_first {
 	/* The lowest count of those tables, and whether a later count was higher. */
 	uint32_t fewest_tables;
 	bool have_returned;
-	/* Since when the capture has had none of those tables, or 0. */
-	int64_t closed_ms;
 	/* Since when a maintainer has seemed to create tables without a break, or 0. */
 	int64_t creating_ms;
 	/* True if the moves have got nowhere, or have used up their time. */

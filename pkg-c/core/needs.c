@@ -318,6 +318,11 @@ bool td_changefeed_may_send_tables(struct td_changefeed_facts facts)
 	return !td_changefeed_may_be_sick(facts) && td_sink_has_passed_moment(facts);
 }
 
+static bool has_moved_maintainer(struct td_changefeed_facts facts)
+{
+	return is_running(facts) && facts.changefeed->maintainer_left_ms;
+}
+
 static bool creates_tables(struct td_changefeed_facts facts)
 {
 	return facts.changefeed->created_ms && !td_sink_is_stopped(facts.changefeed);
@@ -715,6 +720,10 @@ static const struct need_rule rules[] = {
 	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK, NULL},
 	/* A table that follows its maintainer can make a new table lose its first rows. */
 	[TD_RULE_FOLLOWERS]   = {has_followers, may_send_tables_first, TD_NEEDS_TABLES_FIRST, NULL},
+	/* So can the drain's moves just after TiCDC's balancer has moved a maintainer. It takes them
+	 * from all full captures at once, so this capture's stand for those of the others. */
+	[TD_RULE_MOVED_MAINTAINER] = {has_moved_maintainer, may_send_tables_first,
+				      TD_NEEDS_WAIT_FOR_MAINTAINER, NULL},
 	/* A sink can hang just as a hand-off begins. The stop would then restart a maintainer amid
 	 * a stuck move, so the pod waits for that table, or else for the pause. */
 	[TD_RULE_UNCLOSED]    = {may_have_unclosed_table, has_begun_hand_off,

@@ -24,6 +24,8 @@ enum td_changefeed_need {
 	TD_NEEDS_WAIT_FOR_GAP,
 	/* The pod begins no drain. If it terminates, it neither causes an election nor stops. */
 	TD_NEEDS_WAIT_FOR_SINK,
+	/* No table leaves first, and no drain is requested. */
+	TD_NEEDS_WAIT_FOR_MAINTAINER,
 	/* The sidecar moves the changefeed's tables away before it requests the drain. */
 	TD_NEEDS_TABLES_FIRST,
 	/* A hand-off does not end before its time is up. */
@@ -69,6 +71,7 @@ enum td_rule {
 	TD_RULE_NEW_KEYSPACE,
 	TD_RULE_BEHIND,
 	TD_RULE_FOLLOWERS,
+	TD_RULE_MOVED_MAINTAINER,
 	TD_RULE_UNCLOSED,
 	TD_RULE_YOUNG_HOLD,
 	TD_RULE_OLD_HOLD,

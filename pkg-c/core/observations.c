@@ -432,8 +432,9 @@ static bool is_in_the_way(const struct td_core *core, enum td_request_kind kind)
 {
 	if (core->state == TD_STATE_MOVING_OWNERSHIP)
 		return kind == TD_REQUEST_CAPTURES;
-	return kind == TD_REQUEST_DRAIN &&
-	       (core->state == TD_STATE_ASKING || core->state == TD_STATE_MOVING);
+	if (core->state == TD_STATE_ASKING)
+		return kind == TD_REQUEST_DRAIN || kind == TD_REQUEST_MOVE;
+	return kind == TD_REQUEST_DRAIN && core->state == TD_STATE_MOVING;
 }
 
 /* Records that TiCDC has refused a request that keeps work from leaving. Other errors in between,

@@ -36,7 +36,9 @@ static int64_t metrics_valid_ms(const struct td_core *core)
 			td_core_subject(core, TD_RULE_NEW_TABLES);
 	bool is_long_wait = may_last && !core->desired.pod_terminating;
 
-	return is_long_wait || td_core_waits_for_lag(core) ? STATUS_POLL_MS : POLL_SLOW_MS;
+	if (is_long_wait || td_core_waits_for_lag(core))
+		return STATUS_POLL_MS;
+	return td_tables_first_have_left(core) ? LAST_READ_MS : POLL_SLOW_MS;
 }
 
 static bool needs_metrics(const struct td_core *core)
@@ -220,6 +222,7 @@ static const struct drain_step steps[] = {
 				  .pursue = list_captures},
 	/* A protection is still lacking after the steps above, so nothing moves. */
 	[TD_STEP_WAY]          = {.is_unfinished = td_way_is_plain, .holds = BEGINNING},
+	[TD_STEP_MAINTAINERS]  = {.need = TD_NEEDS_WAIT_FOR_MAINTAINER, .holds = DRAIN_REQUEST},
 	/* The sidecar's own moves must have ended, too, so the gap comes after them. */
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},

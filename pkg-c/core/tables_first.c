@@ -10,9 +10,9 @@
 #include "core/turn.h"
 #include "core/way.h"
 
-/* A maintainer sends a move's next order only every 500 ms (operator_controller.go). If it leaves
- * before it has started a closed table elsewhere, that table waits for the next maintainer. */
-#define START_ORDER_MS 500
+/* How long the moves are repeated if the tables keep coming back. The balancers need 5 s to return
+ * them all, so this is enough for about eight tries. */
+#define RETRIES_MS (60 * SECOND)
 /* A maintainer adds the tables of a capture that has gone all at once. Beside any DDL they look
  * like new tables, but for less than this time. */
 #define FAILOVER_MS (TD_TABLES_FIRST_MS + 5 * SECOND)
@@ -29,6 +29,16 @@ bool td_tables_first_is_under_way(const struct td_core *core)
 	return first->since_ms && !first->has_given_up && has_followers(core);
 }
 
+/* True if the last read of the metrics shows all moves that the sidecar has requested. A read amid
+ * a pass can show a move before its response does, and so takes it for another party's. */
+static bool has_read_after_pass(const struct td_core *core)
+{
+	const struct td_poll *pass = &core->polls[TD_REQUEST_MOVE];
+	int64_t ended_ms = td_max_ms(pass->received_ms, pass->failed_ms);
+
+	return !pass->in_flight && core->polls[TD_REQUEST_COUNTS].fresh_ms >= ended_ms;
+}
+
 /* True if a changefeed has fallen sick since the attempt began. While the sidecar's own moves are
  * unfinished, a checkpoint that stands still is no sign of that. */
 static bool waits_for_sick_changefeed(const struct td_core *core)
@@ -38,8 +48,8 @@ static bool waits_for_sick_changefeed(const struct td_core *core)
 	return td_core_waits_for_tikv(core) || td_core_needs(core, TD_NEEDS_WAIT_FOR_HEALTH);
 }
 
-/* True if the moves wait for a DDL, for the end of a migration, for a sick changefeed, for
- * another protection, or for moves that another party had begun before them. */
+/* True if the moves wait for a DDL, for the end of a migration, for a sick changefeed, for another
+ * protection, for a moved maintainer, or for moves that another party had begun before them. */
 static bool is_held_up(const struct td_core *core)
 {
 	bool has_begun = core->last.moved_ms >= core->tables_first.since_ms;
@@ -48,14 +58,16 @@ static bool is_held_up(const struct td_core *core)
 		return true;
 	if (waits_for_sick_changefeed(core) || td_way_is_plain(core))
 		return true;
-	return !has_begun && td_core_subject(core, TD_RULE_MOVES);
+	if (td_core_needs(core, TD_NEEDS_WAIT_FOR_MAINTAINER))
+		return true;
+	return !has_begun && has_read_after_pass(core) && td_core_subject(core, TD_RULE_MOVES);
 }
 
 bool td_tables_first_wants_moves(const struct td_core *core)
 {
 	/* Each changefeed's balancer has its own timer. If its tables left again as soon as they
 	 * were back, those of all changefeeds would never be away together. */
-	if (core->health.has_foreign_moves)
+	if (core->health.has_foreign_moves && has_read_after_pass(core))
 		return false;
 	return core->state == TD_STATE_ASKING && td_tables_first_is_under_way(core) &&
 	       td_core_has_destination(core) && !is_held_up(core);
@@ -70,15 +82,6 @@ bool td_tables_first_goes_well(const struct td_core *core)
 		return true;
 	return core->state == TD_STATE_ASKING && has_young_moves &&
 	       !core->health.has_foreign_moves && !is_held_up(core);
-}
-
-/* True if the last read of the metrics shows all moves that the sidecar has requested. */
-static bool has_read_after_pass(const struct td_core *core)
-{
-	const struct td_poll *pass = &core->polls[TD_REQUEST_MOVE];
-	int64_t ended_ms = td_max_ms(pass->received_ms, pass->failed_ms);
-
-	return !pass->in_flight && core->polls[TD_REQUEST_COUNTS].fresh_ms >= ended_ms;
 }
 
 /* True if the tables that seem new may be those of another pod that has stopped. */
@@ -110,6 +113,21 @@ bool td_tables_first_await_read(const struct td_core *core)
 	return core->tables_first.since_ms && !has_read_after_pass(core);
 }
 
+bool td_tables_first_have_left(const struct td_core *core)
+{
+	return core->tables_first.since_ms && !has_followers(core);
+}
+
+bool td_tables_first_lack_login(const struct td_core *core)
+{
+	bool was_last_pass_refused =
+		td_core_is_failing(core, TD_REQUEST_MOVE) &&
+		core->refusal.last_ms >= core->polls[TD_REQUEST_MOVE].failed_ms;
+
+	return td_tables_first_is_under_way(core) && was_last_pass_refused &&
+	       td_is_unauthorized(core->refusal.cause);
+}
+
 void td_tables_first_observe(struct td_core *core)
 {
 	struct td_tables_first *first = &core->tables_first;
@@ -118,10 +136,6 @@ void td_tables_first_observe(struct td_core *core)
 
 	if (!first->since_ms)
 		return;
-	if (tables)
-		first->closed_ms = 0;
-	else if (!first->closed_ms)
-		first->closed_ms = core->clock.now_ms;
 	first->have_returned |= tables > first->fewest_tables;
 	awaits_scans = core->health.has_first_moves && !first->have_returned;
 	if (tables < first->fewest_tables || awaits_scans)
@@ -160,26 +174,20 @@ static bool is_futile(const struct td_core *core)
 
 	if (deadline_ms && td_elapsed(core, first->since_ms, (deadline_ms - first->since_ms) / 2))
 		return true;
-	return td_elapsed(core, first->progress_ms, TD_TABLES_FIRST_MS);
+	return td_elapsed(core, first->progress_ms,
+			  first->have_returned ? RETRIES_MS : TD_TABLES_FIRST_MS);
 }
 
-static bool awaits_start_orders(const struct td_core *core)
+/* True if the attempt has met a fault that is not the tables', and for whose end a drain waits. */
+static bool is_obstructed(const struct td_core *core)
 {
-	int64_t closed_ms = core->tables_first.closed_ms;
-
-	return closed_ms && core->health.has_first_moves &&
-	       !td_elapsed(core, closed_ms, START_ORDER_MS);
-}
-
-/* True if the tables may have closed, but the last moves have yet to show, or to be complete. */
-static bool awaits_last_moves(const struct td_core *core)
-{
-	return !has_read_after_pass(core) || awaits_start_orders(core);
+	return core->polls[TD_REQUEST_DRAIN].failed_ms > core->tables_first.since_ms ||
+	       td_tables_first_lack_login(core);
 }
 
 bool td_tables_first_is_unfinished(const struct td_core *core)
 {
-	return has_followers(core) || (core->tables_first.since_ms && awaits_last_moves(core));
+	return has_followers(core) || td_tables_first_await_read(core);
 }
 
 /* Lets passes and reads take turns, because each pass goes by the moves that are unfinished. */
@@ -189,7 +197,9 @@ static void schedule_moves(struct td_core *core)
 	const struct td_poll *read = &core->polls[TD_REQUEST_COUNTS];
 	bool has_new_read = has_read_after_pass(core) && read->fresh_event > pass->sent_event;
 
-	td_poll_every(core, TD_REQUEST_CAPTURES, CAPTURES_POLL_MS);
+	/* The drain request needs both lists fresh, and must not wait for them at the end. */
+	td_poll_every(core, TD_REQUEST_CAPTURES, POLL_SLOW_MS);
+	td_poll_every(core, TD_REQUEST_CHECKPOINTS, RETRY_MS);
 	if (core->health.has_unproven_followers)
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_FAST_MS);
 	if (has_new_read && !read->in_flight)
@@ -208,6 +218,8 @@ void td_tables_first_run(struct td_core *core, bool is_due)
 		begin_attempt(core);
 	if (!first->since_ms)
 		return;
+	if (is_obstructed(core))
+		begin_attempt(core);
 	if (!td_core_shows(core, TD_RULE_NEW_TABLES))
 		first->creating_ms = 0;
 	else if (!first->creating_ms)
@@ -217,6 +229,6 @@ void td_tables_first_run(struct td_core *core, bool is_due)
 	first->has_given_up |= has_followers(core) && is_futile(core);
 	if (td_tables_first_wants_moves(core))
 		schedule_moves(core);
-	else if (awaits_last_moves(core))
+	else if (!has_read_after_pass(core))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
 }

@@ -4,7 +4,8 @@
  * checkpoint over a CREATE TABLE, whose table then lacks its first rows. No earlier read can show
  * that DDL. So the drain is requested only when those tables have closed here. It does not wait for
  * them to start elsewhere, because only their unfinished moves keep TiCDC's balancer from
- * returning them.
+ * returning them. A closed table that its maintainer has not started is added anew by the next
+ * maintainer, at that maintainer's own checkpoint, so it is no follower.
  *
  * needs.c says which tables leave first, and moves/first_plan.h how many at a time. If the moves
  * get nowhere, the way is a plain stop (way.h). Beside new tables, a request waits for a gap. */
@@ -42,5 +43,11 @@ bool td_tables_first_have_failed(const struct td_core *core);
 
 /* True if the sidecar may have requested moves that no read of the metrics has shown yet. */
 bool td_tables_first_await_read(const struct td_core *core);
+
+/* True if the sidecar has sent the tables away, so that TiCDC's balancers may return them. */
+bool td_tables_first_have_left(const struct td_core *core);
+
+/* True if the moves fail because TiCDC refuses the login. */
+bool td_tables_first_lack_login(const struct td_core *core);
 
 #endif

@@ -163,6 +163,9 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
  */
 #define UNCLOSED_MS (3 * SECOND)
 #define OWN_LAG_MS (2 * SECOND)
+/* Asking: once the sidecar has sent tables away, a drain begins only on a read that is this new. A
+ * table that TiCDC's balancer returns after that read follows its maintainer. */
+#define LAST_READ_MS 100
 /* Proving: by this time after the last table has left, it has started, and any jump is listed. */
 #define LAST_JUMP_MS (3 * SECOND)
 /* Proving: an emptied pod's looks end after this time, even if its last inventory has not. */

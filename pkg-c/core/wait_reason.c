@@ -24,6 +24,8 @@ bool td_core_is_refused(const struct td_core *core)
 	 * without a TiCDC coordinator, so allow time for an election. */
 	int64_t span_ms = TD_TRANSIENT_MS + (has_coordinator ? 0 : TD_ELECTION_MS);
 
+	if (td_tables_first_lack_login(core) && td_core_failing_for(core, TD_REQUEST_MOVE, span_ms))
+		return true;
 	/* A failing /status matters only while the capture ID is unknown. With the ID, the drain
 	 * can be requested through other captures. */
 	return td_core_failing_for(core, TD_REQUEST_FAMILY, span_ms) ||

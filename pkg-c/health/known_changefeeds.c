@@ -17,6 +17,8 @@
 
 /* A DDL counts for this long, because the metrics show nothing between two DDLs of a queue. */
 #define DDL_GAP_MS 2000
+/* A maintainer that has left needs this long to start elsewhere, and to catch up with its DDLs. */
+constexpr int64_t MAINTAINER_SETTLES_MS = 6000;
 
 /* ---- the records ---- */
 
@@ -220,6 +222,10 @@ static void observe_maintainer(struct td_known_changefeed *changefeed,
 		td_followers_observe_maintainer(changefeed, operators, now_ms);
 	else
 		td_followers_forget_maintainer(changefeed);
+	if (changefeed->has_maintainer_here && !is_here)
+		changefeed->maintainer_left_ms = now_ms;
+	else if (now_ms - changefeed->maintainer_left_ms >= MAINTAINER_SETTLES_MS)
+		changefeed->maintainer_left_ms = 0;
 	changefeed->has_maintainer_here = is_here;
 	changefeed->has_moves = is_here && operators->unfinished;
 	changefeed->executes_ddl_here = td_load_executes_ddl(load, changefeed->name);

@@ -1,6 +1,7 @@
 /* When the drain request waits for the tables of the capture's maintainers, and for how long. */
 #include "core/single_moves.h"
 #include "core/tables_first.h"
+#include "core/wait_reason.h"
 
 #include "core_script.h"
 
@@ -35,20 +36,80 @@ static void the_drain_is_requested_as_soon_as_the_tables_have_closed(void **stat
 	assert_true(s.asked[TD_REQUEST_DRAIN]);
 }
 
-static void the_maintainer_gets_time_to_start_the_closed_tables_elsewhere(void **state)
+/* The lists take so long that a request which waited for one would lose the race. */
+static void no_list_stands_between_the_last_read_and_the_request(void **state)
+{
+	(void)state;
+	for (int64_t moving_ms = 2000; moving_ms < 8000; moving_ms += 100) {
+		struct script s;
+
+		begin(&s, 5);
+		s.health.has_first_moves = true;
+		s.takes_ms[TD_REQUEST_CAPTURES] = s.takes_ms[TD_REQUEST_CHECKPOINTS] = 800;
+		script_delete(&s);
+		script_pass(&s, moving_ms);
+		set_followers(&s, 0);
+		script_pass(&s, 300);
+		assert_true(s.asked[TD_REQUEST_DRAIN]);
+	}
+}
+
+static void a_repeated_request_goes_by_a_new_read(void **state)
 {
 	struct script s;
 
 	(void)state;
 	begin(&s, 5);
-	s.health.has_first_moves = true;
+	s.fails[TD_REQUEST_DRAIN] = "500";
 	script_delete(&s);
-	script_pass(&s, 2000);
+	script_pass(&s, 1000);
 	set_followers(&s, 0);
-	assert_in_range(script_until(&s, TD_STATE_MOVING, 2000), 500, 900);
+	for (int i = 0; i < 500; i++) {
+		unsigned requests = s.asked[TD_REQUEST_DRAIN];
+
+		script_pass(&s, 10);
+		if (s.asked[TD_REQUEST_DRAIN] > requests)
+			assert_in_range(s.now_ms - s.asked_ms[TD_REQUEST_COUNTS], 0, 120);
+	}
+	assert_true(s.asked[TD_REQUEST_DRAIN] > 3);
 }
 
-static void moves_that_get_nowhere_delay_the_drain_by_ten_seconds(void **state)
+static void a_read_amid_a_slow_pass_does_not_end_it(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	s.takes_ms[TD_REQUEST_MOVE] = 2500;
+	script_delete(&s);
+	script_pass(&s, 500);
+	s.health.has_foreign_moves = true;
+	s.found.by[TD_RULE_MOVES] = ORDERS;
+	script_pass(&s, 1500);
+	assert_true(td_core_shows(&s.core, TD_RULE_MOVES));
+	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_FIRST);
+}
+
+static void nothing_moves_just_after_a_maintainer_has_left(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	script_delete(&s);
+	script_pass(&s, 1000);
+	s.found.by[TD_RULE_MOVED_MAINTAINER] = ORDERS;
+	script_pass(&s, 500);
+	assert_int_equal(td_core_wanted_moves(&s.core), 0);
+	set_followers(&s, 0);
+	script_pass(&s, 5000);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	s.found.by[TD_RULE_MOVED_MAINTAINER] = "";
+	script_pass(&s, 1100);
+	assert_true(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void moves_that_get_nowhere_end_in_a_plain_stop_after_ten_seconds(void **state)
 {
 	struct script s;
 
@@ -56,7 +117,50 @@ static void moves_that_get_nowhere_delay_the_drain_by_ten_seconds(void **state)
 	begin(&s, 5);
 	s.fails[TD_REQUEST_MOVE] = "500";
 	script_delete(&s);
-	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 10000, 11000);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 20000), 10000, 11000);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+}
+
+static void a_refused_login_is_awaited_and_calls_for_help(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	s.fails[TD_REQUEST_MOVE] = "401";
+	s.cause = TD_ERROR_CAUSE_LOGIN_REFUSED;
+	s.goal.deadline_ms = s.now_ms + 100000;
+	script_delete(&s);
+	script_pass(&s, 80000);
+	assert_true(td_core_is_refused(&s.core));
+	s.fails[TD_REQUEST_MOVE] = NULL;
+	script_pass(&s, 2000);
+	set_followers(&s, 0);
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 2000), 0, 300);
+}
+
+static void lose_a_race(struct script *s)
+{
+	set_followers(s, 0);
+	script_pass(s, 1000);
+	set_followers(s, 5);
+	script_pass(s, 7000);
+}
+
+static void a_failing_drain_request_uses_up_no_tries(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 5);
+	s.fails[TD_REQUEST_DRAIN] = "500";
+	script_delete(&s);
+	script_pass(&s, 1000);
+	for (int i = 0; i < 12; i++)
+		lose_a_race(&s);
+	s.fails[TD_REQUEST_DRAIN] = NULL;
+	set_followers(&s, 0);
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 2000), 0, 300);
 }
 
 /* TiCDC's balancer would return the tables during that wait, and they would then follow their maintainers. */
@@ -92,7 +196,7 @@ static void moves_that_make_progress_go_on(void **state)
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
 }
 
-static void slow_scans_are_awaited_until_tables_have_returned(void **state)
+static void slow_scans_are_awaited_and_returned_tables_get_a_minute(void **state)
 {
 	struct script s;
 
@@ -103,7 +207,7 @@ static void slow_scans_are_awaited_until_tables_have_returned(void **state)
 	script_pass(&s, 40000);
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
 	set_followers(&s, 40);
-	assert_in_range(script_until(&s, TD_STATE_MOVING, 20000), 9000, 11000);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 70000), 59000, 61000);
 }
 
 static void returned_tables_leave_again_only_when_all_are_back(void **state)
@@ -123,7 +227,7 @@ static void returned_tables_leave_again_only_when_all_are_back(void **state)
 	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_FIRST);
 }
 
-static void the_moves_leave_the_drain_half_of_its_time(void **state)
+static void the_moves_get_half_of_the_pods_time(void **state)
 {
 	struct script s;
 
@@ -132,7 +236,7 @@ static void the_moves_leave_the_drain_half_of_its_time(void **state)
 	s.health.has_first_moves = true;
 	s.goal.deadline_ms = s.now_ms + 60000;
 	script_delete(&s);
-	assert_in_range(script_until(&s, TD_STATE_MOVING, 60000), 30000, 31000);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, 60000), 30000, 31000);
 }
 
 static void a_pod_stops_beside_new_tables_only_when_no_move_is_unfinished(void **state)
@@ -255,13 +359,18 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_drain_is_requested_as_soon_as_the_tables_have_closed),
-		cmocka_unit_test(the_maintainer_gets_time_to_start_the_closed_tables_elsewhere),
-		cmocka_unit_test(moves_that_get_nowhere_delay_the_drain_by_ten_seconds),
+		cmocka_unit_test(no_list_stands_between_the_last_read_and_the_request),
+		cmocka_unit_test(a_repeated_request_goes_by_a_new_read),
+		cmocka_unit_test(a_read_amid_a_slow_pass_does_not_end_it),
+		cmocka_unit_test(nothing_moves_just_after_a_maintainer_has_left),
+		cmocka_unit_test(moves_that_get_nowhere_end_in_a_plain_stop_after_ten_seconds),
+		cmocka_unit_test(a_refused_login_is_awaited_and_calls_for_help),
+		cmocka_unit_test(a_failing_drain_request_uses_up_no_tries),
 		cmocka_unit_test(the_tables_leave_only_after_the_wait_for_a_silent_capture),
 		cmocka_unit_test(moves_that_make_progress_go_on),
-		cmocka_unit_test(slow_scans_are_awaited_until_tables_have_returned),
+		cmocka_unit_test(slow_scans_are_awaited_and_returned_tables_get_a_minute),
 		cmocka_unit_test(returned_tables_leave_again_only_when_all_are_back),
-		cmocka_unit_test(the_moves_leave_the_drain_half_of_its_time),
+		cmocka_unit_test(the_moves_get_half_of_the_pods_time),
 		cmocka_unit_test(a_pod_stops_beside_new_tables_only_when_no_move_is_unfinished),
 		cmocka_unit_test(a_request_waits_beside_new_tables_and_then_moves_the_tables),
 		cmocka_unit_test(a_sink_that_begins_to_hang_during_that_wait_keeps_its_tables),

@@ -37,6 +37,11 @@ static void the_sidecars_own_unfinished_moves_need_no_action(void **state)
 	s.found.by[TD_RULE_MOVES] = ORDERS;
 	script_pass(&s, 6000);
 	expect_words(&s, words);
+	s.health.has_first_moves = false;
+	s.found.by[TD_RULE_MOVES] = "";
+	s.found.by[TD_RULE_MOVED_MAINTAINER] = ORDERS;
+	script_pass(&s, 1000);
+	expect_words(&s, "has just moved the maintainer of changefeed " ORDERS ". No action is needed");
 }
 
 static void a_pod_that_stops_beside_new_tables_names_their_changefeed(void **state)

@@ -2,6 +2,7 @@
 #include "core/core.h"
 #include "health/verdicts.h"
 #include "moves/first_plan.h"
+#include "settings/config.h"
 
 #include "base_test.h"
 
@@ -176,6 +177,22 @@ static void an_added_table_is_new_only_beside_a_new_ddl(void **state)
 	assert_false(td_core_shows(&test.core, TD_RULE_NEW_TABLES));
 }
 
+static void a_maintainer_that_has_left_counts_for_six_seconds(void **state)
+{
+	(void)state;
+	begin(5, 5);
+	observe();
+	assert_false(td_core_shows(&test.core, TD_RULE_MOVED_MAINTAINER));
+	test.maintainers = 1;
+	observe();
+	test.now_ms += 5900;
+	observe();
+	assert_string_equal(td_core_shown(&test.core, TD_RULE_MOVED_MAINTAINER), names[1]);
+	test.now_ms += 100;
+	observe();
+	assert_false(td_core_shows(&test.core, TD_RULE_MOVED_MAINTAINER));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -187,6 +204,7 @@ int main(void)
 		cmocka_unit_test(a_lagging_changefeed_keeps_its_tables),
 		cmocka_unit_test(only_the_sidecars_closed_moves_are_harmless),
 		cmocka_unit_test(an_added_table_is_new_only_beside_a_new_ddl),
+		cmocka_unit_test(a_maintainer_that_has_left_counts_for_six_seconds),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
