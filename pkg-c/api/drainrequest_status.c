@@ -12,6 +12,7 @@
 #include "core/status.h"
 #include "messages/message.h"
 #include "messages/missing_hook.h"
+#include "messages/way_text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -169,6 +170,21 @@ static json_t *needs_restart_condition(const struct td_drainrequest_status_input
 	return new_condition(input, "NeedsRestart", true, "the pod gets no work until it restarts");
 }
 
+/* Builds the status condition PlainStop, or returns NULL if it does not apply. Its reason is the
+ * cause, by which the controller and the metrics go. */
+static json_t *plain_stop_condition(const struct td_drainrequest_status_input *input)
+{
+	char cause[TD_WAY_TEXT_MAX];
+	json_t *condition;
+
+	if (!input->status->plain_stop || !input->core)
+		return NULL;
+	condition =
+		new_condition(input, "PlainStop", true, td_way_format_cause(input->core, cause));
+	(void)json_object_set_new(condition, "reason", json_string(input->status->plain_stop));
+	return condition;
+}
+
 static void set_field(json_t *fields, const char *name, json_t *value)
 {
 	(void)json_object_set_new(fields, name, value);
@@ -233,12 +249,12 @@ static json_t *new_conditions(const struct td_drainrequest_status_input *input)
 	json_t *drained =
 		new_condition(input, "Drained", status->phase == TD_PHASE_DRAINED, status->message);
 
-	return json_pack("[o, o, o*, o*, o*, o*, o*, o*, o*, o*, o*]", progressing, drained,
+	return json_pack("[o, o, o*, o*, o*, o*, o*, o*, o*, o*, o*, o*]", progressing, drained,
 			 helped_condition(input), seen_empty_condition(status),
 			 hook_missing_condition(input), maintainer_stuck_condition(input),
 			 stall_condition(input), awaits_pod_condition(input),
 			 awaits_changefeed_condition(input), awaits_tikv_condition(input),
-			 needs_restart_condition(input));
+			 needs_restart_condition(input), plain_stop_condition(input));
 }
 
 static json_t *new_message(const struct td_drainrequest_status_input *input)

@@ -84,7 +84,7 @@ static int64_t due_ms(const struct td_metrics_watch *watch, const struct td_watc
 static const char *capture_of(const struct td_metrics_watch *watch,
 			      const struct td_pod_snapshot *pod)
 {
-	if (pod->terminating || !(pod->ready || pod->drain.is_refused_for_version))
+	if (pod->terminating || !(pod->ready || pod->drain.is_ruled_out))
 		return "";
 	return td_ticdc_probe_process(watch->probe, pod->uid).id;
 }

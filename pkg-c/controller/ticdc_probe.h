@@ -60,7 +60,7 @@ struct td_probe_scope {
 	/* A pod that may have to be restarted, or NULL. The surveys are then frequent, because no
 	 * watch shows when TiCDC marks its capture, or loses all other captures. */
 	const struct td_pod_snapshot *kept;
-	/* The pod that is to stop next although its version rules out a drain, or NULL. */
+	/* The pod that is to stop next although its drain is ruled out, or NULL. */
 	const struct td_pod_snapshot *undrained;
 };
 

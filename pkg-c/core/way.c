@@ -4,6 +4,7 @@
 #include "core/facts.h"
 #include "core/needs.h"
 #include "core/polling.h"
+#include "core/stalls.h"
 #include "core/tables_first.h"
 #include "core/timing.h"
 
@@ -39,23 +40,29 @@ static bool has_uncovered_changefeed(const struct td_core *core)
 	return td_core_uncovered_changefeed(core);
 }
 
-static bool is_unread_for_long(const struct td_core *core, enum td_request_kind kind)
+static bool is_unread_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms)
 {
 	int64_t read_ms = td_max_ms(core->polls[kind].received_ms, core->desired.since_ms);
 
 	if (td_core_is_failing(core, kind))
-		return td_core_failing_for(core, kind, UNREAD_MS);
-	return td_core_is_hanging(core, kind) && td_elapsed(core, read_ms, UNREAD_MS);
+		return td_core_failing_for(core, kind, span_ms);
+	return td_core_is_hanging(core, kind) && td_elapsed(core, read_ms, span_ms);
+}
+
+bool td_way_lacks_reads_for(const struct td_core *core, int64_t span_ms)
+{
+	if (!td_core_may_withhold_way(core))
+		return false;
+	if (td_core_subject(core, TD_RULE_DETAILS) &&
+	    is_unread_for(core, TD_REQUEST_DETAILS, span_ms))
+		return true;
+	return is_unread_for(core, TD_REQUEST_COUNTS, span_ms) ||
+	       is_unread_for(core, TD_REQUEST_CHECKPOINTS, span_ms);
 }
 
 static bool has_failing_reads(const struct td_core *core)
 {
-	if (!td_core_may_withhold_way(core))
-		return false;
-	if (td_core_subject(core, TD_RULE_DETAILS) && is_unread_for_long(core, TD_REQUEST_DETAILS))
-		return true;
-	return is_unread_for_long(core, TD_REQUEST_COUNTS) ||
-	       is_unread_for_long(core, TD_REQUEST_CHECKPOINTS);
+	return td_way_lacks_reads_for(core, UNREAD_MS);
 }
 
 /* ---- the table ---- */
@@ -144,6 +151,18 @@ enum td_way td_way_of(enum td_way_cause cause)
 bool td_way_cause_is_lasting(enum td_way_cause cause)
 {
 	return rules[cause].kind == LASTING;
+}
+
+bool td_way_cause_allows_restart(enum td_way_cause cause)
+{
+	return cause != TD_WAY_CAUSE_NONE && cause != TD_WAY_CAUSE_FAILING_READS;
+}
+
+bool td_way_is_known(const struct td_core *core)
+{
+	if (!td_core_may_withhold_way(core))
+		return true;
+	return td_core_has_listed_changefeeds(core) && !td_core_needs(core, TD_NEEDS_DETAILS);
 }
 
 const char *td_core_way_changefeed(const struct td_core *core)

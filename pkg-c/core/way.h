@@ -28,6 +28,16 @@ bool td_way_cause_is_lasting(enum td_way_cause cause);
 /* Returns the changefeed that has brought the present cause, or "". */
 const char *td_core_way_changefeed(const struct td_core *core);
 
+/* True if the pod's restart may go ahead without a drain, once this cause has ended a request. A
+ * sidecar that cannot read TiCDC could not protect that stop either. */
+bool td_way_cause_allows_restart(enum td_way_cause cause);
+
+/* True while the way stays open, because a read that it needs has failed for span_ms. */
+bool td_way_lacks_reads_for(const struct td_core *core, int64_t span_ms);
+
+/* True if the drain or the dry run has read all that could rule out a drain. */
+bool td_way_is_known(const struct td_core *core);
+
 /* True if the way is a plain stop, so that the sidecar must begin no move. */
 bool td_way_is_plain(const struct td_core *core);
 

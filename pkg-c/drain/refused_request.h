@@ -1,9 +1,11 @@
-/* Says what follows when TiCDC's version rules out the drain of a pod that keeps running. The core
- * has then ended without moving anything. What happens next depends on the request:
+/* Says what follows when core/way.h rules out the drain of a pod that keeps running. The core has
+ * then ended without a drain request. What happens next depends on the request:
  *
  *  - A request with restartAfterSeconds stays open. The controller evicts its pod, and the request
- *    ends with the result of that stop.
- *  - The rollout's request fails, and the controller evicts the pod for that very result.
+ *    ends with the result of that stop. But it fails if the sidecar cannot read TiCDC, or if the
+ *    cause may pass and the pod has no hook that would decide anew.
+ *  - The rollout's request fails, and the controller evicts the pod for that very result. For a
+ *    cause that may pass, it first asks once more (controller/plan/history.c).
  *  - Any other request fails, and its pod is left alone. */
 #ifndef TD_DRAIN_REFUSED_REQUEST_H
 #define TD_DRAIN_REFUSED_REQUEST_H

@@ -19,4 +19,9 @@ void td_drain_describe_asking(const struct td_core *core, const char *pod,
 void td_drain_describe_moving(const struct td_core *core, const char *pod,
 			      struct td_drain_status *ret);
 
+/* Corrects or extends the message of a drain that has not begun, if its reads fail, or if a plain
+ * stop is to follow. */
+void td_drain_describe_way_ahead(const struct td_core *core, enum td_wait_reason wait_reason,
+				 const char *pod, struct td_drain_status *ret);
+
 #endif

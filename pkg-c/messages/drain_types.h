@@ -80,6 +80,9 @@ struct td_drain_status {
 	 * the drain. */
 	bool wants_help;
 	enum td_obstacle obstacle;
+	/* The reason of the condition PlainStop (way_text.h), or NULL. It is set if the drain has
+	 * ended with a plain stop, or if a dry run foresees that. */
+	const char *plain_stop;
 	/* True if the message ends with the command that deletes the drained pod. */
 	bool advises_deletion;
 	/* If a terminating pod is Drained: when it was last seen empty. Otherwise 0. */

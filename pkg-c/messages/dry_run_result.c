@@ -1,4 +1,5 @@
-/* A dry run moves nothing, so its messages say what a drain would do. */
+/* A dry run moves nothing, so its messages say which way a stop would take, and what it would do.
+ */
 #include "messages/dry_run_result.h"
 
 #include "base/text.h"
@@ -9,8 +10,10 @@
 #include "core/status.h"
 #include "core/steps.h"
 #include "core/wait_reason.h"
+#include "core/way.h"
 #include "messages/advice.h"
 #include "messages/drain_phrases.h"
+#include "messages/way_text.h"
 
 void td_drain_describe_failed_dry_run(const struct td_core *core, const char *pod, int64_t now_ms,
 				      struct td_drain_status *ret)
@@ -110,7 +113,15 @@ static void describe_needless_drain(const struct td_core *core, const char *pod,
 static void describe_possible_drain(const struct td_core *core, const char *pod, const char *work,
 				    struct td_drain_status *ret)
 {
-	set_message(ret, "a drain would move %s off %s. This dry run moved nothing", work, pod);
+	if (td_way_is_known(core))
+		set_message(ret, "a drain would move %s off %s. This dry run moved nothing", work,
+			    pod);
+	else
+		set_message(ret,
+			    "%s has %s. Whether it would be drained is not known, because TiCDC "
+			    "has not shown all changefeeds in time. To try again, create a new "
+			    "DrainRequest",
+			    pod, work);
 	if (td_core_can_lose_rows(core))
 		append_dry_run_warnings(core, ret);
 	else
@@ -120,24 +131,44 @@ static void describe_possible_drain(const struct td_core *core, const char *pod,
 static void describe_hand_off(const struct td_core *core, const char *pod, const char *work,
 			      struct td_drain_status *ret)
 {
-	set_message(ret, "%s has %s", pod, work);
+	char cause[TD_WAY_TEXT_MAX];
+
+	set_message(ret, "%s has %s, and would get a hand-off: %s", pod, work,
+		    td_way_format_cause(core, cause));
 	td_drain_append_hand_off_forecast(core, ret);
+	td_drain_append_refused_login(core, ret);
+}
+
+/* A request ends at once for a lasting cause, so it would wait for no changefeed. */
+static void describe_plain_stop(const struct td_core *core, const char *pod, const char *work,
+				struct td_drain_status *ret)
+{
+	bool is_lasting = td_way_cause_is_lasting(td_core_status(core).way_cause);
+	char cause[TD_WAY_TEXT_MAX];
+
+	ret->plain_stop = td_way_plain_stop_reason(core);
+	set_message(ret, "%s has %s, and would %sget a plain stop: %s. %s", pod,
+		    td_core_looks_empty(core) ? "no work" : work, is_lasting ? "" : "now ",
+		    td_way_format_cause(core, cause), td_way_advice(core));
+	td_drain_append_refused_login(core, ret);
+	if (!is_lasting)
+		append_dry_run_warnings(core, ret);
 }
 
 void td_drain_describe_dry_run(const struct td_core *core, const char *pod,
 			       struct td_drain_status *ret)
 {
 	const struct td_core_status drain = td_core_status(core);
+	bool is_undrainable = drain.family == TD_FAMILY_UNDRAINABLE;
 	char work[64];
 
 	(void)td_drain_format_work(drain.family, &drain.counts, work);
-	if (!td_work_counts_nonzero(&drain.counts))
+	if (td_way_is_plain(core) && (is_undrainable || drain.peers->available))
+		describe_plain_stop(core, pod, work, ret);
+	else if (!td_work_counts_nonzero(&drain.counts))
 		describe_needless_drain(core, pod, ret);
-	else if (td_core_gets_hand_off(core))
+	else if (is_undrainable)
 		describe_hand_off(core, pod, work, ret);
-	else if (drain.family == TD_FAMILY_UNDRAINABLE)
-		set_message(ret, "%s: %s would be left in %s. " TD_SEE_VERSIONS,
-			    td_drain_undrainable_cause(core), work, pod);
 	else if (!drain.peers->available)
 		describe_dry_run_without_destination(core, pod, work, ret);
 	else

@@ -213,14 +213,6 @@ static void warn_of_lost_rows(struct td_publisher *publisher, const struct td_pu
 				     td_status_writer_risks(publisher->report));
 }
 
-/* A request's drain can have lost rows of a new table. Its pod may stop only after the garbage
- * collection has passed them, or have no sidecar to report them. */
-static void warn_of_drain(struct td_publisher *publisher, const struct td_publisher_input *news)
-{
-	if (!td_phase_is_progressing(publisher->shown.status.phase))
-		td_risk_warning_send(&publisher->risk_warning, news->lagging);
-}
-
 /* True if the user's DrainRequest may be updated now.
  *
  * To drain another pod that is terminating, a process first claims the drain by writing to the
@@ -273,7 +265,6 @@ void td_publisher_sync(struct td_publisher *publisher, const struct td_publisher
 	if (!news->termination->is_terminating) {
 		td_status_writer_sync(publisher->report, NULL);
 		decision = sync_request(publisher, news, false);
-		warn_of_drain(publisher, news);
 	} else {
 		decision = sync_report(publisher, news);
 		warn_of_lost_rows(publisher, news, decision);

@@ -36,6 +36,27 @@ static void a_second_request_counts_from_its_own_beginning(void **state)
 	assert_int_equal(history.request_lifetime.since_ms, 3000);
 }
 
+static bool is_ruled_out_by_refusal(struct td_pod_history *history, int64_t now_ms)
+{
+	struct td_drain_snapshot drain = {.phase = TD_DRAIN_FAILED, .uid = "u", .capture = "", .is_refused_for_now = true};
+	struct td_clock clock = {.now_ms = now_ms, .wake_ms = INT64_MAX};
+
+	td_history_follow_drain(history, 600000, 0, &clock, &drain);
+	return drain.is_ruled_out;
+}
+
+static void a_passing_cause_rules_a_drain_out_the_second_time(void **)
+{
+	struct td_pod_history history = {0};
+
+	see(&history, TD_DRAIN_RUNNING, 1000);
+	assert_false(is_ruled_out_by_refusal(&history, 2000));
+	assert_false(is_ruled_out_by_refusal(&history, 32000));
+	see(&history, TD_DRAIN_NONE, 33000);
+	see(&history, TD_DRAIN_RUNNING, 34000);
+	assert_true(is_ruled_out_by_refusal(&history, 35000));
+}
+
 static void a_response_from_before_the_drain_does_not_end_it(void **state)
 {
 	struct td_pod_history history = {.drain_asked = true};
@@ -187,6 +208,7 @@ int main(void)
 		cmocka_unit_test(a_failure_from_before_a_users_request_does_not_count_twice),
 		cmocka_unit_test(a_request_that_a_stale_watch_hides_counts_from_its_first_creation),
 		cmocka_unit_test(a_second_request_counts_from_its_own_beginning),
+		cmocka_unit_test(a_passing_cause_rules_a_drain_out_the_second_time),
 		cmocka_unit_test(a_response_from_before_the_drain_does_not_end_it),
 		cmocka_unit_test(a_failed_preview_does_not_outlast_the_switch_to_remove),
 		cmocka_unit_test(a_previews_warning_lasts_until_the_next_result),

@@ -50,7 +50,7 @@ static void only_a_recent_read_names_the_keyspaces_even_of_a_pod_that_is_not_rea
 	static const struct td_config config = {
 		.ticdc_address = (char *)"127.0.0.1:8301", .ticdc_server_name = (char *)"", .ticdc_ca = (char *)""};
 	struct caches caches = {.pod_items = "{'metadata': {'name': 'a', 'uid': 'a'}, 'status': {'podIP': '127.0.0.2'}}"};
-	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .drain.is_refused_for_version = true};
+	const struct td_pod_snapshot pod = {.name = "a", .uid = "a", .drain.is_ruled_out = true};
 	const struct td_snapshot snapshot = {.pods = &pod, .count = 1};
 	const struct td_probe_scope scope = {.snapshot = &snapshot, .undrained = &pod};
 	struct td_queue queue;

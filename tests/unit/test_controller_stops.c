@@ -14,7 +14,7 @@
 		  .is_open = true,                                                                                          \
 		  .restarts_pod = true,                                                                                     \
 		  .is_served_locally = true,                                                                                \
-		  .is_refused_for_version = true}
+		  .is_ruled_out = true}
 
 enum evidence { EMPTY_POD, SURVEY, WATCH };
 

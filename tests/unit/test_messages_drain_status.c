@@ -232,8 +232,10 @@ static void an_end_without_a_proof_says_why_and_what_was_left(void **state)
 	assert_says(&core, "ticdc-1 stops UNDRAINED: TiCDC did not begin the drain. 2 changefeeds and 3 tables were not "
 			   "moved. Check that all TiCDC pods run a version that can be drained");
 	core.family = TD_FAMILY_UNDRAINABLE;
-	assert_says(&core, "ticdc-1 stops UNDRAINED: this version of TiCDC cannot be drained. 2 changefeeds and 3 tables "
-			   "were not moved. See docs/evaluate.md#versions");
+	core.way_cause = TD_WAY_CAUSE_OLD_VERSION;
+	assert_says(&core, "ticdc-1 gets a plain stop: the cluster has a version of TiCDC that cannot be drained. 2 "
+			   "changefeeds and 3 tables were not moved. This is expected, and other pods resume its work. "
+			   "See docs/evaluate.md#versions");
 	core.desired.pod_terminating = false;
 	end_for(&core, TD_ENDING_DEADLINE);
 	assert_says(&core,
@@ -478,8 +480,9 @@ static void a_dry_run_promises_only_what_a_drain_can_do(void **state)
 	assert_says(&core, "ticdc-1 has no work: a drain would move nothing");
 	core.counts.dispatchers = 3;
 	core.family = TD_FAMILY_UNDRAINABLE;
-	assert_says(&core, "this version of TiCDC cannot be drained: 3 tables would be left in ticdc-1. "
-			   "See docs/evaluate.md#versions");
+	core.way_cause = TD_WAY_CAUSE_OLD_VERSION;
+	assert_says(&core, "ticdc-1 has 3 tables, and would get a plain stop: the cluster has a version of TiCDC that "
+			   "cannot be drained. See docs/evaluate.md#versions");
 }
 
 /* Nobody has asked for a drain, so it is neither done nor left undone. */
@@ -560,13 +563,16 @@ static void no_hand_off_is_promised_with_a_password(void **)
 	struct td_core core = core_in(TD_STATE_IDLE);
 	struct td_drain_status status = {0};
 
+	core.family = TD_FAMILY_UNDRAINABLE;
 	core.is_drain_forgone = core.peers.have_move_fix = true;
+	core.way_cause = TD_WAY_CAUSE_LATER_VERSION;
 	td_drain_describe_dry_run(&core, POD, &status);
 	assert_non_null(strstr(status.message, "if it has no sidecar, or if TiCDC requires a password"));
-	core.hand_off.obstacle = TD_HAND_OFF_PASSWORD;
+	core.way_cause = TD_WAY_CAUSE_PASSWORD;
+	core.polls[TD_REQUEST_FAMILY].failing_ms = 1;
 	core.last_cause = TD_ERROR_CAUSE_LOGIN_REFUSED;
 	td_drain_describe_dry_run(&core, POD, &status);
-	assert_non_null(strstr(status.message, "It stops with its tables"));
+	assert_non_null(strstr(status.message, "would get a plain stop"));
 	assert_non_null(strstr(status.message, "refuses the sidecar's user or password"));
 }
 
@@ -574,7 +580,8 @@ static void a_stop_with_tables_is_expected_with_a_password(void **)
 {
 	struct td_core core = core_in(TD_STATE_UNDRAINABLE);
 
-	core.hand_off.obstacle = TD_HAND_OFF_PASSWORD;
+	core.desired.pod_terminating = true;
+	core.way_cause = TD_WAY_CAUSE_PASSWORD;
 	assert_non_null(strstr(words_for(&core, POD).message, "This is expected"));
 }
 

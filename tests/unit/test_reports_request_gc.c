@@ -447,7 +447,7 @@ static void a_finished_request_says_when_its_pod_has_gone(void **state)
 		 "close r PodGone this request ended as TimedOut, and its pod is gone; "},
 		{DRAIN("r", "\"podName\":\"new-0\"",
 		       ENDED("new-0", "Undrained", "Undrainable") ",\"family\":\"undrainable\""),
-		 "close r PodGone this request ended as Undrainable on a version of TiCDC that is not drained, and its pod "
+		 "close r PodGone this request ended as Undrainable because a drain was ruled out, and its pod "
 		 "is gone; "},
 		{FINISHED("new-0", "Undrained", "TimedOut") "," LAST_REPORT,
 		 "close r PodGone this request ended as TimedOut, and its pod is gone. Its report says how the pod "

@@ -36,6 +36,9 @@
 
 #define DRAIN_RETRY_FIRST_MS 30000
 #define DRAIN_RETRY_MAX_MS 600000
+/* From this failure on, a cause that may pass rules the drain out. Each request can move tables in
+ * vain, so the controller must not keep asking. */
+#define FAILURES_THAT_RULE_OUT 2
 
 /* The status reports a failing update, drain or eviction only after this many failures in a row: 3
  * rejections by the API server (about 3 s), or 6 transient errors (about 25 s). */
@@ -232,6 +235,8 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		ret->retry_due = !history->drain_failures ||
 				 td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
 	}
+	if (ret->is_refused_for_now && history->drain_failures >= FAILURES_THAT_RULE_OUT)
+		ret->is_ruled_out = true;
 	/* A sidecar ends a DrainRequest when its timeout passes. If the request is still running
 	 * well after that, no sidecar is working on it, and it is treated as failed. */
 	overdue_ms = history->drain_since_ms + timeout_ms + OVERTIME_MS;

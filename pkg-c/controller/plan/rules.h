@@ -34,7 +34,7 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod);
  * an eviction. */
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 
-/* True if TiCDC's version rules out the pod's drain, and no hook would pause the changefeeds that
+/* True if the pod's drain is ruled out, and no hook would pause the changefeeds that
  * lag. The pod may then stop only while all changefeeds keep up. */
 bool td_stop_needs_keeping_up(const struct td_snapshot *snapshot,
 			      const struct td_pod_snapshot *pod);

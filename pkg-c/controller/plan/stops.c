@@ -125,7 +125,7 @@ static bool awaits_restart_undrained(const struct td_pod_snapshot *pod)
 {
 	bool is_waiting = pod->drain.restarts_pod && pod->drain.is_open && !pod->terminating;
 
-	return is_waiting && pod->drain.is_refused_for_version;
+	return is_waiting && pod->drain.is_ruled_out;
 }
 
 /* restartAfterSeconds says how long an empty pod is kept, so it delays nothing here. The pod still
@@ -145,7 +145,7 @@ static bool has_turn_to_restart_undrained(const struct td_snapshot *snapshot,
 static const char terminating_pod_needs_it[] =
 	"it is empty, and the drain of a terminating pod needs its restart";
 
-static const char version_rules_out_drain[] = "its version of TiCDC is not drained";
+static const char drain_is_ruled_out[] = "a drain is ruled out";
 
 /* The first row that applies decides, so the emergencies come first. */
 static const struct td_stop_cause causes[] = {
@@ -265,15 +265,15 @@ static const struct td_stop_cause causes[] = {
 		.situation = TD_SITUATION_EVICTING,
 		.sentence = "it is empty, and its restart is due",
 	},
-	/* A restart request cannot drain its pod, because of TiCDC's version. */
+	/* A restart request has found that its pod's drain is ruled out. */
 	{
 		.test = has_turn_to_restart_undrained,
 		.urgency = TD_URGENCY_ORDINARY,
 		.evidence = TD_EVIDENCE_ROWS_ARE_SAFE,
 		.budget = TD_BUDGET_RESPECTED,
 		.grace = TD_GRACE_FULL,
-		.situation = TD_SITUATION_EVICTING_FOR_VERSION,
-		.sentence = version_rules_out_drain,
+		.situation = TD_SITUATION_EVICTING_UNDRAINED,
+		.sentence = drain_is_ruled_out,
 	},
 };
 #define CAUSE_COUNT (sizeof(causes) / sizeof(causes[0]))
@@ -288,14 +288,14 @@ static const struct td_stop_cause rollout = {
 	.sentence = terminating_pod_needs_it,
 };
 
-/* The same, but TiCDC's version has ruled out the controller's drain. */
+/* The same, but the controller's request has found that a drain is ruled out. */
 static const struct td_stop_cause rollout_undrained = {
 	.urgency = TD_URGENCY_ORDINARY,
 	.evidence = TD_EVIDENCE_ROWS_ARE_SAFE,
 	.budget = TD_BUDGET_RESPECTED,
 	.grace = TD_GRACE_FULL,
-	.situation = TD_SITUATION_EVICTING_FOR_VERSION,
-	.sentence = version_rules_out_drain,
+	.situation = TD_SITUATION_EVICTING_UNDRAINED,
+	.sentence = drain_is_ruled_out,
 };
 
 /* ---- reading the table ---- */
@@ -314,7 +314,7 @@ const struct td_stop_cause *td_stop_terms(const struct td_pod_snapshot *pod)
 	const struct td_stop_cause *terms = pod->stop_cause ? pod->stop_cause : &rollout;
 	bool needs_drain = terms->evidence == TD_EVIDENCE_EMPTY_POD;
 
-	return needs_drain && pod->drain.is_refused_for_version ? &rollout_undrained : terms;
+	return needs_drain && pod->drain.is_ruled_out ? &rollout_undrained : terms;
 }
 
 bool td_stop_is_emergency(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod)
@@ -340,9 +340,9 @@ bool td_stop_is_for_external_drain(const struct td_pod_snapshot *pod)
 	return pod->stop_cause && (is_in_external_drain(pod) || awaits_restart_undrained(pod));
 }
 
-bool td_stop_is_for_version(const struct td_pod_snapshot *pod)
+bool td_stop_is_undrained(const struct td_pod_snapshot *pod)
 {
-	return td_stop_terms(pod)->situation == TD_SITUATION_EVICTING_FOR_VERSION;
+	return td_stop_terms(pod)->situation == TD_SITUATION_EVICTING_UNDRAINED;
 }
 
 bool td_stop_is_for_coordinator(const struct td_pod_snapshot *pod)

@@ -75,7 +75,7 @@ const struct td_stop_cause *td_stop_find_cause(const struct td_snapshot *snapsho
 					       const struct td_pod_snapshot *pod);
 
 /* Returns the row on whose terms the pod is stopped. That is a rollout's row if the pod has no
- * other cause, or if its cause needs a drain that TiCDC's version rules out. */
+ * other cause, or if its cause needs a drain that is ruled out. */
 const struct td_stop_cause *td_stop_terms(const struct td_pod_snapshot *pod);
 
 /* True if the test of an emergency is true for the pod. */
@@ -87,8 +87,8 @@ bool td_stop_is_for_blocked_drain(const struct td_pod_snapshot *pod);
 /* True if the pod has a cause that does not rest on the controller's own drain alone. */
 bool td_stop_is_for_external_drain(const struct td_pod_snapshot *pod);
 
-/* True if the pod is stopped with its work, because TiCDC's version rules out its drain. */
-bool td_stop_is_for_version(const struct td_pod_snapshot *pod);
+/* True if the pod is stopped with its work, because its drain is ruled out. */
+bool td_stop_is_undrained(const struct td_pod_snapshot *pod);
 
 /* True if the pod is stopped because TiCDC gets no coordinator until then. */
 bool td_stop_is_for_coordinator(const struct td_pod_snapshot *pod);

@@ -76,7 +76,7 @@ static struct wish *undrained_wish_of(const struct pod *pod)
 {
 	FOR_EACH_WISH (wish) {
 		bool may_seem_open = wish->closed_ms == NEVER || is_recent(wish->closed_ms, FRESH_MS);
-		bool is_refused = !wish->has_begun && judge.undrainable_ms >= wish->applied_ms;
+		bool is_refused = !wish->has_begun && record_of(pod)->ruled_out_ms >= wish->applied_ms;
 
 		if (wish->pod == pod && may_seem_open && is_refused && !is_duplicate(wish))
 			return wish;

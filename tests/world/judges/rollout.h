@@ -35,7 +35,7 @@ struct pod_record {
 	bool is_known;
 	/* The last time at which each of these was true. */
 	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
-	int64_t emergency_ms, blocked_ms, hooked_ms;
+	int64_t emergency_ms, blocked_ms, hooked_ms, ruled_out_ms;
 	bool is_requested;     /* the controller has asked for its drain */
 	int64_t requested_ms;  /* when it last did */
 	int requested_capture; /* the pod's last TiCDC process at that time */
@@ -76,7 +76,7 @@ struct judge {
 
 	/* The last time at which each of these was true. */
 	int64_t replacing_mode_ms, unpaused_ms, no_pod_missing_ms, injected_ms, coordinator_silent_ms;
-	int64_t undrainable_ms, keeping_up_ms, resumed_ms;
+	int64_t keeping_up_ms, resumed_ms;
 
 	/* For the current spec. */
 	struct replica_record replicas[OWNERS_MAX][ORDINALS_MAX];
@@ -120,6 +120,8 @@ bool is_emergency(const struct pod *pod);
 bool is_last_hope(const struct pod *pod);
 /* True if a capture runs a version of the new architecture other than v8.5.8. */
 bool is_cluster_undrainable(void);
+/* Returns the reason of a DrainRequest's condition PlainStop, or "". */
+const char *plain_stop_cause(const json_t *object);
 /* True if no running changefeed lags by more than the manual allows beside a stop without a pause. */
 bool do_changefeeds_keep_up(void);
 /* True if a report has a pause that has not ended. */

@@ -104,11 +104,11 @@ static int64_t oldest_fact_ms(const struct api_request *request)
 	return request->sent_ms - (is_undisturbed() ? FRESH_LOAD_MS : FRESH_MS);
 }
 
-/* True if a drain was requested for the pod, and TiCDC's version has ruled it out. */
+/* True if a drain was requested for the pod, and TiCDC's version or another cause has ruled it out. */
 static bool is_evicted_for_version(const struct pod *pod)
 {
 	const struct pod_record *record = record_of(pod);
-	bool is_refused = record->is_requested && judge.undrainable_ms >= record->requested_ms;
+	bool is_refused = record->is_requested && record->ruled_out_ms >= record->requested_ms;
 
 	return is_serving(&pod->ticdc) && (is_refused || is_undrained_restart_wanted(pod));
 }

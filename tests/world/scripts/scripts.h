@@ -48,6 +48,7 @@ extern const struct life scripts_withheld_drains[];
 extern const struct life scripts_sick_pods[];
 extern const struct life scripts_requests[];
 extern const struct life scripts_undrainable_uses[];
+extern const struct life scripts_plain_stops[];
 extern const struct life scripts_settings[];
 extern const struct life scripts_holds[];
 extern const struct life scripts_new_tables[];

@@ -102,7 +102,7 @@ static void stop_beside_refused_keyspace(void)
 	stop_third_pod();
 	for (int feed = 0; feed < FEEDS; feed++)
 		moves += world.ticdc.feeds[feed].begun_moves;
-	expect(has_result("Undrained", "no list of TiCDC's covers changefeed"), "the report says why");
+	expect(has_result("Undrained", "is in a keyspace that cannot be listed"), "the report says why");
 	expect(moves == 0 && stopping->ended_ms < stopping->deleted_ms + SECONDS(15), "the pod stops plainly, and soon");
 }
 

@@ -1,0 +1,147 @@
+/* Scripts in which a rollout or a request meets v8.5.8 in a cluster that rules out a drain (core/way.h). Every life must
+ * end with a finished rollout. undrainable_uses.c has the same for the versions. */
+#include "scripts.h"
+
+#include "../judges/rollout.h"
+
+#include <string.h>
+
+#define PLAIN_STOP "judge: a pod of an undrainable version got a plain stop"
+#define LEFT_TO_HOOK "judge: a pod of an undrainable version was left to its hook"
+#define STALLED "judge: the rollout stalled"
+#define FAILED_AT_ONCE "script: the request failed at once, and said how to restart"
+#define STOPPED_QUIETLY "script: a report named the storage sink"
+#define CURRENT_SIDECARS .first_version = {FIRST_VERSION, FIRST_VERSION}
+#define OLD_SIDECARS .first_version = {FIRST_VERSION + 1, FIRST_VERSION}
+#define STORAGE_SINK .flush_ms = SECONDS(5)
+/* These Warnings come in any first installation: of a TiCDC that starts slowly, and of a pod that awaits its turn. */
+#define NO_WARNING .has_no_slow_joins = true, .expected_warnings = "NotReady NoSidecar"
+
+static void expect_failed_request(void *)
+{
+	const struct record *request;
+
+	for (int i = 0; (request = record_at(i)); i++) {
+		const char *message = text_at(request->object, "status.message");
+
+		if (request->is_from_controller || request->is_report)
+			continue;
+		if (!is_closed(request->object) || !is_equal(plain_stop_cause(request->object), "StorageSink"))
+			sim_fail("the request has not failed for the storage sink: %s", message);
+		if (!strstr(message, "restartAfterSeconds"))
+			sim_fail("the request does not say how to restart the pod: %s", message);
+		sim_count(FAILED_AT_ONCE);
+	}
+}
+
+static void expect_report_of_own_sidecar(void *)
+{
+	const struct record *report;
+
+	for (int i = 0; (report = record_at(i)); i++) {
+		if (!report->is_report)
+			continue;
+		if (report->writer != report->subject || !is_equal(plain_stop_cause(report->object), "StorageSink"))
+			sim_fail("the pod's own plain stop is not reported: %s", text_at(report->object, "status.message"));
+		sim_count(STOPPED_QUIETLY);
+	}
+}
+
+static void expect_no_eviction(void *)
+{
+	if (judge.evicted_ms > 0)
+		sim_fail("a pod was evicted although no drain could read its metrics");
+}
+
+static void break_metrics(void *)
+{
+	FOR_EACH_REPLICA (pod)
+		add_trouble(pod, TROUBLE_METRICS_FAIL, SECONDS(300));
+	note_mishap(MISHAP_POD, SECONDS(300));
+	sim_after(SECONDS(299), expect_no_eviction, NULL);
+}
+
+const struct life scripts_plain_stops[] = {
+	{
+		.name = "a first installation protects a cluster with a storage sink",
+		.shows = PLAIN_STOP,
+		.forbids = STALLED,
+		.traits = {STORAGE_SINK, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.all_pods_ms = SECONDS(60),
+	},
+	{
+		.name = "a first installation protects a cluster with split tables",
+		.shows = PLAIN_STOP,
+		.forbids = STALLED,
+		.traits = {ALL_SPLIT, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+	},
+	{
+		.name = "a rollout leaves the pods of a storage sink to their hooks",
+		.shows = LEFT_TO_HOOK,
+		.forbids = STALLED,
+		.traits = {STORAGE_SINK, OLD_SIDECARS, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+	},
+	{
+		.name = "a removal gets through split tables",
+		.shows = LEFT_TO_HOOK,
+		.traits = {ALL_SPLIT, CURRENT_SIDECARS, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_REMOVE,
+	},
+	{
+		.name = "a request restarts a pod beside a storage sink",
+		.shows = LEFT_TO_HOOK,
+		.traits = {STORAGE_SINK, CURRENT_SIDECARS, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_RESTART_REQUEST, THE_NEXT_POD, AT(60)}},
+	},
+	{
+		.name = "a request without a restart fails at once beside a storage sink",
+		.shows = FAILED_AT_ONCE,
+		.forbids = LEFT_TO_HOOK,
+		.traits = {STORAGE_SINK, CURRENT_SIDECARS, NO_WARNING},
+		.replicas = 2,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(60), .span_ms = SECONDS(60)}},
+		.check = expect_failed_request,
+		.check_ms = SECONDS(65),
+	},
+	{
+		.name = "no helper drains a pod whose sidecar has chosen a plain stop",
+		.shows = STOPPED_QUIETLY,
+		.traits = {STORAGE_SINK, CURRENT_SIDECARS, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
+		.check = expect_report_of_own_sidecar,
+		.check_ms = SECONDS(150),
+	},
+	{
+		.name = "a rollout with the pause off waits for a lag, and then drains",
+		.shows = STALLED,
+		.forbids = PLAIN_STOP,
+		.traits = {.has_pause_off = true, .has_no_slow_joins = true},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.all_pods_ms = SECONDS(90),
+		.incidents = {{INCIDENT_BACKLOG, THE_COORDINATOR, AT(30), .span_ms = SECONDS(300)}},
+	},
+	{
+		.name = "a rollout evicts no pod while the reads of its drain fail",
+		.shows = STALLED,
+		.traits = {.has_no_slow_joins = true, OLD_SIDECARS},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.all_pods_ms = SECONDS(60),
+		.check = break_metrics,
+		.check_ms = SECONDS(50),
+	},
+	{0},
+};
