@@ -7,7 +7,10 @@
  * In no kind may ticdc-drain expose more rows than no hook. Two losses are known, and each is judged by itself:
  *  - A table follows its maintainer, in a drain or in a return (new_tables.h).
  *  - A maintainer restarts beside a table that cannot close (judges/lost_rows.c).
- * A plain stop exposes as much as no hook, so an excess fails the run only if chance does not explain it.
+ * A plain stop exposes as much as no hook, so an excess fails the run only if chance does not explain it. That takes at
+ * least ten restarts of the kind, and many more for a small excess, because the losses come in bursts.
+ *
+ * A restart is fully drained if no pod stops with work. The work of a paused changefeed has closed, and does not count.
  *
  * Both sides of a seed have the same cluster, faults and timers, and the same rolling restart:
  *  - A new pod starts its containers after 1.5 to 19 s, and its TiCDC joins 3 s later.
@@ -429,28 +432,29 @@ static void print_totals(const struct kind *each, const struct totals *own)
 	(void)printf("\n");
 }
 
-/* If the hook changed nothing, each life's difference could as well have the other sign. The sum of the squares is then
- * the variance of the total. */
-static bool is_worse_than_chance(const struct comparison *comparison)
+/* Returns the excess of ticdc-drain in standard deviations. If the hook changed nothing, each life's difference could as
+ * well have the other sign. The sum of the squares is then the variance of the total. */
+static double count_deviations(const struct comparison *comparison)
 {
-	int64_t excess = comparison->with - comparison->without;
-
-	return excess > 0 && excess * excess > DEVIATIONS * DEVIATIONS * comparison->squared_excesses;
+	return (double)(comparison->with - comparison->without) / sqrt((double)comparison->squared_excesses);
 }
 
+/* Prints each excess, also one that chance explains. */
 static bool judge_exposures(const struct kind *each, const struct totals *own)
 {
 	bool has_passed = true;
 
 	for (enum loss loss = 0; loss < LOSS_COUNT; loss++) {
 		const struct comparison *comparison = &own->losses[loss];
+		bool has_failed;
 
-		if (!is_worse_than_chance(comparison))
+		if (comparison->with <= comparison->without)
 			continue;
-		(void)printf("FAILED: %s: %s %lld times with ticdc-drain, and %lld times without, as in seed %llu\n",
-			     each->name, loss_names[loss], (long long)comparison->with, (long long)comparison->without,
-			     (unsigned long long)comparison->worse_seed);
-		has_passed = false;
+		has_failed = count_deviations(comparison) > DEVIATIONS;
+		(void)printf("%s: %s: %s more often than with no hook, by %.1f standard deviations, as in seed %llu\n",
+			     has_failed ? "FAILED" : "within chance", each->name, loss_names[loss],
+			     count_deviations(comparison), (unsigned long long)comparison->worse_seed);
+		has_passed &= !has_failed;
 	}
 	return has_passed;
 }
