@@ -65,9 +65,25 @@ static void choose_server(struct td_ticdc_call *call)
 		look_for_maintainer(call);
 }
 
+/* How many requests of its own TiCDC sends for this one. One about tables gets the usual number. */
+static int count_forwards(const struct td_ticdc_call *call)
+{
+	if (server_of(call) == SERVER_MAINTAINER)
+		return call->route.is_straight ? 2 : 4;
+	return call->endpoint->reach != REACH_PROCESS && call->connection.capture != world.ticdc.coordinator;
+}
+
+static int64_t draw_time_in_ticdc_ms(const struct td_ticdc_call *call)
+{
+	int64_t mean_ms = server_of(call) == SERVER_MAINTAINER ? world.traits.table_request_ms : 0;
+
+	if (world.traits.has_tls)
+		mean_ms += count_forwards(call) * world.traits.forward_ms;
+	return sim_range(mean_ms / 2, mean_ms * 3 / 2);
+}
+
 int64_t route_connect(struct td_ticdc_call *call, int requests)
 {
-	int64_t lookup_ms = server_of(call) == SERVER_MAINTAINER ? world.traits.table_request_ms : 0;
 	bool is_never_forwarded;
 	const struct pod *host;
 	int64_t wait_ms;
@@ -79,7 +95,7 @@ int64_t route_connect(struct td_ticdc_call *call, int requests)
 					       .capture = host && is_serving(&host->ticdc) ? host->capture : NOBODY,
 					       .is_kept = is_never_forwarded && shares_connections(&call->route)};
 	wait_ms = connection_open(&call->connection, requests);
-	return wait_ms == NEVER ? NEVER : wait_ms + sim_range(lookup_ms / 2, lookup_ms * 3 / 2);
+	return wait_ms == NEVER ? NEVER : wait_ms + draw_time_in_ticdc_ms(call);
 }
 
 bool route_misses_coordinator(struct td_ticdc_call *call, const struct pod *host)

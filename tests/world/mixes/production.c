@@ -117,7 +117,7 @@ static void set_size(void)
 }
 
 /* A move takes TiCDC at least 700 ms. A limit of 100m stretches a request's 0.2 ms of processor time tenfold, and also a
- * handshake's 3.8 to 4.8 ms. */
+ * handshake's 3.8 to 4.8 ms. A forward with TLS took v8.5.8 30 to 90 ms on a busy machine. */
 static void draw_cluster(void)
 {
 	struct traits *traits = &world.traits;
@@ -135,6 +135,7 @@ static void draw_cluster(void)
 	traits->slowest_move_ms = sim_range(SECOND, SECONDS(2));
 	traits->latency_ms = sim_range(2, 20);
 	traits->table_request_ms = sim_range(5, sim_chance(200) ? 100 : 30);
+	traits->forward_ms = sim_range(5, 60);
 	traits->handshake_ms = sim_range(38, 48);
 	traits->pod_start_delay_ms = sim_range(SECOND, SECONDS(16));
 	traits->rolling_pause_ms = sim_chance(500) ? 0 : sim_range(SECOND, SECONDS(30));
