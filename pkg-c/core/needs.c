@@ -562,6 +562,13 @@ static bool may_forgo_drain_for_lag(const struct td_core *core)
 	return td_core_may_withhold_way(core) && !td_core_heeds_lag(core);
 }
 
+/* With --on-timeout=Hold, the user has chosen to wait for a sick changefeed. */
+static bool holds_pod_for_lag(const struct td_core *core)
+{
+	return core->desired.pod_terminating && core->desired.waits_for_hopeless &&
+	       td_core_may_withhold_way(core);
+}
+
 /* The wait for the sinks takes at most a quarter of a terminating pod's time. */
 static bool have_sinks_had_time(const struct td_core *core)
 {
@@ -750,6 +757,9 @@ static const struct need_rule rules[] = {
 	/* The end of the sinks' time lets no changefeed through that may yet need a pause. */
 	{is_undecided, may_await_decision, TD_NEEDS_WAIT_FOR_SINK, NULL},
 	{may_have_unclosed_move, td_core_may_pause, TD_NEEDS_INVENTORIES, NULL},
+	/* The lag may end within the grace period, and then allows a drain. */
+	{runs_unprotected, holds_pod_for_lag, TD_NEEDS_WAIT_FOR_HEALTH,
+	 "does not keep up, and is not paused"},
 };
 /* clang-format on */
 static constexpr unsigned RULE_COUNT = sizeof(rules) / sizeof(rules[0]);
