@@ -11,8 +11,7 @@
 
 struct new_tables new_tables[FEEDS_MAX];
 
-static int64_t placed_ms[FEEDS_MAX][TABLES_MAX + 1]; /* when a CREATE TABLE last put the table on a capture */
-static int64_t undrained_ms;			     /* when TiCDC last drained no capture */
+static int64_t undrained_ms; /* when TiCDC last drained no capture */
 
 static int count_tables(int feed, int capture)
 {
@@ -52,7 +51,7 @@ static void create_table(int feed)
 	if (table->at == NOBODY || has_operator(table) || table->is_held)
 		return;
 	table->at = capture;
-	placed_ms[feed][number] = sim_now_ms();
+	new_tables[feed].placed_ms[number] = sim_now_ms();
 }
 
 /* True if the table has just arrived where its maintainer has arrived a moment before. */
@@ -94,12 +93,10 @@ static void note_losses(int feed)
 			continue;
 		is_in_drain = is_part_of_drain(maintainer, table);
 		sim_count(is_in_drain ? NEW_TABLE_LOSS_IN_DRAIN : NEW_TABLE_LOSS_IN_RETURN);
-		if (is_in_drain && placed_ms[feed][number] < undrained_ms - LAST_READ_MS)
+		if (is_in_drain && own->placed_ms[number] < undrained_ms - LAST_READ_MS)
 			sim_count(FORESEEABLE_LOSS_IN_DRAIN);
 		sim_trace("TiCDC", "* %s can lose a new table's rows: a table has followed its maintainer",
 			  changefeed_names[feed]);
-		if (is_in_drain && !own->lost_after_ms[table->from])
-			own->lost_after_ms[table->from] = maintainer->sent_ms;
 	}
 }
 

@@ -25,8 +25,7 @@
 struct new_tables {
 	int64_t created_ms; /* when the changefeed last created a table, or 0 */
 	uint32_t executed_ddls[CAPTURES_MAX];
-	/* When the maintainer began to leave the capture, if that drain has lost a new table's rows. Otherwise 0. */
-	int64_t lost_after_ms[CAPTURES_MAX];
+	int64_t placed_ms[1 + TABLES_MAX]; /* when a CREATE TABLE last put each table on a capture */
 };
 
 extern struct new_tables new_tables[FEEDS_MAX];

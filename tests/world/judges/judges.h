@@ -32,6 +32,15 @@ void judge_stopped_writes(int capture);					  /* every tick in which its tables 
 
 /* ---- drains and reports ---- */
 
+#define DRAIN_BEGUN "way: a drain began"
+#define PLAIN_FOR_LAG "way: a plain stop beside a lag that is not paused"
+#define PLAIN_FOR_STORAGE "way: a plain stop beside a storage sink"
+#define PLAIN_FOR_SPLIT_TABLE "way: a plain stop beside a split table"
+#define PLAIN_FOR_READS "way: a plain stop after a minute of failed reads"
+#define PLAIN_FOR_NEW_TABLES "way: a plain stop because tables are being created"
+#define PLAIN_FOR_FOLLOWERS "way: a plain stop because tables did not leave first"
+#define PLAIN_FOR_CONNECTIONS "way: a plain stop for the connections of TLS"
+
 void truth_note_new_pod(void);
 void truth_note_read(const struct pod *reader, int capture, int64_t sent_ms); /* of its metrics */
 void truth_note_drain_served(int capture);

@@ -93,7 +93,7 @@ bool may_wait_for_standstill(const struct pod *pod)
 {
 	if (!can_be_guarded(pod) || !holds_still_changefeed(pod))
 		return false;
-	return !surely_stops_alone(pod) || has_unfinished_moves(pod, NEVER);
+	return !surely_stops_alone(pod) || world.traits.holds_on_timeout || has_unfinished_moves(pod, NEVER);
 }
 
 bool may_wait_for_ddls(const struct pod *pod)
@@ -173,8 +173,8 @@ void judge_drain_begins(const struct pod *caller, int capture, int64_t read_ms)
 	conducts[capture].request_read_ms = read_ms;
 	judge_guard(caller, pod, read_ms);
 	judge_drain_beside_holds(caller, pod);
-	if (can_read(caller, pod))
-		judge_drain_beside_followers(caller, pod, read_ms);
+	judge_drain_beside_followers(caller, pod, read_ms);
+	judge_way_of_drain(caller, pod, read_ms);
 }
 
 void judge_hand_off(const struct pod *caller, int capture)

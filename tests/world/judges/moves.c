@@ -233,7 +233,7 @@ static void judge_first_move(const struct pod *caller, const struct pod *pod, in
 	if (unfinished >= limit && !world.ticdc.feeds[feed].has_redo)
 		sim_object("%s has sent %d tables ahead that have not arrived, and sends another", pod->name, unfinished);
 	judge_hand_off(caller, pod->capture);
-	followers_note_move(pod);
+	followers_note_move(pod, feed);
 }
 
 /* A new pod fetches a table. The limit allows for a lag that has grown since the sidecar's list. A steady lag of

@@ -48,6 +48,12 @@ bool has_open_pause(int feed);
 bool may_wait_for_pauses(const struct pod *pod);
 bool may_wait_for_pause_of(const struct pod *pod, int feed); /* the same for one changefeed */
 
+/* True if a sidecar could take the running changefeed's sink for behind at any time in this span. */
+bool may_have_lagged(int feed, int64_t span_ms);
+int64_t clear_lag_began_ms(int feed); /* since when no sidecar could take it for healthy. The present, if one still can */
+/* True if the settings, a fault or a rule can keep the pod's sidecar from pausing the changefeed. */
+bool may_leave_unpaused(const struct pod *pod, int feed);
+
 void judge_changefeed_request(const struct daemon *caller, bool is_read);
 void judge_pause_sent(const struct daemon *caller, int feed);
 void judge_pause_served(const struct daemon *caller, int feed);

@@ -3,41 +3,6 @@
 
 #include "../new_tables.h"
 
-#include <string.h>
-
-#define WARNING_OF_REQUEST "report: a request warned of a follower that met a new table"
-
-static bool has_warning_about(const struct pod *pod, int feed)
-{
-	const json_t *event;
-
-	for (size_t i = 0; (event = api_at("events", i)); i++) {
-		bool is_of_pod = is_equal(text_at(event, "involvedObject.uid"), pod->uid);
-		bool names_changefeed = strstr(text_at(event, "message"), changefeed_names[feed]);
-
-		if (is_of_pod && names_changefeed && is_equal(text_at(event, "reason"), "RowsAtRisk"))
-			return true;
-	}
-	return false;
-}
-
-/* The drained pod still runs, so only its request can have raised the Warning. */
-static void expect_warnings_of_request(void *userdata)
-{
-	(void)userdata;
-	FOR_EACH_REPLICA (pod) {
-		for (int feed = 0; feed < FEEDS && is_drained(pod); feed++) {
-			if (!new_tables[feed].lost_after_ms[pod->capture])
-				continue;
-			if (has_warning_about(pod, feed))
-				sim_count(WARNING_OF_REQUEST);
-			else
-				sim_fail("no Warning says that the drain of %s can lose rows of %s", pod->name,
-					 changefeed_names[feed]);
-		}
-	}
-}
-
 const struct life scripts_new_tables[] = {
 	{
 		.name = "tables leave before their maintainers in a deletion",
@@ -64,7 +29,7 @@ const struct life scripts_new_tables[] = {
 	},
 	{
 		.name = "a pod whose tables leave slowly beside new tables stops undrained",
-		.shows = "gate: opened because tables are being created",
+		.shows = PLAIN_FOR_NEW_TABLES,
 		.forbids = FORESEEABLE_LOSS_IN_DRAIN,
 		.traits = {.has_merged_sidecars = true, .closing_ms = SECONDS(4), .scan_ms = SECONDS(8)},
 		.replicas = 3,
@@ -83,50 +48,12 @@ const struct life scripts_new_tables[] = {
 	{
 		.name = "a request whose tables leave slowly waits until no more are created",
 		.shows = "restart: a pod was evicted on time",
-		.forbids = "gate: opened because tables are being created",
+		.forbids = PLAIN_FOR_NEW_TABLES,
 		.traits = {.first_version = {FIRST_VERSION, FIRST_VERSION}, .closing_ms = SECONDS(4), .scan_ms = SECONDS(8)},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_NEW_TABLES, 0, AT(55), .span_ms = SECONDS(100)},
 			      {INCIDENT_RESTART_REQUEST, THE_NEXT_POD, AT(60)}},
-	},
-	{
-		.name = "split tables follow their maintainers beside new tables, and are marked",
-		.shows = "report: it marked a changefeed whose follower met a new table",
-		.traits = {.has_merged_sidecars = true, ALL_SPLIT},
-		.replicas = 3,
-		.incidents = {{INCIDENT_NEW_TABLES, 0, AT(55), .span_ms = SECONDS(60)},
-			      {INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
-	},
-	{
-		.name = "split tables follow their maintainers without a DDL, and are not marked",
-		.shows = "report: Drained, by the pod's own sidecar",
-		.traits = {.has_merged_sidecars = true, .expected_warnings = "NotReady", ALL_SPLIT},
-		.replicas = 3,
-		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
-	},
-	{
-		.name = "a request warns when its tables have followed beside new tables",
-		.shows = WARNING_OF_REQUEST,
-		.traits = {.has_merged_sidecars = true, ALL_SPLIT},
-		.replicas = 3,
-		.incidents = {{INCIDENT_NEW_TABLES, 0, AT(55), .span_ms = SECONDS(60)},
-			      {INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(60), .span_ms = SECONDS(100)}},
-		.check = expect_warnings_of_request,
-		.check_ms = SECONDS(150),
-	},
-	/* After a slow join, the balancer can take a maintainer away just before the helper's first read. No Warning
-	 * names that changefeed, because the helper has never seen its maintainer in the pod. */
-	{
-		.name = "a helper warns when a request's tables have followed beside new tables",
-		.shows = WARNING_OF_REQUEST,
-		.traits = {.has_merged_sidecars = true, .has_no_slow_joins = true, ALL_SPLIT},
-		.replicas = 3,
-		.incidents = {{INCIDENT_CRASH_LOOP, THE_NEXT_POD, AT(50), .span_ms = SECONDS(105)},
-			      {INCIDENT_NEW_TABLES, 0, AT(55), .span_ms = SECONDS(90)},
-			      {INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(60), .span_ms = SECONDS(100)}},
-		.check = expect_warnings_of_request,
-		.check_ms = SECONDS(150),
 	},
 	{
 		.name = "a drained pod's replacement fetches its tables",

@@ -4,7 +4,7 @@
 const struct life scripts_overlaps[] = {
 	{
 		.name = "a request's time counts when its pod is deleted beside new tables",
-		.shows = "gate: opened because tables are being created",
+		.shows = PLAIN_FOR_NEW_TABLES,
 		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_NEW_TABLES, 0, AT(55), .span_ms = SECONDS(100)},
@@ -42,11 +42,11 @@ const struct life scripts_overlaps[] = {
 	{
 		.name = "a drain that was long withheld, and then stands still, has a second Warning",
 		.shows = "stall: a standstill showed its way out",
-		.traits = {.has_merged_sidecars = true, ALL_SPLIT},
+		.traits = {.has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_QUICK_DDLS, 0, AT(55), .span_ms = SECONDS(85)},
 			      {INCIDENT_PLAIN_REQUEST, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
-			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(139), .span_ms = SECONDS(200)}},
+			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, IN_DRAIN(0), .span_ms = SECONDS(200)}},
 	},
 	{
 		.name = "a life ends amid a dry run that the controller repeats",

@@ -38,9 +38,9 @@ const struct life scripts_reports[] = {
 		.shows = "report: Drained, by a helper",
 		.traits = {.has_merged_sidecars = true, .grace_s = 75},
 		.replicas = 3,
-		.incidents = {{INCIDENT_API_REFUSED, 2, AT(39), .span_ms = SECONDS(18)},
+		.incidents = {{INCIDENT_API_REFUSED, 2, AT(39), .span_ms = SECONDS(28)},
 			      {INCIDENT_DELETION, 2, AT(40)},
-			      {INCIDENT_METRICS_LOST, 2, AT(41), .span_ms = SECONDS(20)}},
+			      {INCIDENT_METRICS_LOST, 2, AT(41), .span_ms = SECONDS(30)}},
 	},
 	{
 		.name = "a helper whose last reads are lost does not say that the pod is empty",

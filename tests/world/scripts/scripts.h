@@ -2,12 +2,12 @@
 #ifndef TD_WORLD_SCRIPTS_SCRIPTS_H
 #define TD_WORLD_SCRIPTS_SCRIPTS_H
 
-#include "../world.h"
+#include "../judges/judges.h"
 
 #define AT(seconds) .at_ms = SECONDS(seconds)
+#define IN_DRAIN(seconds) .at_ms = SECONDS(seconds), .follows_drain = true
 #define FOR(seconds) .duration_ms = SECONDS(seconds)
 #define AT_ONCE .delay_ms = 1
-/* No table can leave before its maintainer, so the drain begins at once. */
 #define ALL_SPLIT .feeds = {{.split_tables = 3}, {.split_tables = 3}, {.split_tables = 3}, {.split_tables = 3}}
 #define ROWS_AT_RISK "rows: a maintainer restarted beside a table that cannot close"
 #define UNDRAINED_STOP "report: Undrained, by the pod's own sidecar"
@@ -55,5 +55,6 @@ extern const struct life scripts_new_tables[];
 extern const struct life scripts_overlaps[];
 extern const struct life scripts_single_moves[];
 extern const struct life scripts_hand_offs[];
+extern const struct life scripts_ways[];
 
 #endif

@@ -2,9 +2,10 @@
 #include "scripts.h"
 
 /* A stuck maintainer loses no rows, so RowsAtRisk is not among its Warnings. */
-#define WITHOUT_RISK                                                                                                        \
-	.has_no_slow_joins = true,                                                                                          \
-	.expected_warnings = "Undrained RestartedForStall DrainedPodStillRuns NotCaughtUp NotDrained NotReady"
+#define HARMLESS_WARNINGS "Undrained RestartedForStall DrainedPodStillRuns NotCaughtUp NotDrained NotReady"
+#define WITHOUT_RISK .has_no_slow_joins = true, .expected_warnings = HARMLESS_WARNINGS
+/* By the time of an eviction the changefeed lags, so the pod's hook pauses it. */
+#define WITH_PAUSE .has_no_slow_joins = true, .expected_warnings = HARMLESS_WARNINGS " ChangefeedsPaused"
 
 const struct life scripts_stuck_maintainers[] = {
 	{
@@ -51,7 +52,8 @@ const struct life scripts_stuck_maintainers[] = {
 		.shows = "gate: opened because the pod's own tables had stalled",
 		.traits = {.has_pause_off = true, .has_merged_sidecars = true},
 		.replicas = 3,
-		.incidents = {{INCIDENT_SINK_BLOCKED, 0, AT(30), .span_ms = SECONDS(150)}, {INCIDENT_DELETION, 1, AT(40)}},
+		.incidents = {{INCIDENT_DELETION, 1, AT(40)},
+			      {INCIDENT_SINK_BLOCKED, 0, IN_DRAIN(0), .span_ms = SECONDS(150)}},
 	},
 	{
 		.name = "a rollout restarts a pod with a stuck maintainer",
@@ -84,7 +86,7 @@ const struct life scripts_stuck_maintainers[] = {
 			   .stuck_maintainers = 1,
 			   .hangs_stop_table_0 = true,
 			   .alter_ms = ALTER_PERIOD_MS,
-			   WITHOUT_RISK},
+			   WITH_PAUSE},
 		.replicas = 3,
 		.mode = MODE_NEW_PODS,
 		.stall_limit_s = 45,
@@ -93,10 +95,8 @@ const struct life scripts_stuck_maintainers[] = {
 	{
 		.name = "a maintainer that a rollout has left stuck is restarted without a risk",
 		.shows = "judge: a pod was evicted for its stuck maintainer",
-		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION},
-			   .ddls = 1,
-			   .stuck_maintainers = 1,
-			   WITHOUT_RISK},
+		.traits =
+			{.first_version = {FIRST_VERSION + 1, FIRST_VERSION}, .ddls = 1, .stuck_maintainers = 1, WITH_PAUSE},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.stall_limit_s = 45,

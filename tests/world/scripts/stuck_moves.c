@@ -2,13 +2,11 @@
  * lose rows. */
 #include "scripts.h"
 
-/* Together these make a drain that has begun, and whose moves cannot end. A drain takes a few seconds to begin, and its moves
- * take less. So TiCDC holds them back until the pod's sink has hung. */
+/* Together these make a drain that has begun, and whose moves cannot end. */
 #define UNFINISHED_DRAIN_TRAITS                                                                                             \
-	.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true, .has_no_slow_joins = true, ALL_SPLIT
-#define HELD_MOVES {FAULT_MOVES_STUCK, FOR(12), .delay_ms = SECONDS(59)}
+	.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true, .has_no_slow_joins = true
 #define FIRST_DELETION {INCIDENT_DELETION, THE_NEXT_POD, AT(60)}
-#define HANG_IN_DRAIN {INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(70), .span_ms = SECONDS(300)}
+#define HANG_IN_DRAIN {INCIDENT_SINK_HUNG, THE_NEXT_POD, IN_DRAIN(0), .span_ms = SECONDS(300)}
 
 const struct life scripts_stuck_moves[] = {
 	{
@@ -74,20 +72,9 @@ const struct life scripts_stuck_moves[] = {
 	{
 		.name = "a maintainer's pod outlasts a drain that began just before the hang",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
-		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
+		.traits = {UNFINISHED_DRAIN_TRAITS},
 		.replicas = 3,
-		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
-			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, .at_ms = 63800, .span_ms = SECONDS(300)},
-			      {INCIDENT_DELETION, THE_THIRD_POD, AT(70)}},
-	},
-	{
-		.name = "a forced deletion beside a sick pod's hook meets no stuck move",
-		.shows = "gate: opened because the pod's own tables had stalled",
-		.traits = {.has_pause_off = true, .has_one_downstream = true, .has_merged_sidecars = true},
-		.replicas = 3,
-		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
-			      {INCIDENT_DELETION, THE_NEXT_POD, AT(80)},
-			      {INCIDENT_FORCED_DELETION, THE_THIRD_POD, AT(90)}},
+		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_THIRD_POD, IN_DRAIN(6)}},
 	},
 	{
 		.name = "a pod with stuck moves is drained when its sink recovers",
@@ -109,7 +96,7 @@ const struct life scripts_stuck_moves[] = {
 	},
 	{
 		.name = "a request for a sick pod leaves no stuck move for the next deletion",
-		.shows = "rows: a terminating pod's drain began beside a standstill",
+		.shows = PLAIN_FOR_LAG,
 		.traits = {.has_pause_off = true,
 			   .has_one_downstream = true,
 			   .first_version = {FIRST_VERSION, FIRST_VERSION}},
@@ -142,8 +129,8 @@ const struct life scripts_stuck_moves[] = {
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(68)}},
 	},
 	{
-		.name = "a coordinator with maxDrainSeconds does not resign beside a backlog",
-		.shows = "rows: a pod with a stuck move waited behind another pod",
+		.name = "a coordinator with maxDrainSeconds meets the pause of another pod",
+		.shows = "pause: TiCDC got a pause",
 		.traits = {.has_drain_limit = true,
 			   .drain_limit_s = 10,
 			   .has_one_downstream = true,
@@ -158,8 +145,7 @@ const struct life scripts_stuck_moves[] = {
 		.shows = "rows: a pod with a stuck move waited behind another pod",
 		.traits = {UNFINISHED_DRAIN_TRAITS, .grace_s = 80},
 		.replicas = 3,
-		.faults = {HELD_MOVES},
-		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_COORDINATOR, AT(72)}},
+		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_COORDINATOR, IN_DRAIN(8)}},
 	},
 	{
 		/* The first pod's drain is withheld, too. So only the guard holds the second back, and not TiCDC's slot. */
@@ -181,8 +167,7 @@ const struct life scripts_stuck_moves[] = {
 		.shows = "rows: a pod with a stuck move waited behind another pod",
 		.traits = {UNFINISHED_DRAIN_TRAITS, .grace_s = 80},
 		.replicas = 3,
-		.faults = {HELD_MOVES},
-		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_THIRD_POD, AT(72)}},
+		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_THIRD_POD, IN_DRAIN(8)}},
 	},
 	{
 		.name = "a helper begins no drain beside stuck moves",
@@ -209,11 +194,10 @@ const struct life scripts_stuck_moves[] = {
 		.shows = "rows: a pod with a stuck move waited behind another pod",
 		.traits = {UNFINISHED_DRAIN_TRAITS},
 		.replicas = 3,
-		.faults = {HELD_MOVES},
 		.incidents = {FIRST_DELETION,
 			      HANG_IN_DRAIN,
-			      {INCIDENT_DELETION, THE_THIRD_POD, AT(78)},
-			      {INCIDENT_DAEMON_KILLED, THE_THIRD_POD, AT(123)}},
+			      {INCIDENT_DELETION, THE_THIRD_POD, IN_DRAIN(8)},
+			      {INCIDENT_DAEMON_KILLED, THE_THIRD_POD, IN_DRAIN(53)}},
 	},
 	{
 		.name = "no hand-off begins beside a hung sink",
@@ -285,7 +269,7 @@ const struct life scripts_stuck_moves[] = {
 		.forbids = ROWS_AT_RISK,
 		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
 		.replicas = 3,
-		.incidents = {{INCIDENT_SINK_BLOCKED, 0, AT(85), .span_ms = SECONDS(90)},
+		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(85), .span_ms = SECONDS(90)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(86)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(95)}},
 	},
