@@ -143,8 +143,6 @@ enum td_move_kind {
 /* Why a hand-off moves no table at all. */
 enum td_hand_off_obstacle {
 	TD_HAND_OFF_UNHINDERED,
-	/* So many moves could lock TiCDC's API (see moves/connections.h). */
-	TD_HAND_OFF_CONNECTIONS,
 	/* TiCDC requires a password, and its moves fail with any. */
 	TD_HAND_OFF_PASSWORD,
 };

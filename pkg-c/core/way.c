@@ -29,8 +29,6 @@ static bool has_barring_password(const struct td_core *core)
 
 static bool lacks_connections(const struct td_core *core)
 {
-	if (core->hand_off.obstacle == TD_HAND_OFF_CONNECTIONS)
-		return true;
 	return td_core_may_withhold_way(core) && core->known &&
 	       core->known->drain.lacks_connections;
 }

@@ -6,32 +6,19 @@
 #include "drain/driver_responses.h"
 #include "moves/wave_plan.h"
 
-/* True if the request would begin a hand-off without enough connections. TiCDC's balancer
- * undoes a slow or partial hand-off, so they must suffice for two rounds of requests at once. */
-static bool lacks_connections(struct td_driver *driver, const struct td_request *request)
-{
-	const struct td_core_status drain = td_core_status(&driver->core);
-	size_t round_cost = (size_t)drain.counts.dispatchers * TD_COST_FORWARDED +
-			    driver->changefeeds[TD_WORK_DISPATCHERS].count * TD_COST_LISTING;
-
-	/* The share of the connections is known only with the captures. */
-	if (request->round != 1 || drain.has_moved_tables || !driver->nodes.count)
-		return false;
-	return !td_connections_suffice(td_driver_limited_connections(driver), 2 * round_cost,
-				       td_loop_now_ms(driver->context->loop));
-}
-
 /* Creates the executor, unless it exists. It outlasts its passes, because their moves do. */
 static void ensure_executor(struct td_driver *driver, const struct td_request *request)
 {
 	/* All families of the new architecture move tables alike. */
 	bool is_classic = request->family == TD_FAMILY_CLASSIC;
+	bool is_limited = td_driver_has_limited_connections(driver);
 	const struct td_executor_options options = {
 		.context = driver->context,
 		.process = &driver->move_endpoint,
 		.capture = request->capture,
 		.family = is_classic ? TD_FAMILY_CLASSIC : TD_FAMILY_NATIVE,
-		.connections = td_driver_limited_connections(driver),
+		.connections = is_limited ? &driver->connections : NULL,
+		.first_connections = is_limited ? &driver->first_connections : NULL,
 		.pass_settled = td_driver_on_pass_settled,
 		.userdata = driver};
 
@@ -170,12 +157,9 @@ void td_driver_begin_pass(struct td_driver *driver, const struct td_request *req
 	unsigned kinds = td_core_wanted_moves(core);
 	const struct selection *selection = find_selection(kinds);
 	struct td_strv planned = {0};
-	struct td_response no_pass = {.kind = TD_REQUEST_MOVE};
 
-	if (lacks_connections(driver, request))
-		no_pass.obstacle = TD_HAND_OFF_CONNECTIONS;
-	if (no_pass.obstacle || !driver->changefeeds[TD_WORK_DISPATCHERS].count) {
-		td_driver_deliver(driver, &no_pass);
+	if (!driver->changefeeds[TD_WORK_DISPATCHERS].count) {
+		td_driver_deliver(driver, &(struct td_response){.kind = TD_REQUEST_MOVE});
 		return;
 	}
 	for (int work = 0; work < TD_WORK_COUNT; work++) {

@@ -34,6 +34,10 @@ void td_driver_on_pods_listed(json_t *list, const struct td_error *err, void *us
 
 /* Receives the end of driver->inventory. */
 void td_driver_on_inventory(void *userdata);
+
+/* Serves TD_REQUEST_DETAILS. The next two functions receive the ends of its two reads. */
+void td_driver_read_details(struct td_driver *driver, const struct td_ticdc_endpoint *through);
+void td_driver_on_cluster_size(struct td_survey *survey, void *userdata);
 void td_driver_on_details(const struct td_error *err, void *userdata);
 
 #endif

@@ -1,5 +1,6 @@
 /* Implements details_probe.h. With TLS, a list of tables leaves connections open in TiCDC. So only
- * a changefeed that may split its tables gets one. */
+ * a changefeed that may split its tables gets one, and none if the connections rule out the drain.
+ */
 #include "health/details_probe.h"
 
 #include "core/needs.h"
@@ -55,10 +56,11 @@ static void on_details(const struct td_reading *reading, void *userdata)
 	struct td_known_changefeed *changefeed = td_known_find(probe->known, lookup->changefeed);
 	bool may_have_followers =
 		changefeed && changefeed->has_maintainer_here && changefeed->has_tables_here;
+	bool may_list = !probe->known->drain.lacks_connections;
 
 	if (info && changefeed)
 		changefeed->details.has_storage_sink = info->has_storage_sink;
-	if (info && info->may_split_tables && may_have_followers)
+	if (info && info->may_split_tables && may_have_followers && may_list)
 		lookup->tables = td_ticdc_get_tables(probe->context->ticdc, TD_FAMILY_NATIVE,
 						     &probe->through, lookup->changefeed,
 						     probe->known->capture, on_tables, lookup);

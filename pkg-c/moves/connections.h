@@ -1,9 +1,9 @@
 /* Limits the requests about tables, so that they cannot lock TiCDC's API.
  *
  * With TLS, each capture of the new architecture that handles such a request leaves a connection
- * open at TiCDC's coordinator for 90 s. At 1,000 connections the coordinator accepts no more, not
- * even for /status. So all sidecars share a fixed number of connections. They need not agree on
- * anything for that: each takes a share by its rank among the pods that have stopped recently. */
+ * open at TiCDC's coordinator for 90 s, or until it exits. At 1,000 connections the coordinator
+ * accepts no more, not even for /status. No header prevents that. So the mover pays for each
+ * request from an account, whose share budget.h chooses. */
 #ifndef TD_MOVES_CONNECTIONS_H
 #define TD_MOVES_CONNECTIONS_H
 
@@ -15,12 +15,14 @@
  * another capture forwards it there. */
 #define TD_COST_DIRECT 1
 #define TD_COST_FORWARDED 2
-/* The most that listing a changefeed's tables can cost. With a redo log it has two lists. */
-#define TD_COST_LISTING 4
+/* A changefeed with a redo log has two lists of tables. */
+#define TD_LISTS_OF_CHANGEFEED 2
+/* The most that listing a changefeed's tables can cost. */
+#define TD_COST_LISTING (TD_LISTS_OF_CHANGEFEED * TD_COST_FORWARDED)
 
-/* A drain's account of its connections. Initialize it with {0}. */
+/* An account of connections. Initialize it with {0}. */
 struct td_connections {
-	/* How many connections this drain may have open at the coordinator. */
+	/* How many connections its moves may have open at the coordinator. */
 	unsigned share;
 	/* The connections that were left in each recent second, at the index of that second modulo
 	 * the length. */
@@ -32,9 +34,6 @@ struct td_connections {
 
 /* True if requests about tables leave connections behind in this TiCDC. */
 bool td_connections_are_limited(const struct td_context *context, enum td_family family);
-
-/* Returns the share of the context's pod, from the caches of pods and DrainRequests. */
-unsigned td_connections_share(const struct td_context *context);
 
 /* Returns how many more connections may be left now. */
 unsigned td_connections_left(const struct td_connections *connections, int64_t now_ms);

@@ -56,8 +56,6 @@ struct td_drain_scheduler {
 	uint32_t keep[TD_WORK_COUNT];
 	struct td_schedulable destinations;
 	struct td_limiter limiter;
-	/* True to list a changefeed only when the tables of the last have had their requests. */
-	bool lists_singly;
 
 	/* The source's maintainers and tables when it was last read, and their changefeeds. */
 	uint32_t counts[TD_WORK_COUNT];

@@ -47,6 +47,8 @@ struct td_executor_options {
 	/* Optional. The executor pays for each request from this account, and sends none that it
 	 * cannot pay for. */
 	struct td_connections *connections;
+	/* Optional. The same for TD_MOVES_FIRST, whose connections end with the drained pod. */
+	struct td_connections *first_connections;
 	/* Called after each read of the source capture's metrics. `load` is NULL if the read
 	 * failed. The callback may free the executor. */
 	void (*observed)(const struct td_capture_load *load, void *userdata);
@@ -85,6 +87,9 @@ void td_executor_restrict(struct td_executor *executor, unsigned kinds);
 /* True if the executor was made for this capture and this family. */
 bool td_executor_fits(const struct td_executor *executor, const char *capture,
 		      enum td_family family);
+
+/* True if no changefeed of the pass still waits for its list, or for the request of a move. */
+bool td_executor_has_requested_all(const struct td_executor *executor);
 
 bool td_executor_is_done(const struct td_executor *executor);
 

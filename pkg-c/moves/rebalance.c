@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "core/shared_timing.h"
 #include "health/lag_watch.h"
+#include "moves/budget.h"
 #include "moves/executor.h"
 #include "moves/rebalance_plan.h"
 #include "ticdc/versions.h"
@@ -27,23 +28,27 @@ constexpr int64_t REBALANCE_MS = 30000;
 /* The pause between two looks. It grows by 1 ms for so many changefeeds, whose list takes CPU. */
 constexpr int64_t LOOK_MS = 500;
 constexpr size_t CHANGEFEEDS_PER_MS = 4;
-/* The drains' shares of the connections leave room for this fraction of them. */
-constexpr unsigned CONNECTIONS_DIVISOR = 4;
+/* The same pause while a changefeed awaits the list that shows its first advance. */
+constexpr int64_t FIRST_LOOK_MS = 200;
 
 struct td_rebalance {
 	const struct td_context *context;
 	char capture[TD_ID_MAX];
-	int64_t until_ms;
+	int64_t began_ms;
 	struct td_timer *look_timer;
 	struct td_survey survey;
 	struct td_reader changefeeds;
+	/* The local capture's metrics. */
+	struct td_reader metrics;
 	struct td_lag_watch watch;
 	/* The local capture's address and place in the last look. */
 	char address[TD_ADDRESS_MAX];
 	struct td_rebalance_place place;
 	/* NULL once the rebalance has ended. */
 	struct td_executor *executor;
+	/* With TLS: the moves' account, and the largest size that the looks have shown. */
 	struct td_connections connections;
+	struct td_cluster_size size;
 	/* The tables that were last chosen, as an array of struct td_table. */
 	struct td_buf tables;
 	/* When each changefeed that has been listed is due again, by its name. INT64_MAX means
@@ -56,6 +61,11 @@ static int64_t now(const struct td_rebalance *rebalance)
 	return td_loop_now_ms(rebalance->context->loop);
 }
 
+static bool has_lasted(const struct td_rebalance *rebalance, int64_t span_ms)
+{
+	return now(rebalance) - rebalance->began_ms >= span_ms;
+}
+
 /* ---- what Kubernetes shows ---- */
 
 static bool is_real_drain(const struct td_context *context, const struct td_drainrequest *drain)
@@ -65,7 +75,7 @@ static bool is_real_drain(const struct td_context *context, const struct td_drai
 }
 
 /* A drain that has not ended well shows by its maintainers, which the sidecar never moves. */
-static bool has_drain_paused_balance(const struct td_context *context)
+bool td_rebalance_is_needed(const struct td_context *context)
 {
 	int64_t since_wall_ms = td_loop_wall_ms(context->loop) - BALANCE_PAUSE_MS;
 	const struct td_kube_object *object;
@@ -99,9 +109,9 @@ static bool may_move(const struct td_rebalance *rebalance)
 {
 	const struct td_context *context = rebalance->context;
 
-	if (now(rebalance) >= rebalance->until_ms || td_config_stops_at_once(context->config))
+	if (has_lasted(rebalance, REBALANCE_MS) || td_config_stops_at_once(context->config))
 		return false;
-	return has_drain_paused_balance(context) && !is_any_pod_leaving(context);
+	return td_rebalance_is_needed(context) && !is_any_pod_leaving(context);
 }
 
 /* ---- the plan ---- */
@@ -126,13 +136,27 @@ static bool is_healthy(const struct td_known_changefeed *changefeed, int64_t now
 	return has_just_advanced && td_sink_judge(changefeed) == TD_SINK_KEEPS_UP;
 }
 
+/* A table that arrives before its changefeed's dispatcher manager stands still for 10 s
+ * (minSendMessageInterval). TiCDC's own balancer does not look, so the wait ends with its period.
+ */
+static bool awaits_manager(const struct td_rebalance *rebalance, const char *changefeed)
+{
+	const struct td_reading *metrics = rebalance->metrics.last;
+	const struct td_capture_load *load = metrics ? metrics->load : NULL;
+
+	if (has_lasted(rebalance, BALANCE_PERIOD_MS))
+		return false;
+	return !load ||
+	       !td_strv_contains(load->manager_changefeeds, load->manager_count, changefeed);
+}
+
 static bool is_due(const struct td_rebalance *rebalance, const char *name)
 {
 	const struct td_known_changefeed *changefeed = td_known_find(&rebalance->watch.known, name);
 
 	if (!changefeed || due_ms_of(rebalance, name) > now(rebalance))
 		return false;
-	return is_healthy(changefeed, now(rebalance));
+	return is_healthy(changefeed, now(rebalance)) && !awaits_manager(rebalance, name);
 }
 
 /* A maintainer that moves refuses requests for a moment, so a failure is no warning. */
@@ -147,7 +171,9 @@ static void choose_tables(struct td_rebalance *rebalance, const char *changefeed
 			  const struct td_table_list *list)
 {
 	/* A maintainer that has come here balances its tables itself. */
-	if (strcmp(list->maintainer, rebalance->address) != 0)
+	bool has_returned = strcmp(list->maintainer, rebalance->address) == 0;
+
+	if (!has_returned && !list->closes_late)
 		td_rebalance_choose_tables(list, rebalance->place, &rebalance->tables);
 	if (!rebalance->tables.len) {
 		set_due(rebalance, changefeed, INT64_MAX);
@@ -170,8 +196,10 @@ static bool on_listed(const char *changefeed, struct td_table_list *list,
 	} else if (may_move(rebalance) && is_due(rebalance, changefeed)) {
 		choose_tables(rebalance, changefeed, list);
 	}
-	*list = (struct td_table_list){.tables = (const void *)rebalance->tables.data,
-				       .count = rebalance->tables.len / sizeof(*list->tables)};
+	list->tables = (const void *)rebalance->tables.data;
+	list->count = rebalance->tables.len / sizeof(*list->tables);
+	/* The moves have only one destination, so the other captures' shares do not matter. */
+	list->share_count = 0;
 	return true;
 }
 
@@ -203,11 +231,33 @@ static void fetch_due_changefeeds(struct td_rebalance *rebalance)
 
 /* ---- the looks ---- */
 
+/* True if each changefeed has had a list of its tables. */
+static bool has_listed_all(const struct td_rebalance *rebalance)
+{
+	const struct td_known_changefeeds *known = &rebalance->watch.known;
+
+	for (size_t i = 0; i < known->count; i++)
+		if (!due_ms_of(rebalance, known->at[i].name))
+			return false;
+	return known->listed_ms != 0;
+}
+
+/* A changefeed that lags may never get its moves, so this lasts no longer than TiCDC's own balancer
+ * would take. */
+bool td_rebalance_is_beginning(const struct td_rebalance *rebalance)
+{
+	if (!rebalance->executor || has_lasted(rebalance, BALANCE_PERIOD_MS) ||
+	    !may_move(rebalance))
+		return false;
+	return !has_listed_all(rebalance) || !td_executor_has_requested_all(rebalance->executor);
+}
+
 static void schedule_look(struct td_rebalance *rebalance)
 {
 	int64_t list_ms = (int64_t)(rebalance->watch.known.count / CHANGEFEEDS_PER_MS);
+	int64_t pause_ms = td_rebalance_is_beginning(rebalance) ? FIRST_LOOK_MS : LOOK_MS;
 
-	td_timer_arm(rebalance->look_timer, LOOK_MS + list_ms);
+	td_timer_arm(rebalance->look_timer, pause_ms + list_ms);
 }
 
 static void on_changefeeds(const struct td_reading *list, void *userdata)
@@ -222,6 +272,33 @@ static void on_changefeeds(const struct td_reading *list, void *userdata)
 			fetch_due_changefeeds(rebalance);
 	}
 	schedule_look(rebalance);
+}
+
+static void on_metrics(const struct td_reading *, void *userdata)
+{
+	struct td_rebalance *rebalance = userdata;
+
+	if (may_move(rebalance))
+		fetch_due_changefeeds(rebalance);
+}
+
+static bool awaits_any_manager(const struct td_rebalance *rebalance)
+{
+	const struct td_known_changefeeds *known = &rebalance->watch.known;
+
+	for (size_t i = 0; i < known->count; i++)
+		if (awaits_manager(rebalance, known->at[i].name))
+			return true;
+	return false;
+}
+
+static void read_changefeeds(struct td_rebalance *rebalance)
+{
+	const struct td_demand metrics = {.part = TD_VIEW_METRICS, .capture = rebalance->capture};
+
+	td_view_demand(&rebalance->changefeeds, &(struct td_demand){.part = TD_VIEW_CHANGEFEEDS});
+	if (awaits_any_manager(rebalance) && !td_reader_waits(&rebalance->metrics))
+		td_view_demand(&rebalance->metrics, &metrics);
 }
 
 /* True if the capture has responded, takes work, and has a version that is drained. */
@@ -263,15 +340,42 @@ static bool locate_capture(struct td_rebalance *rebalance, const struct td_probe
 	return td_strlcpy_utf8(rebalance->address, sizeof(rebalance->address), address);
 }
 
+static bool has_limited_connections(const struct td_rebalance *rebalance)
+{
+	return td_connections_are_limited(rebalance->context, TD_FAMILY_NATIVE);
+}
+
+/* Tables that move, or that start anew after a plain stop, are in no capture's metrics. So the size
+ * is read again if the connections run out too early. */
+static bool needs_size(const struct td_rebalance *rebalance)
+{
+	bool is_spent = !td_connections_suffice(&rebalance->connections, 2 * TD_COST_LISTING,
+						now(rebalance));
+
+	if (!has_limited_connections(rebalance))
+		return false;
+	return !rebalance->size.captures || (is_spent && td_rebalance_is_beginning(rebalance));
+}
+
+static void share_connections(struct td_rebalance *rebalance, const struct td_survey *survey)
+{
+	struct td_cluster_size size;
+
+	if (td_cluster_size_find(survey, &size) && size.tables >= rebalance->size.tables)
+		rebalance->size = size;
+	rebalance->connections.share = td_budget_for_fetch(rebalance->context, rebalance->size);
+}
+
 static void on_captures(struct td_survey *survey, void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
 	bool is_at_rest =
 		survey->err.code == TD_OK && are_in_order(survey->captures, survey->count);
 
+	if (is_at_rest && has_limited_connections(rebalance))
+		share_connections(rebalance, survey);
 	if (is_at_rest && locate_capture(rebalance, survey->captures, survey->count))
-		td_view_demand(&rebalance->changefeeds,
-			       &(struct td_demand){.part = TD_VIEW_CHANGEFEEDS});
+		read_changefeeds(rebalance);
 	else
 		schedule_look(rebalance);
 }
@@ -292,20 +396,30 @@ static void end(struct td_rebalance *rebalance)
 	rebalance->executor = td_executor_free(rebalance->executor);
 	td_survey_done(&rebalance->survey);
 	td_reader_done(&rebalance->changefeeds);
+	td_reader_done(&rebalance->metrics);
 	td_lag_watch_done(&rebalance->watch);
 	td_buf_done(&rebalance->tables);
 	json_object_clear(rebalance->due_ms);
+}
+
+static void survey_captures(struct td_rebalance *rebalance)
+{
+	bool reads_metrics = needs_size(rebalance);
+	const struct td_survey_demand demand = {.reads_metrics = reads_metrics,
+						.timeout_ms =
+							reads_metrics ? TD_SIZE_MS : TD_PROBE_MS};
+
+	td_survey_start(&rebalance->survey, &demand);
 }
 
 static void look(void *userdata)
 {
 	struct td_rebalance *rebalance = userdata;
 
-	if (now(rebalance) >= rebalance->until_ms || is_balanced(rebalance)) {
+	if (has_lasted(rebalance, REBALANCE_MS) || is_balanced(rebalance)) {
 		end(rebalance);
 	} else if (may_move(rebalance)) {
-		td_survey_start(&rebalance->survey,
-				&(struct td_survey_demand){.timeout_ms = TD_PROBE_MS});
+		survey_captures(rebalance);
 	} else {
 		td_executor_restrict(rebalance->executor, 0);
 		schedule_look(rebalance);
@@ -315,9 +429,8 @@ static void look(void *userdata)
 static struct td_executor *executor_new(struct td_rebalance *rebalance)
 {
 	const struct td_context *context = rebalance->context;
-	bool is_limited = td_connections_are_limited(context, TD_FAMILY_NATIVE);
+	bool is_limited = has_limited_connections(rebalance);
 
-	rebalance->connections.share = td_connections_share(context) / CONNECTIONS_DIVISOR;
 	return td_executor_new(&(struct td_executor_options){
 		.context = context,
 		.process = &context->process,
@@ -333,11 +446,13 @@ struct td_rebalance *td_rebalance_start(const struct td_context *context, const 
 
 	rebalance->context = context;
 	(void)td_strlcpy_utf8(rebalance->capture, sizeof(rebalance->capture), capture);
-	rebalance->until_ms = now(rebalance) + REBALANCE_MS;
+	rebalance->began_ms = now(rebalance);
 	rebalance->survey =
 		(struct td_survey){.context = context, .done = on_captures, .userdata = rebalance};
 	rebalance->changefeeds = (struct td_reader){
 		.context = context, .done = on_changefeeds, .userdata = rebalance};
+	rebalance->metrics =
+		(struct td_reader){.context = context, .done = on_metrics, .userdata = rebalance};
 	td_lag_watch_init(&rebalance->watch, context, NULL, NULL);
 	rebalance->executor = executor_new(rebalance);
 	td_buf_init(&rebalance->tables, BALANCE_BATCH * sizeof(struct td_table));

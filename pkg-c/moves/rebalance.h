@@ -7,8 +7,9 @@
  * No limit and no setting slows it, because a maintainer can return at any moment.
  *
  * A table that cannot close must not move. So a changefeed gets moves only if its checkpoint has
- * just advanced, and it keeps up (core/sinks.h). Nothing moves while a pod terminates or is
- * drained. That drain fills this capture anyway, and must find no unfinished moves. */
+ * just advanced, it keeps up (core/sinks.h), and its sink is no storage. Nothing moves while a pod
+ * terminates or is drained, because that pod must find no unfinished moves. So the new pod becomes
+ * Ready, and lets a rolling restart go on, only after the first requests. */
 #ifndef TD_MOVES_REBALANCE_H
 #define TD_MOVES_REBALANCE_H
 
@@ -16,8 +17,14 @@
 
 struct td_rebalance;
 
+/* True if a recent drain has paused TiCDC's balancers of tables. */
+bool td_rebalance_is_needed(const struct td_context *context);
+
 /* Begins the rebalance for the local capture of the new architecture, which has just joined its
- * cluster. Nothing waits for it, and it ends by itself. The result lives as long as the process. */
+ * cluster. It ends by itself. The result lives as long as the process. */
 struct td_rebalance *td_rebalance_start(const struct td_context *context, const char *capture);
+
+/* True until each changefeed's moves have been requested once, and for at most 5 s. */
+bool td_rebalance_is_beginning(const struct td_rebalance *rebalance);
 
 #endif

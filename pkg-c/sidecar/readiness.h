@@ -1,5 +1,6 @@
 /* The sidecar's readiness checks. They verify that the pod could be drained (hooks, permissions,
- * access to TiCDC), and that the changefeeds have caught up since the pod was replaced.
+ * access to TiCDC), and that the changefeeds have caught up since the pod was replaced. After a
+ * drain, they also wait for the rebalance to begin.
  *
  * The checks run when the pod starts, so that a fault stops a rollout at its first pod. Once ready,
  * the pod stays ready, because it would otherwise lose its traffic. After a restart of the

@@ -36,6 +36,8 @@ struct feed {
 	bool hangs;	/* its checkpoint stands still */
 	bool is_frozen; /* it accepts moves, but no table leaves */
 	bool refuses_moves;
+	bool has_storage_sink;
+	bool lacks_local_manager;
 	bool lists_nothing; /* a request for its tables gets no response */
 	bool has_redo;	    /* the metrics count its tables as redo dispatchers */
 	int requests;	    /* for moves, with those that were refused */
@@ -231,6 +233,8 @@ static inline void serve_metrics(const struct ticdc *ticdc, const struct peer_re
 	for (int i = 0; i < ticdc->feed_count; i++) {
 		const struct feed *feed = &ticdc->feeds[i];
 
+		if (feed->lacks_local_manager && capture == LOCAL)
+			continue;
 		tables += count_tables(feed, capture);
 		add_series(&text, "changefeed_maintainer_counter", i, capture == COORDINATOR);
 		add_series(&text, "ddl_exec_running", i, 0);
@@ -309,8 +313,9 @@ static inline void serve_changefeed(struct ticdc *ticdc, const struct peer_reque
 			peer_reply_json(request, 200, tables_new(feed));
 	} else {
 		peer_reply_json(request, 200,
-				json_pack("{s:o, s:s, s:{}}", "id", json_sprintf("feed-%d", number), "maintainer_addr",
-					  ticdc->addresses[COORDINATOR], "config"));
+				json_pack("{s:o, s:s, s:s, s:{}}", "id", json_sprintf("feed-%d", number), "maintainer_addr",
+					  ticdc->addresses[COORDINATOR], "sink_uri",
+					  feed->has_storage_sink ? "s3://bucket" : "mysql://downstream", "config"));
 	}
 }
 

@@ -14,7 +14,6 @@ struct run {
 	int move_status;
 	int seconds;
 	struct td_connections *connections;
-	const char *address;	/* that the capture advertises */
 	const char *changefeed; /* default/orders, if NULL */
 	const char *maintainer; /* the peer itself, if NULL */
 	const char *config;	/* of the changefeed */
@@ -65,8 +64,6 @@ static void run_passes(struct peer *peer, struct run *run)
 	struct td_executor *executor = td_executor_new(&options);
 	struct td_timer *timer = td_timer_new(peer->loop, stop_loop, peer->loop);
 
-	if (run->address)
-		(void)snprintf(nodes[0].address, sizeof(nodes[0].address), "%s", run->address);
 	for (int second = 0; second < run->seconds; second++) {
 		td_executor_observe(executor, &load);
 		td_executor_begin_pass(executor, run->kinds, NULL);
@@ -174,7 +171,8 @@ static void moves_stop_when_the_connections_are_spent(void **state)
 	struct run run = batch(200, 10);
 
 	run.connections = &connections;
-	assert_int_equal(count_moves(*state, &run), 5);
+	/* The list costs one, and the last three are too few for any next request. */
+	assert_int_equal(count_moves(*state, &run), 8);
 }
 
 static void an_unsent_request_costs_neither_connections_nor_size(void **state)
@@ -188,22 +186,14 @@ static void an_unsent_request_costs_neither_connections_nor_size(void **state)
 	assert_int_equal(count_moves(*state, &run), 5);
 }
 
-/* Returns how many of a pass's first moves reach the pod's process, if nothing listens at the maintainer's address. */
-static size_t count_first_moves(struct peer *peer, const char *capture_address)
+/* The name of a terminating pod may no longer resolve. */
+static void first_moves_go_to_the_pods_own_process(void **state)
 {
 	struct run run = batch(200, 1);
 
 	run.kinds = TD_MOVES_FIRST;
-	run.address = capture_address;
 	run.maintainer = "127.0.0.1:1";
-	return count_moves(peer, &run);
-}
-
-/* The pod's process would forward a move for a maintainer that has left, at more than the cost that was paid. */
-static void first_moves_skip_the_maintainers_address_only_if_it_is_the_pods(void **state)
-{
-	assert_int_equal(count_first_moves(*state, "127.0.0.1:1"), 14);
-	assert_int_equal(count_first_moves(*state, "127.0.0.1:2"), 0);
+	assert_int_equal(count_moves(*state, &run), 14);
 }
 
 static void redo_dispatchers_go_first(void **state)
@@ -324,7 +314,7 @@ int main(void)
 		peer_test(a_batch_waits_until_the_maintainer_has_left),
 		peer_test(moves_stop_when_the_connections_are_spent),
 		peer_test(an_unsent_request_costs_neither_connections_nor_size),
-		peer_test(first_moves_skip_the_maintainers_address_only_if_it_is_the_pods),
+		peer_test(first_moves_go_to_the_pods_own_process),
 		peer_test(redo_dispatchers_go_first),
 		peer_test(a_split_table_gets_no_request_and_is_named),
 		peer_test(forgotten_tables_go_ten_at_a_time_even_after_a_minute),

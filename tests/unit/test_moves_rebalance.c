@@ -2,6 +2,7 @@
 #include "moves_cluster.h"
 
 #include "base/date.h"
+#include "moves/budget.h"
 #include "moves/rebalance.h"
 
 /* Of a changefeed with four tables on each of the three other captures. */
@@ -24,7 +25,7 @@ static struct ticdc *start_after_drain(void)
 	return ticdc;
 }
 
-static void rebalance_for(struct ticdc *ticdc, int64_t span_ms)
+static const struct td_rebalance *rebalance_for(struct ticdc *ticdc, int64_t span_ms)
 {
 	struct td_rebalance *rebalance;
 
@@ -32,6 +33,7 @@ static void rebalance_for(struct ticdc *ticdc, int64_t span_ms)
 	rebalance = td_rebalance_start(&ticdc->cluster.context, "capture-0");
 	KEEP_UNTIL_EXIT(rebalance);
 	ticdc_run(ticdc, span_ms);
+	return rebalance;
 }
 
 static void stop(struct ticdc *ticdc)
@@ -134,7 +136,77 @@ static void a_silent_maintainer_holds_up_only_its_own_changefeed(void **)
 	stop(ticdc);
 }
 
-/* A quarter of the second pod's 133 connections pays for three lists and their nine moves. */
+static void a_storage_sink_is_spared(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+	struct feed *storage = ticdc_add_feed(ticdc, 0, 4);
+	const struct feed *other = ticdc_add_feed(ticdc, 0, 4);
+
+	storage->has_storage_sink = true;
+	rebalance_for(ticdc, WHOLE_MS);
+	assert_int_equal(storage->requests, 0);
+	assert_int_equal(other->requests, SHARE);
+	stop(ticdc);
+}
+
+static void a_changefeed_waits_for_its_dispatcher_manager_as_long_as_ticdc_would(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+	struct feed *late = ticdc_add_feed(ticdc, 0, 4);
+	struct feed *unseen = ticdc_add_feed(ticdc, 0, 4);
+
+	late->lacks_local_manager = true;
+	unseen->lacks_local_manager = true;
+	rebalance_for(ticdc, 2000);
+	assert_int_equal(late->requests, 0);
+	late->lacks_local_manager = false;
+	ticdc_run(ticdc, 1000);
+	assert_int_equal(late->requests, SHARE);
+	assert_int_equal(unseen->requests, 0);
+	ticdc_run(ticdc, 3000);
+	assert_int_equal(unseen->requests, SHARE);
+	stop(ticdc);
+}
+
+/* Returns how long a rebalance counts as beginning. */
+static int64_t time_beginning(struct ticdc *ticdc)
+{
+	const struct td_rebalance *rebalance = rebalance_for(ticdc, 0);
+	int64_t span_ms = 0;
+
+	for (; td_rebalance_is_beginning(rebalance); span_ms += STEP_MS)
+		ticdc_run(ticdc, STEP_MS);
+	return span_ms;
+}
+
+static void readiness_waits_for_the_first_requests_but_not_for_a_sick_changefeed(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+	const struct feed *healthy = ticdc_add_feed(ticdc, 0, 40);
+
+	assert_in_range(time_beginning(ticdc), STEP_MS, 1000);
+	assert_int_equal(healthy->requests, 30);
+	stop(ticdc);
+
+	ticdc = start_after_drain();
+	ticdc_add_feed(ticdc, 0, 4)->hangs = true;
+	assert_in_range(time_beginning(ticdc), 4000, 5000 + STEP_MS);
+	stop(ticdc);
+}
+
+static void with_tls_the_whole_share_is_fetched(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+
+	ticdc->cluster.config.ticdc_ca = (char *)"ca.crt"; /* the client exists already, and goes on without TLS */
+	for (int i = 0; i < FEEDS_MAX; i++)
+		(void)ticdc_add_feed(ticdc, 0, 4);
+	rebalance_for(ticdc, 2000);
+	assert_int_equal(ticdc->accepted_moves[LOCAL], FEEDS_MAX * SHARE);
+	stop(ticdc);
+}
+
+/* Only an older sidecar drains a cluster of this size with TLS. */
 static void with_tls_the_moves_stay_within_their_connections(void **state)
 {
 	struct ticdc *ticdc = start_after_drain();
@@ -142,10 +214,9 @@ static void with_tls_the_moves_stay_within_their_connections(void **state)
 	(void)state;
 	ticdc->cluster.config.ticdc_ca = (char *)"ca.crt"; /* the client exists already, and goes on without TLS */
 	for (int i = 0; i < FEEDS_MAX; i++)
-		(void)ticdc_add_feed(ticdc, 0, 4);
+		(void)ticdc_add_feed(ticdc, 0, 40);
 	rebalance_for(ticdc, WHOLE_MS);
-	assert_int_equal(ticdc->listings, 3);
-	assert_int_equal(ticdc->accepted_moves[LOCAL], 3 * SHARE);
+	assert_in_range(ticdc->listings + ticdc->accepted_moves[LOCAL], TD_BUDGET / 8, TD_BUDGET / 4);
 	stop(ticdc);
 }
 
@@ -197,6 +268,10 @@ int main(void)
 		cmocka_unit_test(a_refusal_ends_the_requests_for_its_changefeed_until_the_next_list),
 		cmocka_unit_test(with_a_password_the_first_move_goes_alone),
 		cmocka_unit_test(a_silent_maintainer_holds_up_only_its_own_changefeed),
+		cmocka_unit_test(a_storage_sink_is_spared),
+		cmocka_unit_test(a_changefeed_waits_for_its_dispatcher_manager_as_long_as_ticdc_would),
+		cmocka_unit_test(readiness_waits_for_the_first_requests_but_not_for_a_sick_changefeed),
+		cmocka_unit_test(with_tls_the_whole_share_is_fetched),
 		cmocka_unit_test(with_tls_the_moves_stay_within_their_connections),
 		cmocka_unit_test(nothing_moves_beside_another_drain_or_in_a_version_that_is_not_drained),
 	};
