@@ -227,9 +227,9 @@ def lagging_changefeed(cluster):
     say("Checked: no other changefeed was paused.")
 
 
-def undrained_stop(cluster):
+def plain_stop(cluster):
     stop = Stop(cluster, busiest_follower(cluster))
-    begin_scene("A pod stops undrained",
+    begin_scene("A pod gets a plain stop",
                 "Waiting would not help, so the sidecar lets the pod stop, and reports why.",
                 f"kubectl delete pod {stop.pod}")
     follow(stop.delete(), "Undrained")
@@ -237,9 +237,9 @@ def undrained_stop(cluster):
 
 
 USES = [drain_request, rolling_restart, node_drain]
-SCENES = {NATIVE: [*USES, lagging_changefeed], CLASSIC: USES, MANAGED: USES, UNDRAINABLE: [undrained_stop]}
+SCENES = {NATIVE: [*USES, lagging_changefeed], CLASSIC: USES, MANAGED: USES, UNDRAINABLE: [plain_stop]}
 # Any other Warning, and any changefeed at risk, fails its scene.
-WARNINGS = {lagging_changefeed: ["ChangefeedsPaused"], undrained_stop: ["Undrained"]}
+WARNINGS = {lagging_changefeed: ["ChangefeedsPaused"]}
 DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drain, lagging_changefeed])]
 
 

@@ -1,7 +1,8 @@
 """The setting maxDrainSeconds, which reaches running sidecars through their settings file."""
 
-from claims import Stop, cluster_of, daemon_of, holds
+from claims import ONE_CHANGEFEED, Stop, cluster_of, daemon_of, holds
 from harness import wait_for
+from scenarios_single_moves import plain_stop
 
 SMALL = {"changefeeds": 3, "tables": 18}
 
@@ -27,10 +28,10 @@ def final_report(stop):
 
 def scenario_drain_limit_ends_a_hold():
     """A later setting restarts the daemon. It does not lift the limit of a stop that has begun."""
-    with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
+    with cluster_of("N1", early_allowed=True, **ONE_CHANGEFEED) as cluster:
         set_for_all(cluster, "on-timeout: Hold\nmax-drain-seconds: 15\n")
         cluster.fault("freeze")
-        stop = Stop(cluster).delete()
+        stop = plain_stop(cluster).delete()
         wait_for("the sidecar has begun the stop", stop.status)
         cluster.set_settings("on-timeout: Hold\n")
         stop.undrained("TimedOut", "maxDrainSeconds limits a drain to 15 s")

@@ -2,9 +2,10 @@
 
 import functools
 
-from claims import Stop, cluster_of, holds, is_moving
+from claims import ONE_CHANGEFEED, Stop, cluster_of, holds, is_moving
 from false_finishes import DRAIN, ROWS, SLOW, play
 from harness import PATIENCE_S, UNTIL_ENDED_MS, call, wait_for
+from scenarios_single_moves import plain_stop
 
 globals().update({f"scenario_false_finish_{name}": functools.partial(play, row) for name, row in ROWS.items()})
 
@@ -86,8 +87,8 @@ def scenario_false_finish_zero_from_before_a_failover():
 def scenario_false_finish_dispatchers_that_nobody_knows_of():
     """No book has them, so nobody can move them: let go at the deadline, and said."""
     grace_s = 50
-    with cluster_of("N1", early_allowed=True, grace=grace_s, sim_args=SLOW) as cluster:
-        stop = Stop(cluster)
+    with cluster_of("N1", early_allowed=True, grace=grace_s, sim_args=SLOW, **ONE_CHANGEFEED) as cluster:
+        stop = plain_stop(cluster)  # beside their maintainer, such tables would rule out the drain
         cluster.configure("tables_unbalanced")  # the balancers would keep filling the capture that seems empty
         cluster.fault("belief_empty", capture=stop.address)
         stop.delete()

@@ -8,7 +8,7 @@ import signal
 import tempfile
 
 import alarms
-from claims import FEW_CHANGEFEEDS, Stop, cluster_of, daemon_of, followers, holds, processes_of
+from claims import Stop, cluster_of, daemon_of, followers, holds, processes_of
 from harness import PATIENCE_S, wait_for
 from ports import reserve_port
 from steps import frozen_moves
@@ -97,7 +97,7 @@ def stop_all(cluster, pod):
 
 def scenario_helped_when_the_whole_sidecar_hangs():
     """Its hook waits to the end of the grace period, with nothing left to lose."""
-    with cluster_of("N1", kube_args=("--breaks-hooks-off",), **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1", kube_args=("--breaks-hooks-off",)) as cluster:
         stop = Stop(cluster, cluster.pods[-1])
         stop_all(cluster, stop.pod)
         stop.delete()
@@ -108,7 +108,7 @@ def scenario_helped_when_the_whole_sidecar_hangs():
 
 
 def scenario_helped_by_request_when_the_whole_sidecar_hangs():
-    with cluster_of("N1", **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1") as cluster:
         pod = cluster.pods[-1]
         stop_all(cluster, pod)
         cluster.apply("one", podName=pod)

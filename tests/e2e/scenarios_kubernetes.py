@@ -3,7 +3,7 @@
 import time
 
 import alarms
-from claims import FEW_CHANGEFEEDS, Stop, apply_while_busy, cluster_of, followers, is_moving, suspended
+from claims import Stop, apply_while_busy, cluster_of, followers, is_moving, suspended
 from harness import DRAINS, PODS, UNTIL_ENDED_MS, ApiError, wait_for
 from steps import frozen_moves
 
@@ -52,7 +52,7 @@ def scenario_api_server_is_gone():
 
 
 def scenario_api_server_is_gone_in_the_middle():
-    with cluster_of("N1", **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1") as cluster:
         with frozen_moves(cluster):
             stop = Stop(cluster).delete()
             wait_for("its report is there", lambda: stop.status().get("phase"))

@@ -5,9 +5,7 @@ from claims import Stop, cluster_of
 
 def scenario_many_tables_with_tls_are_not_handed_off():
     with cluster_of("N2", changefeeds=1, tables=1500, tls=True, early_allowed=True) as cluster:
-        stop = Stop(cluster).delete()
-        stop.undrained("Undrainable", "did not move the tables itself", "with TLS")
-        assert not stop.moved()
+        Stop(cluster).delete().stopped_plainly("Connections")
 
 
 def scenario_few_tables_with_tls_are_handed_off():

@@ -129,8 +129,7 @@ def scenario_late_hook_of_a_drained_pod():
 
 
 def scenario_late_hook_of_an_undrainable_pod():
-    warnings = check_late_hook_is_served("N0", "Undrainable")
-    assert warnings == ["Undrained"], warnings
+    assert not check_late_hook_is_served("N0", "Undrainable")
 
 
 def scenario_late_hook_of_a_pod_that_runs_out_of_time():

@@ -34,7 +34,7 @@ def scenario_missing_metric_rules_out_the_drain_of_a_maintainer():
     """Without the metric, no read shows whether tables would follow it."""
     with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
         cluster.fault("metrics_absent_series", names=[TABLES["N1"]])
-        Stop(cluster).delete().stopped_plainly("is not fully shown by TiCDC's metrics")
+        Stop(cluster).delete().stopped_plainly("HiddenFacts")
 
 
 def drainable_message(cluster):

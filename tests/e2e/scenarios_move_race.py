@@ -28,7 +28,7 @@ def scenario_race_ends_with_the_upgrade_of_the_last_capture():
         set_version(cluster, RACY)
         for pod in reversed(cluster.pods):
             stop = Stop(cluster, pod).delete()
-            stop.undrained("Undrainable", "without a risk to the rows of new tables", "docs/evaluate.md#versions")
+            stop.undrained("Undrainable", "cannot be drained", "docs/evaluate.md#versions")
             assert not move_requests(cluster) and not drain_requests(cluster), f"{pod} has moved work"
             cluster.wait_replaced(pod, stop.uid)
             # As in a rolling update. A stop amid the lag that the last undrained stop has left may be marked.

@@ -1,6 +1,6 @@
 """A table that follows its maintainer can cost a new table its first rows, so the tables leave first."""
 
-from claims import Stop, cluster_of
+from claims import DRAINABLE_WITH_TLS, Stop, cluster_of
 
 
 def followers_of(cluster, stop: Stop) -> list[str]:
@@ -28,15 +28,20 @@ def scenario_tables_of_many_changefeeds_leave_before_their_maintainers():
         assert not followers_of(cluster, stop)
 
 
-def scenario_drain_ends_beside_balancers_that_each_have_their_own_timer():
-    """Ten of them often return the tables that leave first. The sidecar repeats the moves, or drains without them."""
-    with cluster_of("N1") as cluster:
-        cluster.configure("balance_together", ms=5000)
-        Stop(cluster).delete().drained()
+def scenario_no_table_follows_although_ticdc_responds_slowly():
+    """Ten balancers often return the tables. The sidecar repeats its moves, and chance decides whether it gives up."""
+    with cluster_of("N1", early_allowed=True) as cluster:
+        cluster.configure("http", path_prefix="/api/v2/changefeeds/", action="slow", delay_ms=300)
+        stop = Stop(cluster).delete()
+        if stop.end()["phase"] == "Drained":
+            assert not followers_of(cluster, stop)
+        else:
+            stop.undrained("Undrainable", "did not leave before their maintainer")
+            assert not stop.answers(), stop.answers()
 
 
 def scenario_tables_leave_first_in_a_request_with_tls():
-    with cluster_of("N1", changefeeds=6, tables=54, tls=True) as cluster:
+    with cluster_of("N1", tls=True, **DRAINABLE_WITH_TLS) as cluster:
         stop = Stop(cluster)
         cluster.apply("maintenance", podName=stop.pod)
         cluster.wait_phase("maintenance", "Drained")
@@ -45,7 +50,7 @@ def scenario_tables_leave_first_in_a_request_with_tls():
 
 def scenario_tables_leave_first_when_the_name_of_their_pod_is_gone():
     """A headless Service stops resolving the name of a terminating pod, which is the maintainers' address."""
-    with cluster_of("N1", changefeeds=6, tables=54, tls=True, names=True) as cluster:
+    with cluster_of("N1", tls=True, names=True, **DRAINABLE_WITH_TLS) as cluster:
         stop = Stop(cluster).delete()
         stop.drained()
         assert not followers_of(cluster, stop)

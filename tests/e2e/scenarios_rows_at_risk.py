@@ -64,7 +64,7 @@ def scenario_rows_at_risk_beside_an_unpaused_hang():
     with cluster_of("N1", early_allowed=True, sidecar_args=PAUSE_OFF, **SMALL) as cluster:
         healthy, sick = (Stop(cluster, pod) for pod in followers(cluster))
         entry = hang_in(sick)
-        healthy.delete().stopped_plainly(entry["changefeed"], "is not paused")
+        healthy.delete().stopped_plainly("Unpaused", entry["changefeed"])
         assert_is_reported(healthy, entry)
 
 

@@ -9,9 +9,10 @@ import tempfile
 import threading
 
 import alarms
-from claims import Stop, cluster_of, daemon_of, is_moving
+from claims import ONE_CHANGEFEED, Stop, cluster_of, daemon_of, is_moving
 from harness import wait_for
 from ports import reserve_port
+from scenarios_single_moves import plain_stop
 from steps import crash_daemon, frozen_moves, wait_for_next_daemon
 
 
@@ -44,8 +45,8 @@ def scenario_settings_change_in_the_middle_of_a_drain():
 def scenario_wrong_settings_leave_the_old_ones():
     """Also when the sidecar dies meanwhile. What is wrong is said where people look."""
     # The grace period is the pod's own. One that a deletion shortens would end the Hold, if the hooks came before the news of it.
-    with cluster_of("N1", early_allowed=True, grace=10) as cluster:
-        stop = Stop(cluster)
+    with cluster_of("N1", early_allowed=True, grace=10, **ONE_CHANGEFEED) as cluster:
+        stop = plain_stop(cluster)
         set_and_wait(cluster, stop.pod, "on-timeout: hold\n")
         cluster.set_settings("# as before\non-timeout: Wait\n")
         event = wait_for("an event tells it", lambda: next((event for event in cluster.events() if event["reason"] == "WrongSettings" and

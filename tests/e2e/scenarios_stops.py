@@ -3,8 +3,10 @@
 import re
 import time
 
-from claims import FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, crash_until_backoff, followers, is_moving
+from claims import (DRAINABLE_WITH_TLS, ONE_CHANGEFEED, QUICK_BALANCE, Stop, assert_no_false_alarm, cluster_of,
+                    crash_until_backoff, followers, is_moving)
 from harness import LONG_GRACE_S, wait_for
+from scenarios_single_moves import plain_stop
 from steps import crash_daemon, frozen_moves
 
 # For the scenarios whose subject is the kubelet's deadline. It is the shortest grace period that has the sidecars' whole reserve.
@@ -26,20 +28,19 @@ def scenario_deleted_classic():
 
 
 def scenario_deleted_over_mutual_tls():
-    deleted("N1", tls=True, **FEW_CHANGEFEEDS)
+    deleted("N1", tls=True, **DRAINABLE_WITH_TLS)
 
 
 def scenario_deleted_over_tls_when_its_name_is_gone():
     """The certificate names the host that the capture advertises, and once a pod is ending nobody resolves that."""
-    deleted("N1", tls=True, names=True, **FEW_CHANGEFEEDS)
+    deleted("N1", tls=True, names=True, **DRAINABLE_WITH_TLS)
 
 
 def scenario_deleted_undrainable():
     """A move could give a table two writers in this version, so the pod stops with its work, and the report says so."""
     with cluster_of("N0", early_allowed=True) as cluster:
-        stop = Stop(cluster).delete()
-        stop.undrained("Undrainable", "10 changefeeds", "200 tables were not moved")
-        assert not [event for event in cluster.judge()["timeline"] if event["event"] == "move_request"]
+        Stop(cluster).delete().stopped_plainly("Version", "10 changefeeds", "200 tables were not moved")
+        assert_no_false_alarm(cluster)
 
 
 def every_pod(family):
@@ -86,10 +87,10 @@ def scenario_restart_of_the_sidecar_container():
 
 def scenario_grace_period_is_too_short():
     """Let go before the kubelet kills, with what was left named; and every sidecar tells of it, also the next one of this pod."""
-    with cluster_of("N1", early_allowed=True) as cluster:
+    with cluster_of("N1", early_allowed=True, **ONE_CHANGEFEED) as cluster:
         cluster.fault("freeze")
-        stop = Stop(cluster).delete(grace=SHORT_GRACE_S)
-        stop.undrained("TimedOut", "10 changefeeds and ", " tables were not moved")
+        stop = plain_stop(cluster).delete(grace=SHORT_GRACE_S)
+        stop.undrained("TimedOut", "10 tables were not moved")
         wait_for("it is told to stop", lambda: stop.event("sigterm"))
         assert not stop.event("sigkill"), "the kubelet had to kill it"
         cluster.wait_replaced(stop.pod, stop.uid)
@@ -119,9 +120,10 @@ def scenario_grace_period_is_shortened_and_the_hook_broken_off():
 
 def scenario_hold_keeps_the_gate_shut():
     # The grace period is the pod's own. One that a deletion shortens would end the Hold, if the hooks came before the news of it.
-    with cluster_of("N1", early_allowed=True, grace=SHORT_GRACE_S, sidecar_args=("--on-timeout", "Hold")) as cluster:
+    options = {"grace": SHORT_GRACE_S, "sidecar_args": ("--on-timeout", "Hold"), **ONE_CHANGEFEED}
+    with cluster_of("N1", early_allowed=True, **options) as cluster:
         cluster.fault("freeze")
-        stop = Stop(cluster).delete()
+        stop = plain_stop(cluster).delete()
         wait_for("the kubelet ends it", lambda: stop.event("sigkill") or stop.event("sigterm"))
         assert '"event":"gate_opened"' not in cluster.log_of(stop.pod)
         cluster.wait_replaced(stop.pod, stop.uid)

@@ -1,7 +1,7 @@
 """Pods whose sidecar does not run, or that have none yet: another one stands in."""
 
 import alarms
-from claims import FEW_CHANGEFEEDS, QUICK_BALANCE, Stop, cluster_of, followers, holds
+from claims import DRAINABLE_WITH_TLS, QUICK_BALANCE, Stop, cluster_of, followers, holds
 from harness import DRAINS, PATIENCE_S, wait_for
 from rollout import condition
 from steps import frozen_moves
@@ -69,14 +69,14 @@ def scenario_first_rollout_managed():
 
 
 def scenario_first_rollout_over_mutual_tls():
-    with cluster_of("N1", installed=False, tls=True, **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1", installed=False, tls=True, **DRAINABLE_WITH_TLS) as cluster:
         cluster.apply("one", podName=followers(cluster)[0])
         cluster.wait_phase("one", "Drained")
 
 
 def scenario_first_rollout_with_a_certificate_for_loopback():
     """As operators sign them: for the captures' names, and for 127.0.0.1. The preflight pod reaches them at neither."""
-    with cluster_of("N1", installed=False, tls=True, names=True, loopback=True, **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1", installed=False, tls=True, names=True, loopback=True, **DRAINABLE_WITH_TLS) as cluster:
         cluster.apply("one", podName=followers(cluster)[0])
         cluster.wait_phase("one", "Drained")
 
@@ -103,7 +103,7 @@ def scenario_sidecar_comes_back():
 
 def scenario_sidecar_is_dead():
     """The hook finds nobody, and asks for a minute. Meanwhile the work leaves, with a report as ever."""
-    with cluster_of("N1", **FEW_CHANGEFEEDS) as cluster:
+    with cluster_of("N1", changefeeds=6, tables=54) as cluster:  # so few balancers cost little of that minute
         stop = Stop(cluster, followers(cluster)[-1])
         cluster.break_sidecar(stop.pod)
         stop.delete()

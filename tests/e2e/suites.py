@@ -40,6 +40,7 @@ PLUMBING = (
     # TLS and passwords.
     "autopause_is_resumed_by_the_controller_with_tls_and_a_password", "plain_commands_with_tls_and_a_password",
     "first_rollout_over_mutual_tls", "tables_leave_first_in_a_request_with_tls",
+    "connections_rule_out_the_drain_with_tls",
     "rebalance_works_with_tls", "few_tables_with_tls_are_handed_off", "peers_freeze_classic",
     "certificate_comes_while_a_hook_waits", "dry_run_finds_expired_certificates", "login_fails_once_for_each_sidecar",
     "later_login_in_a_pause", "later_login_drains_a_classic_owner",
@@ -49,7 +50,8 @@ PLUMBING = (
     # TiCDC's responses and metrics, through the real parsers.
     "hold_of_all_tables_causes_no_pause_and_no_alarm", "jump_is_marked_and_spared_by_the_automatic_pause",
     "guard_holds_a_request_until_the_changefeed_is_paused", "rows_at_risk_beside_an_unpaused_hang",
-    "split_table_rules_out_the_drain", "storage_sink_rules_out_the_drain", "repair_outlasts_a_second_replay",
+    "split_table_rules_out_the_drain", "storage_sink_rules_out_the_drain",
+    "repair_outlasts_a_second_replay",
     "false_finish_zero_at_once", "false_finish_garbage", "false_finish_field_is_missing",
     "version_of_a_peer_decides_whether_a_pod_is_drained", "later_version_hands_its_tables_off_without_a_drain",
     # Files, signals and processes.

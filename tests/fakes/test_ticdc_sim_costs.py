@@ -170,7 +170,8 @@ class Connections(unittest.TestCase):
                 ("maintainer", unforwarded, 200, [1, 1, 0]),
                 ("coordinator", {}, 200, [2, 2, 0]), ("coordinator", close, 200, [2, 1, 0]),
                 ("coordinator", unforwarded, 500, [1, 0, 0]),
-                ("third", {}, 200, [2, 2, 1]), ("third", close, 200, [2, 1, 1]), ("third", unforwarded, 500, [1, 0, 1])):
+                ("third", {}, 200, [2, 2, 1]), ("third", close, 200, [2, 1, 1]),
+                ("third", unforwarded, 500, [1, 0, 1])):
             with self.subTest(receiver=receiver, headers=headers):
                 sim = Large(tables=3, tls=True)
                 response = sim.ask(getattr(sim, receiver), f"{PATH}/tables", **headers)
@@ -178,7 +179,8 @@ class Connections(unittest.TestCase):
 
     def test_a_request_that_forbids_a_forward_leaves_none(self):
         sim = Large(tls=True)
-        statuses = [sim.ask(address, PATH, **{"ticdc-forwardtimes": "3"}).status for address in (sim.coordinator, sim.third)]
+        unforwarded = {"ticdc-forwardtimes": "3"}
+        statuses = [sim.ask(address, PATH, **unforwarded).status for address in (sim.coordinator, sim.third)]
         self.assertEqual((statuses, sim.connections()), ([200, 500], [0, 0, 0]))
 
     def test_they_close_when_their_opener_exits(self):

@@ -1,8 +1,8 @@
 """The sinks of changefeeds: their URIs, the flushes of a storage sink, and a send to Kafka that blocks.
 
-A storage sink writes its rows only on a timer of each process (buffer_manager.go in downstreamadapter/sink/cloudstorage).
-So a table that moves closes at its origin's next flush. This was only read. Every table counts as busy, and the
-interval is the default. Not simulated: the same in classic TiCDC, and the steps in which such a checkpoint advances.
+A storage sink writes its rows only on a timer of each process (cloudstorage/buffer_manager.go). So a table that
+moves closes at its origin's next flush, as was seen on v8.5.8. Every table counts as busy, and the interval is the
+default. Not simulated: the same in classic TiCDC, and the steps in which such a checkpoint advances.
 
 The fault kafka_blocks blocks the DDL sinks of the named changefeeds that run and have a Kafka sink. No response of
 TiCDC shows that, because checkpoints do not wait for it. They stand still only if rows are blocked, too (sink_hangs).
