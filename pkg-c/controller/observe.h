@@ -7,6 +7,7 @@
 #include "controller/dry_run.h"
 #include "controller/changefeed_watch.h"
 #include "controller/draining_watch.h"
+#include "controller/forecast.h"
 #include "controller/load_probe.h"
 #include "controller/metrics_watch.h"
 #include "controller/previewer.h"
@@ -28,6 +29,7 @@ struct td_observer {
 	const struct td_changefeed_watch *changefeed_watch;
 	const struct td_metrics_watch *metrics_watch;
 	const struct td_dry_run *dry_run;
+	const struct td_forecast *forecast;
 	const struct td_previewer *previewer;
 	/* The version of the sidecar that this controller was installed with. The controller
 	 * expects this value in the SidecarTemplate's spec.madeWith. */

@@ -6,6 +6,7 @@ tests:
     input_series:
       - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="db", pod="ticdc-0", phase="Undrained", reason="TimedOut"}', values: _x10 600 600 stale}
       - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="db", pod="ticdc-1", phase="Undrained", reason="TimedOut"}', values: _x12 600x90}
+      - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="db", pod="ticdc-1", phase="PlainStop", reason="Undrainable"}', values: _x12 600x90}
       - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="db", pod="ticdc-1", phase="Drained", reason="ProvenEmpty"}', values: _x12 600x90}
       - {series: 'ticdc_drain_last_stop_timestamp_seconds{namespace="db", pod="ticdc-1", phase="Undrained", reason="NoOtherCapture"}', values: _x12 600x90}
     alert_rule_test:

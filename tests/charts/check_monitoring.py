@@ -198,6 +198,7 @@ ticdc_drain_stopping{phase="Drained", report="c", stopping_pod="ticdc-3"} 1
 ticdc_drain_stopping{phase="Drained", report="d", stopping_pod="ticdc-3"} 1
 ticdc_drain_stopping{phase="Undrained", report="e", stopping_pod="ticdc-4"} 1
 ticdc_drain_stopping{phase="HandedOff", report="f", stopping_pod="ticdc-5"} 1
+ticdc_drain_stopping{phase="PlainStop", report="g", stopping_pod="ticdc-6"} 1
 ticdc_drain_tables_left{} 8
 ticdc_drain_changefeeds_left{} 9
 ticdc_drain_changefeeds_paused{} 6
@@ -221,7 +222,7 @@ PANELS = {
     "How pods stopped in the last 7 days": [({'phase="Drained", reason="ProvenEmpty"': value},) * 2 for value in (5, 60000, 7)],
     "Sidecars": [({f'{pod}, version="v1"': 1 for pod in PODS},) * 2],
     "Pods that stop": [({'stopping_pod="ticdc-2"': 1, 'stopping_pod="ticdc-3"': 2, 'stopping_pod="ticdc-4"': 3,
-                         'stopping_pod="ticdc-5"': 5},) * 2],
+                         'stopping_pod="ticdc-5"': 5, 'stopping_pod="ticdc-6"': 6},) * 2],
     "Tables of each pod": [({pod: 10 + 20 for pod in PODS}, {pod: 8 for pod in PODS})],
     "Changefeeds of each pod": [({pod: 1 + 1 for pod in PODS}, {pod: 9 for pod in PODS})],
     "The lag of changefeeds": [({'changefeed="a", exported_namespace="default"': 3, 'changefeed="a", exported_namespace="other"': 4}, {})],

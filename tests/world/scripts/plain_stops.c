@@ -3,6 +3,7 @@
 #include "scripts.h"
 
 #include "../judges/rollout.h"
+#include "base/json.h"
 
 #include <string.h>
 
@@ -11,11 +12,46 @@
 #define STALLED "judge: the rollout stalled"
 #define FAILED_AT_ONCE "script: the request failed at once, and said how to restart"
 #define STOPPED_QUIETLY "script: a report named the storage sink"
+#define ANNOUNCED "script: the status announced the way"
 #define CURRENT_SIDECARS .first_version = {FIRST_VERSION, FIRST_VERSION}
 #define OLD_SIDECARS .first_version = {FIRST_VERSION + 1, FIRST_VERSION}
 #define STORAGE_SINK .flush_ms = SECONDS(5)
 /* These Warnings come in any first installation: of a TiCDC that starts slowly, and of a pod that awaits its turn. */
 #define NO_WARNING .has_no_slow_joins = true, .expected_warnings = "NotReady NoSidecar"
+
+static void expect_way(const char *reason, const char *words)
+{
+	const json_t *conditions = node_at(world.release.template, "status.conditions");
+	const json_t *drainable = td_json_find(conditions, "type", "Drainable");
+	const char *message = text_at(drainable, "message");
+
+	if (!judge.claim.is_ready || !is_equal(text_at(drainable, "status"), "True"))
+		sim_fail("the way keeps the release from being Ready: %s", message);
+	if (!is_equal(text_at(drainable, "reason"), reason) || !strstr(message, words))
+		sim_fail("the condition Drainable lacks \"%s\": %s", words, message);
+	if (world.release.mode == MODE_LOOK && !strstr(text_at(world.release.template, "status.message"), words))
+		sim_fail("the first look lacks \"%s\"", words);
+	sim_count(ANNOUNCED);
+}
+
+/* A user reads the first look as soon as Helm has seen it Ready. */
+static void expect_first_look_at_storage_sink(void *)
+{
+	if (judge.claim.is_ready)
+		expect_way("PlainStop", "has a storage sink");
+	else
+		sim_after(TICK_MS, expect_first_look_at_storage_sink, NULL);
+}
+
+static void expect_split_table(void *)
+{
+	expect_way("PlainStop", "has a split table");
+}
+
+static void expect_drain(void *)
+{
+	expect_way("DryRun", "would now be a drain");
+}
 
 static void expect_failed_request(void *)
 {
@@ -62,6 +98,52 @@ static void break_metrics(void *)
 }
 
 const struct life scripts_plain_stops[] = {
+	{
+		.name = "the first look announces the plain stop of a storage sink",
+		.shows = ANNOUNCED,
+		.traits = {STORAGE_SINK, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.check = expect_first_look_at_storage_sink,
+		.check_ms = 1,
+	},
+	{
+		.name = "the first look at a later version announces the plain stop of a storage sink",
+		.shows = ANNOUNCED,
+		.traits = {STORAGE_SINK, .later_pods = LATER_ALL, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.check = expect_first_look_at_storage_sink,
+		.check_ms = 1,
+	},
+	{
+		.name = "the first look announces a drain",
+		.shows = ANNOUNCED,
+		.traits = {NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.check = expect_drain,
+		.check_ms = SECONDS(60),
+	},
+	{
+		.name = "a finished rollout announces the plain stop of a single pod",
+		.shows = ANNOUNCED,
+		.traits = {.feeds = {[2] = {.split_tables = 3}}, CURRENT_SIDECARS, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.check = expect_split_table,
+		.check_ms = SECONDS(60),
+	},
+	{
+		.name = "the status announces a drain soon after a storage sink was paused",
+		.shows = ANNOUNCED,
+		.traits = {STORAGE_SINK, CURRENT_SIDECARS, NO_WARNING},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_PAUSE, 0, AT(60), .span_ms = SECONDS(200)}},
+		.check = expect_drain,
+		.check_ms = SECONDS(135),
+	},
 	{
 		.name = "a first installation protects a cluster with a storage sink",
 		.shows = PLAIN_STOP,
