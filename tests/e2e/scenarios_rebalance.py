@@ -14,13 +14,13 @@ def requests_towards(cluster, capture: str) -> Counter:
 
 
 def scenario_rebalance_works_with_tls():
-    """The pod's share of TiCDC's connections pays for three lists and their nine moves."""
+    """The drain has left the connections for the pod's whole share."""
     with cluster_of("N1", changefeeds=6, tables=54, tls=True) as cluster:
         # The coordinator's balancer has a free-running timer, and could otherwise come before the sidecar's first look.
         cluster.configure("maintainers_unbalanced")
         stop = Stop(cluster).delete()
         stop.drained()
         capture = cluster.wait_replaced(stop.pod, stop.uid)["id"]
-        wait_for("nine moves were requested", lambda: requests_towards(cluster, capture).total() >= 3 * SHARE)
+        wait_for("all moves were requested", lambda: requests_towards(cluster, capture).total() >= 6 * SHARE)
         requests = requests_towards(cluster, capture)
-        assert list(requests.values()) == [SHARE] * 3, requests
+        assert list(requests.values()) == [SHARE] * 6, requests

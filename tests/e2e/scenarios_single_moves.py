@@ -6,7 +6,7 @@ from harness import wait_for
 FIRST = "changefeed-000"
 MOVE_MS = 1600  # in native_cluster
 MOVES_AT_A_TIME = 10  # of TiCDC's own drain, and of a new batch
-BUDGET = 400  # the connections that a single pod may leave open at the coordinator, with TLS
+BUDGET = 130  # the connections that a pod with 120 dispatchers may leave open at the coordinator, with TLS
 CONNECTIONS_IN_USE = 3 * MOVES_AT_A_TIME  # the budget does not count those of requests in flight, and of polls
 
 
@@ -44,7 +44,7 @@ def scenario_wave_with_tls_stays_within_the_budget():
 
     After one slow handshake, the sidecar has its requests forwarded, and each of them then leaves two connections.
     """
-    with cluster_of("N1", changefeeds=1, tables=3 * 225, tls=True, sim_args=("--redo", "1")) as cluster:
+    with cluster_of("N1", changefeeds=1, tables=3 * 60, tls=True, sim_args=("--redo", "1")) as cluster:
         cluster.fault("freeze", work="dispatchers")  # on a busy machine, TiCDC's own drain would take the wave's tables
         peer = cluster.capture_of(cluster.ticdc_owner_pod())["address"]
         stop = plain_stop(cluster).delete()
