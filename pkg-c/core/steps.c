@@ -38,6 +38,9 @@ static int64_t metrics_valid_ms(const struct td_core *core)
 
 	if (is_long_wait || td_core_waits_for_lag(core))
 		return STATUS_POLL_MS;
+	/* The next read follows the pass of moves, which it would only slow down. */
+	if (td_tables_first_await_read(core))
+		return STATUS_POLL_MS;
 	return td_tables_first_have_left(core) ? LAST_READ_MS : POLL_SLOW_MS;
 }
 

@@ -120,7 +120,7 @@ size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, si
 	if (!found)
 		return 0;
 	quota = smaller(quota_of(plan, found), unsent);
-	found->first.unsent = (uint32_t)(unsent - quota);
+	found->first.unsent = (uint32_t)unsent;
 	found->details.has_split_table |= split > 0;
 	return quota;
 }
@@ -134,5 +134,6 @@ void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed)
 		return;
 	found->first.has_begun = true;
 	found->first.accepted++;
+	found->first.unsent = (uint32_t)excess(found->first.unsent, 1);
 	plan->known->drain.history.has_begun = true;
 }

@@ -74,19 +74,21 @@ static void a_repeated_request_goes_by_a_new_read(void **state)
 	assert_true(s.asked[TD_REQUEST_DRAIN] > 3);
 }
 
-static void a_read_amid_a_slow_pass_does_not_end_it(void **state)
+static void a_read_amid_a_slow_pass_is_rare_and_does_not_end_it(void **state)
 {
 	struct script s;
 
 	(void)state;
 	begin(&s, 5);
-	s.takes_ms[TD_REQUEST_MOVE] = 2500;
+	s.takes_ms[TD_REQUEST_MOVE] = 7000;
 	script_delete(&s);
 	script_pass(&s, 500);
 	s.health.has_foreign_moves = true;
 	s.found.by[TD_RULE_MOVES] = ORDERS;
+	script_pass(&s, 4000);
+	assert_true(s.asked_ms[TD_REQUEST_COUNTS] < s.asked_ms[TD_REQUEST_MOVE]);
 	script_pass(&s, 1500);
-	assert_true(td_core_shows(&s.core, TD_RULE_MOVES));
+	assert_true(s.asked_ms[TD_REQUEST_COUNTS] > s.asked_ms[TD_REQUEST_MOVE]);
 	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_FIRST);
 }
 
@@ -361,7 +363,7 @@ int main(void)
 		cmocka_unit_test(the_drain_is_requested_as_soon_as_the_tables_have_closed),
 		cmocka_unit_test(no_list_stands_between_the_last_read_and_the_request),
 		cmocka_unit_test(a_repeated_request_goes_by_a_new_read),
-		cmocka_unit_test(a_read_amid_a_slow_pass_does_not_end_it),
+		cmocka_unit_test(a_read_amid_a_slow_pass_is_rare_and_does_not_end_it),
 		cmocka_unit_test(nothing_moves_just_after_a_maintainer_has_left),
 		cmocka_unit_test(moves_that_get_nowhere_end_in_a_plain_stop_after_ten_seconds),
 		cmocka_unit_test(a_refused_login_is_awaited_and_calls_for_help),

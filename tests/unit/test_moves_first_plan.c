@@ -134,6 +134,24 @@ static void a_changefeed_with_a_redo_log_leaves_whole_in_the_last_pass(void **st
 	expect_pass(400, 15);
 }
 
+/* A further pass would list the tables again, and the drain request would wait for it. */
+static void a_read_between_a_list_and_its_moves_brings_no_further_pass(void **state)
+{
+	struct td_strv chosen = {0};
+
+	(void)state;
+	begin(2, 0);
+	observe();
+	td_first_plan_begin_pass(&test.plan, &test.limit, test.now_ms, &chosen);
+	td_strv_done(&chosen);
+	assert_int_equal(td_first_plan_take(&test.plan, names[0], 2, 0), 2);
+	observe();
+	td_first_plan_add_move(&test.plan, names[0]);
+	td_first_plan_add_move(&test.plan, names[0]);
+	test.operators[0].unfinished = test.operators[0].begun = 2;
+	expect_pass(0, 0);
+}
+
 static void a_lagging_changefeed_keeps_its_tables(void **state)
 {
 	(void)state;
@@ -201,6 +219,7 @@ int main(void)
 		cmocka_unit_test(slow_moves_keep_the_pace_of_ticdc),
 		cmocka_unit_test(the_batch_size_limits_quick_moves),
 		cmocka_unit_test(a_changefeed_with_a_redo_log_leaves_whole_in_the_last_pass),
+		cmocka_unit_test(a_read_between_a_list_and_its_moves_brings_no_further_pass),
 		cmocka_unit_test(a_lagging_changefeed_keeps_its_tables),
 		cmocka_unit_test(only_the_sidecars_closed_moves_are_harmless),
 		cmocka_unit_test(an_added_table_is_new_only_beside_a_new_ddl),
