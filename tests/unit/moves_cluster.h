@@ -313,7 +313,9 @@ static inline void serve_changefeed(struct ticdc *ticdc, const struct peer_reque
 			peer_reply_json(request, 200, tables_new(feed));
 	} else {
 		peer_reply_json(request, 200,
-				json_pack("{s:o, s:s, s:s, s:{}}", "id", json_sprintf("feed-%d", number), "maintainer_addr",
+				json_pack("{s:o, s:s, s:s, s:I, s:s, s:s, s:{}}", "id", json_sprintf("feed-%d", number),
+					  "state", "normal", "create_time", "2026-01-01T00:00:00Z", "checkpoint_ts",
+					  (json_int_t)checkpoint_tso(ticdc, feed), "maintainer_addr",
 					  ticdc->addresses[COORDINATOR], "sink_uri",
 					  feed->has_storage_sink ? "s3://bucket" : "mysql://downstream", "config"));
 	}
