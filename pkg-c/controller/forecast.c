@@ -22,6 +22,8 @@
 static constexpr int64_t PERIOD_MS = 600000;
 /* The period after a round that has had no result, or has found a cause that may pass. */
 static constexpr int64_t DOUBT_PERIOD_MS = 60000;
+/* With TLS, the last restart may have left connections open, which TiCDC closes after 90 s. */
+static constexpr int64_t RESTART_PERIOD_MS = 120000;
 static constexpr int64_t DRY_RUN_TIMEOUT_MS = 15000;
 
 struct td_forecast {
@@ -166,6 +168,16 @@ static void record_plain_stop(struct td_forecast *forecast, const struct td_core
 			 td_way_format_cause(core, cause), td_way_advice(core));
 }
 
+static int64_t period_after_plain_stop_ms(const struct td_forecast *forecast,
+					  enum td_way_cause cause)
+{
+	bool has_new_pods = forecast->running_key != forecast->pods_key;
+
+	if (cause == TD_WAY_CAUSE_CONNECTIONS && has_new_pods)
+		return RESTART_PERIOD_MS;
+	return forecast->is_lasting ? PERIOD_MS : DOUBT_PERIOD_MS;
+}
+
 /* Ends the round unless the dry run has found that its pod would be drained or handed off. A dry
  * run without a result withdraws only the promise of that. */
 static void conclude(struct td_forecast *forecast, int64_t now_ms)
@@ -176,7 +188,7 @@ static void conclude(struct td_forecast *forecast, int64_t now_ms)
 
 	if (td_way_is_plain(core) && drain.way_cause != TD_WAY_CAUSE_UNPAUSED) {
 		record_plain_stop(forecast, core);
-		end_round(forecast, forecast->is_lasting ? PERIOD_MS : DOUBT_PERIOD_MS, now_ms);
+		end_round(forecast, period_after_plain_stop_ms(forecast, drain.way_cause), now_ms);
 	} else if (!has_found_way(core) && !is_needless) {
 		forecast->finds_no_plain_stop = false;
 		end_round(forecast, DOUBT_PERIOD_MS, now_ms);

@@ -99,15 +99,20 @@ static void describe_for_rollout(const struct td_core *core, const char *pod, co
 static void describe_for_user(const struct td_core *core, const char *pod, const char *cause,
 			      struct td_drain_status *status)
 {
-	set_message(status, "%s was NOT drained, and keeps its work: %s", pod, cause);
+	set_message(status, "%s was NOT drained, and keeps its work: %s. %s", pod, cause,
+		    td_way_advice(core));
 	if (!is_refused_for_good(core))
 		set_message(status, "%s. To try again, create a new DrainRequest", status->message);
-	if (may_await_restart(core))
+	if (may_await_restart(core)) {
 		set_message(status,
 			    "%s. To restart it without a drain, create a DrainRequest with "
 			    "restartAfterSeconds",
 			    status->message);
-	set_message(status, "%s. %s", status->message, td_way_advice(core));
+		return;
+	}
+	td_drain_append_safe_order(core, status);
+	set_message(status, "%s. Only if you cannot wait, restart it: kubectl delete pod %s",
+		    status->message, td_message_argument(pod, "POD"));
 }
 
 void td_refused_request_describe(const struct td_target_requests *requests,

@@ -39,6 +39,17 @@ def scenario_dry_run_finds_an_undrainable_ticdc():
         assert "SidecarTemplate" not in warned, cluster.events()
 
 
+def scenario_dry_run_of_a_look_announces_the_plain_stop_of_tls():
+    with rollout_of("N1", tls=True, changefeeds=30, tables=600) as cluster:
+        cluster.release(rollout="Look")
+        status = cluster.wait_reason("Looking")
+        drainable = next(item for item in status["conditions"] if item["type"] == "Drainable")
+        assert (drainable["status"], drainable["reason"]) == ("True", "PlainStop"), status
+        assert "would get a plain stop: with TLS" in status["message"], status
+        assert not [event for event in cluster.events() if event["involvedObject"]["kind"] == "SidecarTemplate"
+                    and event["type"] == "Warning"], cluster.events()
+
+
 def scenario_dry_run_of_a_look_names_a_changefeed_until_it_recovers():
     with rollout_of(changefeeds=4, tables=24) as cluster:
         # The controller makes its dry runs as soon as it starts, and makes them again if they are deleted.

@@ -12,6 +12,7 @@
 #define STALLED "judge: the rollout stalled"
 #define FAILED_AT_ONCE "script: the request failed at once, and said how to restart"
 #define STOPPED_QUIETLY "script: a report named the storage sink"
+#define ENDED_FOR_FOLLOWERS "script: the restart ended because tables stayed"
 #define ANNOUNCED "script: the status announced the way"
 #define CURRENT_SIDECARS .first_version = {FIRST_VERSION, FIRST_VERSION}
 #define OLD_SIDECARS .first_version = {FIRST_VERSION + 1, FIRST_VERSION}
@@ -81,6 +82,25 @@ static void expect_report_of_own_sidecar(void *)
 			sim_fail("the pod's own plain stop is not reported: %s", text_at(report->object, "status.message"));
 		sim_count(STOPPED_QUIETLY);
 	}
+}
+
+static void expect_end_for_followers(void *)
+{
+	const json_t *request = api_get("drainrequests", "maintenance");
+
+	if (!is_equal(plain_stop_cause(request), "Followers"))
+		return; /* the pod had no maintainer beside its tables */
+	if (!is_closed(request))
+		sim_fail("the request stays open: %s", text_at(request, "status.message"));
+	sim_count(ENDED_FOR_FOLLOWERS);
+}
+
+static void request_restart(void *)
+{
+	json_t *spec = json_pack("{s:s, s:i}", "podName", "ticdc-1", "restartAfterSeconds", 0);
+
+	(void)api_create("drainrequests", json_pack("{s:{s:s}, s:o}", "metadata", "name", "maintenance", "spec", spec));
+	sim_after(SECONDS(25), expect_end_for_followers, NULL);
 }
 
 static void expect_no_eviction(void *)
@@ -203,7 +223,33 @@ const struct life scripts_plain_stops[] = {
 		.mode = MODE_ALL_PODS,
 		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)}},
 		.check = expect_report_of_own_sidecar,
-		.check_ms = SECONDS(150),
+		.check_ms = SECONDS(100),
+	},
+	{
+		.name = "a first installation gives up moves that keep failing",
+		.shows = PLAIN_STOP,
+		.forbids = STALLED,
+		.traits = {.refuses_moves = true, .has_no_slow_joins = true},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+	},
+	{
+		.name = "a request leaves a pod whose tables stay to its hook",
+		.shows = LEFT_TO_HOOK,
+		.traits = {.refuses_moves = true, .has_no_slow_joins = true, CURRENT_SIDECARS},
+		.replicas = 3,
+		.mode = MODE_ALL_PODS,
+		.incidents = {{INCIDENT_RESTART_REQUEST, THE_NEXT_POD, AT(60)}},
+	},
+	{
+		.name = "a request restarts no pod without a hook for tables that stay",
+		.shows = ENDED_FOR_FOLLOWERS,
+		.forbids = PLAIN_STOP,
+		.traits = {.refuses_moves = true, .has_no_slow_joins = true},
+		.replicas = 3,
+		.mode = MODE_LOOK,
+		.check = request_restart,
+		.check_ms = SECONDS(60),
 	},
 	{
 		.name = "a rollout with the pause off waits for a lag, and then drains",
