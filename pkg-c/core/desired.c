@@ -17,7 +17,7 @@ static bool are_same_pauses(const struct td_seen_pauses *a, const struct td_seen
 	       a->open.is_pausing == b->open.is_pausing &&
 	       a->open.is_resuming == b->open.is_resuming &&
 	       a->is_pauser_busy == b->is_pauser_busy && a->has_requested == b->has_requested &&
-	       a->is_only_pod == b->is_only_pod;
+	       a->is_report_refused == b->is_report_refused && a->is_only_pod == b->is_only_pod;
 }
 
 bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)

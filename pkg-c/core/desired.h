@@ -36,6 +36,10 @@ struct td_seen_pauses {
 	 * and if that has requested any pause. */
 	bool is_pauser_busy;
 	bool has_requested;
+	/* True if the API server refuses to write the pod's report, without which nothing is
+	 * paused.
+	 */
+	bool is_report_refused;
 	/* True if the cluster has no other pod that could be elected. */
 	bool is_only_pod;
 };

@@ -569,12 +569,15 @@ static bool holds_pod_for_lag(const struct td_core *core)
 	       td_core_may_withhold_way(core);
 }
 
-/* The wait for the sinks takes at most a quarter of a terminating pod's time. */
+/* The wait for the sinks takes at most a quarter of a terminating pod's time. If no pause can
+ * follow it, it only gives TiCDC's balancers the time to move tables that cannot close. */
 static bool have_sinks_had_time(const struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
 	int64_t quarter_ms = (desired->deadline_ms - desired->since_ms) / 4;
 
+	if (desired->pauses.is_report_refused)
+		return true;
 	return td_elapsed(core, desired->since_ms, td_min_ms(SINKS_WAIT_MS, quarter_ms));
 }
 

@@ -167,6 +167,8 @@ bool td_pauses_await_choice(const struct td_core *core)
  * changefeeds for running, and so for at risk. */
 static bool has_unlisted_pause(const struct td_core *core)
 {
+	if (core->desired.pauses.is_report_refused && !core->desired.pauses.has_requested)
+		return false;
 	if (td_elapsed(core, core->pauses.termination.pausing_ms, RELIST_WAIT_MS))
 		return false;
 	for (size_t i = 0; i < records(core)->count; i++)

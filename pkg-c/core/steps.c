@@ -321,6 +321,14 @@ static bool would_stop_amid_moves(const struct td_core *core)
 	return awaits_other_drain(core) || td_step_is_unfinished(core, TD_STEP_HEALTH);
 }
 
+/* True if a changefeed lags, and can get no pause. Its moves may then never end, and TiCDC's
+ * balancers begin more of them in each second that the pod waits. */
+static bool is_wait_futile(const struct td_core *core)
+{
+	return core->desired.pauses.is_report_refused && !core->desired.waits_for_hopeless &&
+	       td_core_subject(core, TD_RULE_UNPAUSED);
+}
+
 bool td_steps_lead_to_plain_stop(const struct td_core *core)
 {
 	bool is_lasting = td_way_cause_is_lasting(core->way_cause);
@@ -334,7 +342,7 @@ bool td_steps_lead_to_plain_stop(const struct td_core *core)
 		return false;
 	if (!core->desired.pod_terminating)
 		return is_lasting || !would_stop_amid_moves(core);
-	if (is_unreadable(core, TD_REQUEST_COUNTS))
+	if (is_unreadable(core, TD_REQUEST_COUNTS) || is_wait_futile(core))
 		return true;
 	return !needs_metrics(core) && !would_stop_amid_moves(core);
 }

@@ -48,6 +48,8 @@ struct selection {
 	bool is_report;
 
 	bool exists;
+	/* True if the last failure was a 401 or a 403, and no write has succeeded since. */
+	bool is_refused;
 	bool must_read;
 	struct td_drainrequest copy;
 	/* version.newest is the resourceVersion of `copy`. */
@@ -158,6 +160,7 @@ static void handle_success(struct selection *selected, const json_t *object)
 	observe_response(selected, object);
 	if (selected->step == STEP_READ && !(selected->exists && selected->copy.is_finished))
 		selected->owes_mark = false;
+	selected->is_refused &= selected->step == STEP_READ;
 	if (selected->step == STEP_READ || selected->step == STEP_CREATE)
 		return;
 	memcpy(&selected->after_write, &selected->copy, sizeof(selected->after_write));
@@ -194,6 +197,7 @@ static void handle_failure(struct td_status_writer *writer, const struct td_erro
 		return;
 	if (err->http_status == 404 && selected->step == STEP_READ)
 		return;
+	selected->is_refused = err->http_status == 401 || err->http_status == 403;
 	selected->must_pause = true;
 	if (selected->failures++ == 0)
 		td_log(TD_LOG_WARN, "report_not_written", "request", selected->name, "error",
@@ -484,6 +488,11 @@ enum td_flush td_status_writer_flush_state(const struct td_status_writer *writer
 bool td_status_writer_has_written(const struct td_status_writer *writer)
 {
 	return writer->selected.has_written;
+}
+
+bool td_status_writer_is_refused(const struct td_status_writer *writer)
+{
+	return writer->selected.is_refused;
 }
 
 bool td_status_writer_namespace_terminating(const struct td_status_writer *writer)

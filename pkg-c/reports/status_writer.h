@@ -84,4 +84,7 @@ bool td_status_writer_has_written(const struct td_status_writer *writer);
  * deleted. */
 bool td_status_writer_namespace_terminating(const struct td_status_writer *writer);
 
+/* True if the API server refuses the writes, as without a token or beside a full quota. */
+bool td_status_writer_is_refused(const struct td_status_writer *writer);
+
 #endif
