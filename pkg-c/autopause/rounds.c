@@ -8,8 +8,13 @@
 static constexpr unsigned READS_MAX = 4;
 /* A read that has taken this long no longer holds up the other changefeeds. */
 static constexpr int64_t SLOW_READ_MS = 1000;
+/* A list of many changefeeds is costly to parse, so it is not read in each round. */
+static constexpr int64_t LIST_MS = 500;
 /* If no further list arrives within this time, the own reads take its place. */
-static constexpr int64_t LIST_VALID_MS = 2000;
+static constexpr int64_t LIST_VALID_MS = 5000;
+/* If TiCDC is slow, a round is cut short after this time. The first changefeeds are then paused
+ * before the last have been read. */
+static constexpr int64_t ROUND_MAX_MS = 2000;
 
 static void continue_round(struct td_rounds *rounds);
 
@@ -91,6 +96,8 @@ static void demand_list(struct td_rounds *rounds)
 			rounds->at[i].listed_ms = 0;
 		return;
 	}
+	if (rounds->list.last && now_ms(rounds) - rounds->list.last->began_ms < LIST_MS)
+		return;
 	td_reader_done(&rounds->list);
 	rounds->list =
 		(struct td_reader){.context = rounds->context, .done = on_list, .userdata = rounds};
@@ -183,8 +190,11 @@ static void continue_round(struct td_rounds *rounds)
 
 void td_rounds_tick(struct td_rounds *rounds)
 {
-	if (rounds->next_index == rounds->record->count)
+	if (rounds->next_index == rounds->record->count ||
+	    now_ms(rounds) - rounds->began_ms >= ROUND_MAX_MS) {
 		rounds->next_index = 0;
+		rounds->began_ms = now_ms(rounds);
+	}
 	demand_list(rounds);
 	continue_round(rounds);
 }

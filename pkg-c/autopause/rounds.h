@@ -1,6 +1,6 @@
 /* Reads the changefeeds of a batch of pauses, round by round, with as few requests as are safe.
  *
- * One list in each round shows which of them run, and since when the others are stopped. Only a
+ * A regular list shows which of them run, and since when the others are stopped. Only a
  * changefeed's own read shows when it was created, and whether it has missed its pause. So the
  * caller asks for such a read before each step, and whatever the list leaves in doubt gets one in
  * each round. A few reads are in flight at a time, so that they keep their connections. */
@@ -46,6 +46,7 @@ struct td_rounds {
 	struct td_round_entry at[TD_PAUSES_MAX];
 
 	/* Only rounds.c uses the members from here on. */
+	int64_t began_ms;
 	size_t next_index;
 	struct td_reader list;
 	/* The hash of the relay of the last list. */

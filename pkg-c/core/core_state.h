@@ -221,6 +221,9 @@ struct td_findings {
 
 /* The steps of the automatic pause. They outlast a drain and a process. pauses.c updates it. */
 struct td_pause_clocks {
+	/* When this sidecar may last have been requesting a resignation. Its start counts, because
+	 * it may have restarted just after one. */
+	int64_t resigning_ms;
 	/* When a daemon may last have been requesting a resume. */
 	int64_t resuming_ms;
 	/* When the records last began to show a changefeed that closes, and when they last did.
@@ -231,8 +234,6 @@ struct td_pause_clocks {
 
 	/* This struct is zeroed until the pod terminates. */
 	struct td_termination_pauses {
-		/* When this process first saw the pod terminate. */
-		int64_t began_ms;
 		/* Only reads after this time count. It is when the pod began to terminate, or when
 		 * the sidecar woke from a suspension. */
 		int64_t since_ms;

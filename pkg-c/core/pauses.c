@@ -74,17 +74,10 @@ int64_t td_pauses_batch_end_ms(const struct td_core *core)
 	return td_max_ms(wait_end_ms(core, from_ms, TD_PAUSE_WAIT_MS), earliest_ms);
 }
 
-/* A sidecar that has just restarted may have asked for a resignation before. */
 bool td_pauses_may_follow_own_election(const struct td_core *core)
 {
-	const struct td_poll *resignation = &core->polls[TD_REQUEST_RESIGN];
-	int64_t ended_ms = td_max_ms(resignation->received_ms, resignation->failed_ms);
-
-	if (!td_elapsed(core, core->desired.since_ms, TD_PAUSE_SEEN_MS))
-		return false;
-	return resignation->in_flight ||
-	       !td_elapsed(core, td_max_ms(ended_ms, core->pauses.termination.began_ms),
-			   TD_PAUSE_QUIET_MS);
+	return td_elapsed(core, core->desired.since_ms, TD_PAUSE_SEEN_MS) &&
+	       !td_elapsed(core, core->pauses.resigning_ms, TD_PAUSE_QUIET_MS);
 }
 
 /* True if a list since the termination comes from a TiCDC of the new architecture. */
@@ -415,10 +408,8 @@ static void run_termination(struct td_core *core)
 {
 	struct td_termination_pauses *state = &core->pauses.termination;
 
-	if (!state->since_ms) {
-		state->began_ms = core->clock.now_ms;
+	if (!state->since_ms)
 		begin_waits(state, core->desired.since_ms);
-	}
 	follow_suspension(core);
 	observe_pauses(core);
 	reopen_choice(core);
@@ -430,6 +421,8 @@ static void run_termination(struct td_core *core)
 
 void td_pauses_run(struct td_core *core)
 {
+	if (!core->pauses.resigning_ms || core->polls[TD_REQUEST_RESIGN].in_flight)
+		core->pauses.resigning_ms = core->clock.now_ms;
 	observe_closing(core);
 	if (core->desired.pauses.open.is_resuming)
 		core->pauses.resuming_ms = core->clock.now_ms;
