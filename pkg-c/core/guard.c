@@ -175,7 +175,7 @@ static void watch_holds(struct td_core *core)
 	}
 }
 
-static void watch_moves(struct td_core *core)
+static void watch_all_captures(struct td_core *core)
 {
 	if (td_state_is_terminal(core->state) || !td_core_needs(core, TD_NEEDS_INVENTORIES))
 		return;
@@ -199,5 +199,5 @@ void td_guard_run(struct td_core *core)
 	if (core->desired.pod_terminating && !td_state_is_terminal(core->state))
 		td_guard_watch_sinks(core);
 	watch_holds(core);
-	watch_moves(core);
+	watch_all_captures(core);
 }

@@ -7,6 +7,7 @@
 #include "core/needs.h"
 
 #include "core/facts.h"
+#include "core/pauses.h"
 #include "core/polling.h"
 #include "core/sinks.h"
 #include "core/timing.h"
@@ -443,6 +444,13 @@ bool td_changefeed_may_hide_hold(struct td_changefeed_facts facts)
 	return !td_changefeed_has_passed_last_move(facts);
 }
 
+static bool has_old_hold(struct td_changefeed_facts facts)
+{
+	const struct td_tikv_hold *hold = &facts.changefeed->hold;
+
+	return hold->stage == TD_HOLD_LASTS && !td_hold_is_awaited(hold);
+}
+
 /* True if the drain has gone ahead beside a hold that was too old to wait for, and no read has
  * looked for a jump since the last move could cause one. */
 static bool may_hide_jump(struct td_changefeed_facts facts)
@@ -515,6 +523,14 @@ bool td_core_may_withhold_drain(const struct td_core *core)
 bool td_core_may_withhold_way(const struct td_core *core)
 {
 	return td_core_may_withhold_drain(core) && core->family != TD_FAMILY_MANAGED;
+}
+
+/* The reads would delay a pause, and a paused changefeed needs none. */
+static bool may_read_details(const struct td_core *core)
+{
+	bool awaits_pause = td_core_subject(core, TD_RULE_PAUSE_LAG) || td_pauses_await_stops(core);
+
+	return td_core_may_withhold_way(core) && !awaits_pause;
 }
 
 /* A lag that begins after the choice, but before the drain, is not the drain's own. It may be that
@@ -746,8 +762,8 @@ static const struct need_rule rules[] = {
 				 NULL},
 
 	/* way.c says why each of the last four rules out a drain. */
-	[TD_RULE_DETAILS]     = {td_changefeed_lacks_details, td_core_may_withhold_way,
-				 TD_NEEDS_DETAILS, NULL},
+	[TD_RULE_DETAILS]     = {td_changefeed_lacks_details, may_read_details, TD_NEEDS_DETAILS,
+				 NULL},
 	[TD_RULE_STORAGE_SINK] = {has_storage_sink, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
 				  NULL},
 	[TD_RULE_SPLIT_TABLE] = {has_split_follower, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
@@ -760,6 +776,8 @@ static const struct need_rule rules[] = {
 	/* The end of the sinks' time lets no changefeed through that may yet need a pause. */
 	{is_undecided, may_await_decision, TD_NEEDS_WAIT_FOR_SINK, NULL},
 	{may_have_unclosed_move, td_core_may_pause, TD_NEEDS_INVENTORIES, NULL},
+	/* A jump can follow the wait for a hold at any moment, and would begin that wait again. */
+	{has_old_hold, td_core_has_time_for_tikv, TD_NEEDS_INVENTORIES, NULL},
 	/* The lag may end within the grace period, and then allows a drain. */
 	{runs_unprotected, holds_pod_for_lag, TD_NEEDS_WAIT_FOR_HEALTH,
 	 "does not keep up, and is not paused"},

@@ -34,7 +34,7 @@ enum td_changefeed_need {
 	TD_NEEDS_LOOK_BEFORE_STOP,
 	/* Nothing is done for the changefeed, and its pause is put off. */
 	TD_NEEDS_TO_BE_LEFT_ALONE,
-	/* The pod reads all captures' metrics every second, to see whether a move cannot close. */
+	/* The pod reads all captures' metrics every second. */
 	TD_NEEDS_INVENTORIES,
 	TD_NEEDS_PAUSE,
 	/* The pauser sends no pause beside a jump (pause/steps.h), and the report says why. */
