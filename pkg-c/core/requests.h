@@ -106,6 +106,8 @@ struct td_peers {
 	/* Another pod that is still starting, or whose TiCDC is down. It is "" if there is none, or
 	 * if the local pod is not Ready. */
 	char absent_pod[TD_NAME_MAX];
+	/* Another capture has just started, and the local one has not. */
+	bool has_newcomer;
 	/* Another capture is in TiCDC's list but does not respond. */
 	bool has_unresponsive;
 	/* True if another terminating pod still runs a capture. A pod that is merely stuck in

@@ -153,6 +153,18 @@ static bool awaits_other_drain(const struct td_core *core)
 	       !td_core_is_marked(core);
 }
 
+/* True while tables could follow a maintainer that TiCDC has moved. No read shows a move that has
+ * ended before the drain, so beside a new capture, one is presumed. */
+static bool awaits_maintainers(const struct td_core *core)
+{
+	bool may_have_moved = core->peers.has_newcomer && core->family == TD_FAMILY_NATIVE &&
+			      !td_elapsed(core, core->desired.since_ms, UNSEEN_MOVE_MS);
+
+	if (may_have_moved && td_core_may_withhold_drain(core) && !td_core_looks_empty(core))
+		return true;
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_MAINTAINER);
+}
+
 /* ---- the table ---- */
 
 /* What can wait for a step, as bits of a set. */
@@ -225,7 +237,7 @@ static const struct drain_step steps[] = {
 				  .pursue = list_captures},
 	/* A protection is still lacking after the steps above, so nothing moves. */
 	[TD_STEP_WAY]          = {.is_unfinished = td_way_is_plain, .holds = BEGINNING},
-	[TD_STEP_MAINTAINERS]  = {.need = TD_NEEDS_WAIT_FOR_MAINTAINER, .holds = DRAIN_REQUEST},
+	[TD_STEP_MAINTAINERS]  = {.is_unfinished = awaits_maintainers, .holds = DRAIN_REQUEST},
 	/* The sidecar's own moves must have ended, too, so the gap comes after them. */
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},

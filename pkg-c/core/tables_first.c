@@ -197,9 +197,8 @@ static void schedule_moves(struct td_core *core)
 	const struct td_poll *read = &core->polls[TD_REQUEST_COUNTS];
 	bool has_new_read = has_read_after_pass(core) && read->fresh_event > pass->sent_event;
 
-	/* The drain request needs both lists fresh, and must not wait for them at the end. */
+	/* The drain request needs a fresh list, and must not wait for one at the end. */
 	td_poll_every(core, TD_REQUEST_CAPTURES, POLL_SLOW_MS);
-	td_poll_every(core, TD_REQUEST_CHECKPOINTS, RETRY_MS);
 	if (core->health.has_unproven_followers)
 		td_poll_every(core, TD_REQUEST_CHECKPOINTS, POLL_FAST_MS);
 	if (has_new_read && !read->in_flight)

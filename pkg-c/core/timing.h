@@ -163,6 +163,9 @@ static_assert(REMOTE_WAIT_MS + OWN_DRAIN_MS < HOOK_RETRIES_MS, "a helped pod has
  */
 #define UNCLOSED_MS (3 * SECOND)
 #define OWN_LAG_MS (2 * SECOND)
+/* Asking: the wait for a maintainer that may have moved before the first read. Together with the
+ * time of a table's move, that matches the wait for one that was seen to leave. */
+#define UNSEEN_MOVE_MS (5 * SECOND)
 /* Asking: once the sidecar has sent tables away, a drain begins only on a read that is this new. A
  * table that TiCDC's balancer returns after that read follows its maintainer. */
 #define LAST_READ_MS 100

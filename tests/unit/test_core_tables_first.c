@@ -111,6 +111,17 @@ static void nothing_moves_just_after_a_maintainer_has_left(void **state)
 	assert_true(s.asked[TD_REQUEST_DRAIN]);
 }
 
+static void beside_a_new_capture_a_maintainer_may_have_left_before_the_first_read(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin(&s, 0);
+	s.others.has_newcomer = true;
+	script_delete(&s);
+	assert_in_range(script_until(&s, TD_STATE_MOVING, 10000), 5000, 5600);
+}
+
 static void moves_that_get_nowhere_end_in_a_plain_stop_after_ten_seconds(void **state)
 {
 	struct script s;
@@ -365,6 +376,7 @@ int main(void)
 		cmocka_unit_test(a_repeated_request_goes_by_a_new_read),
 		cmocka_unit_test(a_read_amid_a_slow_pass_is_rare_and_does_not_end_it),
 		cmocka_unit_test(nothing_moves_just_after_a_maintainer_has_left),
+		cmocka_unit_test(beside_a_new_capture_a_maintainer_may_have_left_before_the_first_read),
 		cmocka_unit_test(moves_that_get_nowhere_end_in_a_plain_stop_after_ten_seconds),
 		cmocka_unit_test(a_refused_login_is_awaited_and_calls_for_help),
 		cmocka_unit_test(a_failing_drain_request_uses_up_no_tries),
