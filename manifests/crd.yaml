@@ -99,7 +99,7 @@ spec:
                   maximum: 604800
                   description: >-
                     The controller evicts the empty pod this long after its drain, so that a new pod takes work again. 0 means at once. Deleting this
-                    request ends the wait. By default the pod runs on, and gets no work until you delete it. If its version of TiCDC is not drained,
+                    request ends the wait. By default the pod runs on, and gets no work until you delete it. If a drain is ruled out, as by TiCDC's version,
                     any number restarts the pod at once.
                     It cannot be combined with ttlSecondsAfterFinished: a tool such as Flux would create the expired request again, and so restart the pod in a loop.
                 ttlSecondsAfterFinished:
@@ -208,7 +208,7 @@ spec:
                 completionTime: {type: string, format: date-time}
                 conditions:
                   type: array
-                  description: Progressing (True until the drain has finished), Drained, Helped (another pod drains this one), SeenEmpty (when a stopping pod was read as empty, or without a table after a hand-off), HookMissing (TiCDC's preStop hook never came, or left early), ChangefeedStalled (a stall holds the drain back, or has ended it), AwaitsPod (its message names the pod that must stop first), AwaitsChangefeed (its message names the changefeed that keeps the drain from beginning; Unknown if a dry run cannot tell), AwaitsTiKV (the pod waits for TiKV), NeedsRestart (the pod gets no work until it restarts), and MaintainerStuck (its message names the changefeed whose maintainer could not leave the pod).
+                  description: Progressing (True until the drain has finished), Drained, Helped (another pod drains this one), SeenEmpty (when a stopping pod was read as empty, or without a table after a hand-off), HookMissing (TiCDC's preStop hook never came, or left early), ChangefeedStalled (a stall holds the drain back, or has ended it), AwaitsPod (its message names the pod that must stop first), AwaitsChangefeed (its message names the changefeed that keeps the drain from beginning; Unknown if a dry run cannot tell), AwaitsTiKV (the pod waits for TiKV), NeedsRestart (the pod gets no work until it restarts), PlainStop (its reason says why a drain is ruled out), and MaintainerStuck (its message names the changefeed whose maintainer could not leave the pod).
                   items:
                     type: object
                     required: [type, status]
