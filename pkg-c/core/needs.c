@@ -602,11 +602,19 @@ static bool may_pause_after_wait(const struct td_core *core)
 	return may_pause_for_lag(core) && have_sinks_had_time(core);
 }
 
+/* Beside a storage sink nothing moves, and the wait for its next flush would only let TiCDC's
+ * balancers act. So such a pod waits only if a changefeed lags already. */
+static bool is_wait_for_sinks_useful(const struct td_core *core)
+{
+	return !td_core_subject(core, TD_RULE_STORAGE_SINK) || td_core_shows(core, TD_RULE_LAG);
+}
+
 /* A request needs no bound, but it does not wait for a list that keeps failing. */
 static bool may_wait_for_sinks(const struct td_core *core)
 {
 	if (core->desired.pod_terminating)
-		return may_pause_for_lag(core) && !have_sinks_had_time(core);
+		return may_pause_for_lag(core) && is_wait_for_sinks_useful(core) &&
+		       !have_sinks_had_time(core);
 	return td_core_heeds_lag(core) &&
 	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS);
 }
@@ -614,8 +622,9 @@ static bool may_wait_for_sinks(const struct td_core *core)
 /* Within TD_LAG_MS, the lists show that a changefeed has passed, or that it needs a pause. */
 static bool may_await_decision(const struct td_core *core)
 {
-	return may_pause_for_lag(core) &&
-	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS) &&
+	if (!may_pause_for_lag(core) || !is_wait_for_sinks_useful(core))
+		return false;
+	return !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS) &&
 	       !td_core_is_hanging(core, TD_REQUEST_CHECKPOINTS);
 }
 

@@ -164,6 +164,36 @@ static void a_plain_stop_does_not_wait_for_a_gap_in_the_ddls(void **)
 	script_until(&s, TD_STATE_UNDRAINABLE, 200);
 }
 
+static void beside_a_storage_sink_a_pod_waits_only_for_a_sink_that_lags(void **)
+{
+	struct script s;
+
+	for (int lags = 0; lags <= 1; lags++) {
+		begin(&s, TD_RULE_STORAGE_SINK);
+		s.found.by[TD_RULE_BEHIND] = ORDERS;
+		s.found.by[TD_RULE_LAG] = lags ? ORDERS : NULL;
+		s.goal.lag_limit_ms = 30000;
+		s.goal.deadline_ms = s.now_ms + 570000;
+		script_delete(&s);
+		script_pass(&s, 1000);
+		assert_int_equal(s.core.state, lags ? TD_STATE_ASKING : TD_STATE_UNDRAINABLE);
+	}
+}
+
+static void a_pod_whose_report_is_refused_does_not_wait_beside_a_lag(void **)
+{
+	struct script s;
+
+	begin(&s, TD_RULE_UNPAUSED);
+	s.found.by[TD_RULE_BEHIND] = s.found.by[TD_RULE_MOVES] = ORDERS;
+	s.goal.lag_limit_ms = 30000;
+	s.goal.deadline_ms = s.now_ms + 570000;
+	s.goal.pauses.is_report_refused = true;
+	script_delete(&s);
+	script_until(&s, TD_STATE_UNDRAINABLE, 1000);
+	assert_plain_stop(&s, TD_WAY_CAUSE_UNPAUSED);
+}
+
 static void a_request_waits_for_a_lag_unless_no_drain_could_follow(void **)
 {
 	struct script s;
@@ -235,6 +265,8 @@ int main(void)
 		cmocka_unit_test(a_plain_stop_waits_for_the_moves_of_its_maintainers),
 		cmocka_unit_test(a_plain_stop_waits_for_another_pods_drain),
 		cmocka_unit_test(a_plain_stop_does_not_wait_for_a_gap_in_the_ddls),
+		cmocka_unit_test(beside_a_storage_sink_a_pod_waits_only_for_a_sink_that_lags),
+		cmocka_unit_test(a_pod_whose_report_is_refused_does_not_wait_beside_a_lag),
 		cmocka_unit_test(a_request_waits_for_a_lag_unless_no_drain_could_follow),
 		cmocka_unit_test(a_storage_sink_rules_out_a_hand_off_too),
 		cmocka_unit_test(the_versions_choose_a_hand_off_or_a_plain_stop),
