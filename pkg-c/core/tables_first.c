@@ -8,7 +8,6 @@
 #include "core/polling.h"
 #include "core/timing.h"
 #include "core/turn.h"
-#include "core/way.h"
 
 /* How long the moves are repeated if the tables keep coming back. The balancers need 5 s to return
  * them all, so this is enough for about eight tries. */
@@ -56,7 +55,7 @@ static bool is_held_up(const struct td_core *core)
 
 	if (td_core_subject(core, TD_RULE_DDL) || td_core_subject(core, TD_RULE_NEW_TABLES))
 		return true;
-	if (waits_for_sick_changefeed(core) || td_way_is_plain(core))
+	if (waits_for_sick_changefeed(core) || core->way_cause != TD_WAY_CAUSE_NONE)
 		return true;
 	if (td_core_needs(core, TD_NEEDS_WAIT_FOR_MAINTAINER))
 		return true;

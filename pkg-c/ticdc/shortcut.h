@@ -11,7 +11,8 @@
 #ifndef TD_TICDC_SHORTCUT_H
 #define TD_TICDC_SHORTCUT_H
 
-#include "ticdc/client.h"
+#include "ticdc/captures.h"
+#include "ticdc/endpoint.h"
 
 constexpr size_t TD_SHORTCUT_ENDPOINTS_MAX = 8;
 
