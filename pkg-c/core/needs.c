@@ -7,7 +7,6 @@
 #include "core/needs.h"
 
 #include "core/facts.h"
-#include "core/pauses.h"
 #include "core/polling.h"
 #include "core/sinks.h"
 #include "core/timing.h"
@@ -525,14 +524,6 @@ bool td_core_may_withhold_way(const struct td_core *core)
 	return td_core_may_withhold_drain(core) && core->family != TD_FAMILY_MANAGED;
 }
 
-/* The reads would delay a pause, and a paused changefeed needs none. */
-static bool may_read_details(const struct td_core *core)
-{
-	bool awaits_pause = td_core_subject(core, TD_RULE_PAUSE_LAG) || td_pauses_await_stops(core);
-
-	return td_core_may_withhold_way(core) && !awaits_pause;
-}
-
 /* A lag that begins after the choice, but before the drain, is not the drain's own. It may be that
  * of another pod's drain, which is left to end first. */
 static bool may_pause_for_new_lag(const struct td_core *core)
@@ -771,7 +762,7 @@ static const struct need_rule rules[] = {
 				 NULL},
 
 	/* way.c says why each of the last four rules out a drain. */
-	[TD_RULE_DETAILS]     = {td_changefeed_lacks_details, may_read_details, TD_NEEDS_DETAILS,
+	[TD_RULE_DETAILS]     = {td_changefeed_lacks_details, td_core_may_withhold_way, TD_NEEDS_DETAILS,
 				 NULL},
 	[TD_RULE_STORAGE_SINK] = {has_storage_sink, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
 				  NULL},

@@ -97,9 +97,12 @@ static void pursue_reads(struct td_core *core)
 	request_reads(core);
 }
 
+/* The reads would delay a pause, and a paused changefeed needs none. */
 static void read_details(struct td_core *core)
 {
-	if (td_core_needs(core, TD_NEEDS_DETAILS))
+	bool awaits_pause = td_core_subject(core, TD_RULE_PAUSE_LAG) || td_pauses_await_stops(core);
+
+	if (td_core_needs(core, TD_NEEDS_DETAILS) && !awaits_pause)
 		td_poll_every(core, TD_REQUEST_DETAILS, POLL_MEDIUM_MS);
 }
 

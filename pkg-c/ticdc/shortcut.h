@@ -11,8 +11,8 @@
 #ifndef TD_TICDC_SHORTCUT_H
 #define TD_TICDC_SHORTCUT_H
 
-#include "ticdc/captures.h"
 #include "ticdc/endpoint.h"
+#include "ticdc/types.h"
 
 constexpr size_t TD_SHORTCUT_ENDPOINTS_MAX = 8;
 

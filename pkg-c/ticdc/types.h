@@ -23,6 +23,12 @@ struct td_ticdc_options {
 	struct td_login_pause *pause;
 };
 
+struct td_capture {
+	char id[TD_ID_MAX];
+	char address[TD_ADDRESS_MAX];
+	bool is_coordinator;
+};
+
 typedef void (*td_ticdc_response_fn)(const struct td_response *response, const struct td_error *err,
 				     void *userdata);
 
