@@ -344,6 +344,15 @@ static bool is_wait_futile(const struct td_core *core)
 	       td_core_subject(core, TD_RULE_UNPAUSED);
 }
 
+/* True if the changefeed that seems to run unpaused may only be closing for an automatic pause.
+ * Each table that closes can advance the checkpoint of those that are left. */
+static bool may_mistake_closing_pause(const struct td_core *core)
+{
+	return core->way_cause == TD_WAY_CAUSE_UNPAUSED &&
+	       td_core_finding_of(core, TD_RULE_UNPAUSED).is_stopped &&
+	       core->desired.pauses.open.may_be_closing;
+}
+
 bool td_steps_lead_to_plain_stop(const struct td_core *core)
 {
 	bool is_lasting = td_way_cause_is_lasting(core->way_cause);
@@ -354,6 +363,8 @@ bool td_steps_lead_to_plain_stop(const struct td_core *core)
 		return true;
 	/* Only a fresh read shows that a passing cause has not passed. */
 	if (!is_lasting && lacks_reads(core))
+		return false;
+	if (may_mistake_closing_pause(core))
 		return false;
 	if (!core->desired.pod_terminating)
 		return is_lasting || !would_stop_amid_moves(core);

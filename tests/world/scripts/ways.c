@@ -67,6 +67,16 @@ const struct life scripts_ways[] = {
 		.incidents = {HANG, {INCIDENT_CRASH_LOOP, THE_NEXT_POD, AT(90), .span_ms = SECONDS(100)}, DELETION},
 	},
 	{
+		/* The tables with a backlog write on until they close, so their checkpoint advances. */
+		.name = "a pause that is still closing keeps no pod from its drain",
+		.shows = "pause: TiCDC got a pause",
+		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
+		.replicas = 4,
+		.incidents = {{INCIDENT_BACKLOG, THE_THIRD_POD, AT(50), .span_ms = SECONDS(100)},
+			      DELETION,
+			      {INCIDENT_DELETION, THE_THIRD_POD, AT(104)}},
+	},
+	{
 		.name = "a pod stops plainly when the lists have failed for a minute",
 		.shows = PLAIN_FOR_READS,
 		.forbids = DRAIN_BEGUN,
