@@ -135,6 +135,7 @@ const struct life scripts_stalls[] = {
 	{
 		.name = "a pod's own checkpoint guards its drain without the list",
 		.shows = "gate: opened because the pod's own tables had stalled",
+		.forbids = DRAIN_BEGUN,
 		.traits = {.hides_checkpoints = true, .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(30), .span_ms = SECONDS(200)},
