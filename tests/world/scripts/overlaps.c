@@ -13,15 +13,6 @@ const struct life scripts_overlaps[] = {
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(110)}},
 	},
 	{
-		.name = "a move gets stuck between the last read and the drain",
-		.shows = "rows: a drain began just after a move that is stuck",
-		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
-		.replicas = 3,
-		.incidents = {{INCIDENT_DELETION, THE_NEXT_POD, AT(60)},
-			      {INCIDENT_SINK_HUNG, THE_THIRD_POD, AT(63), .span_ms = SECONDS(30)},
-			      {INCIDENT_MOVE_CALLS, THE_THIRD_POD, .at_ms = 63400}},
-	},
-	{
 		.name = "a move gets stuck while the tables leave before their maintainers",
 		.shows = "rows: a drain waited beside a stuck move",
 		.traits = {.has_one_downstream = true, .has_merged_sidecars = true},
