@@ -405,6 +405,14 @@ static bool runs_with_foreign_lag(struct td_changefeed_facts facts)
 	return is_running(facts) && has_foreign_lag(facts);
 }
 
+/* True if a steady lag of TiKV seems to explain the lag, but the checkpoint has yet to follow. */
+static bool awaits_first_advance(struct td_changefeed_facts facts)
+{
+	if (!is_running(facts) || facts.changefeed->first.has_begun || td_sink_is_slow(facts))
+		return false;
+	return td_checkpoint_may_be_still(&facts.changefeed->listed);
+}
+
 /* True if the changefeed runs, although a move could lose its rows. A pause that was chosen can
  * have failed, or have been dropped because the changefeed has caught up. */
 static bool runs_unprotected(struct td_changefeed_facts facts)
@@ -781,6 +789,9 @@ static const struct need_rule rules[] = {
 	/* The lag may end within the grace period, and then allows a drain. */
 	{runs_unprotected, holds_pod_for_lag, TD_NEEDS_WAIT_FOR_HEALTH,
 	 "does not keep up, and is not paused"},
+	/* One step of the resolved time can hide a hung sink. Without the pause, no other row waits
+	 * for the checkpoint. */
+	{awaits_first_advance, may_forgo_drain_for_lag, TD_NEEDS_WAIT_FOR_HEALTH, "stands still"},
 };
 /* clang-format on */
 static constexpr unsigned RULE_COUNT = sizeof(rules) / sizeof(rules[0]);
