@@ -148,7 +148,8 @@ const struct life scripts_stuck_moves[] = {
 		.incidents = {FIRST_DELETION, HANG_IN_DRAIN, {INCIDENT_DELETION, THE_COORDINATOR, IN_DRAIN(8)}},
 	},
 	{
-		/* The first pod's drain is withheld, too. So only the guard holds the second back, and not TiCDC's slot. */
+		/* The first pod's drain is withheld, too. So only the guard holds the second back, and not TiCDC's slot.
+		 * The second has no table that would have to leave first. */
 		.name = "a second pod that is short of time begins no drain beside stuck moves",
 		.shows = "rows: a pod with a stuck move waited behind another pod",
 		.traits = {.has_pause_off = true,
@@ -157,7 +158,8 @@ const struct life scripts_stuck_moves[] = {
 			   .has_merged_sidecars = true,
 			   .has_no_slow_joins = true},
 		.replicas = 3,
-		.incidents = {{INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
+		.incidents = {{INCIDENT_MOVE_CALLS, THE_THIRD_POD, AT(57)},
+			      {INCIDENT_SINK_HUNG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(300)},
 			      {INCIDENT_MOVE_CALLS, THE_NEXT_POD, AT(61)},
 			      {INCIDENT_DELETION, THE_NEXT_POD, AT(62)},
 			      {INCIDENT_DELETION, THE_THIRD_POD, AT(66)}},
