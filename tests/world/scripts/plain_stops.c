@@ -148,7 +148,7 @@ const struct life scripts_plain_stops[] = {
 	{
 		.name = "a finished rollout announces the plain stop of a single pod",
 		.shows = ANNOUNCED,
-		.traits = {.feeds = {[2] = {.split_tables = 3}}, .places_for_each_feed = true, CURRENT_SIDECARS, NO_WARNING},
+		.traits = {.feeds = {[2] = {.split_tables = 3}}, CURRENT_SIDECARS, NO_WARNING},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.check = expect_split_table,
