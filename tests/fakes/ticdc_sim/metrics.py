@@ -115,9 +115,9 @@ def _dispatchers(cluster, capture):
             if not cf.pause.has_closed_manager])
     kinds = [(cf.id, mode) for cf in opened for mode in (0, 1)]  # also without a redo log (NewDispatcherManager)
     yield ("ticdc_dispatchermanager_table_dispatcher_count", "gauge", "The number of table event dispatchers",
-           _by_type(kinds + [k for k in tables if k not in kinds] + crowd, tables))
+           _by_type(dict.fromkeys([*kinds, *tables, *crowd]), tables))
     yield ("ticdc_dispatchermanager_table_trigger_dispatcher_count", "gauge", "The number of table trigger event dispatchers",
-           _by_type(kinds + [k for k in triggers if k not in kinds], triggers))
+           _by_type(dict.fromkeys([*kinds, *triggers]), triggers))
     yield ("ticdc_dispatcher_event_collector_registered_dispatcher_count", "gauge",
            "The number of registered dispatchers in event collector", [("", {}, capture.dispatchers_ever)])
 

@@ -39,8 +39,8 @@ def keeps_table(cluster, operator):
 
 def hung_in(cluster, capture):
     """Returns the changefeeds that have a table in this process whose rows it cannot flush."""
-    return {name for name in _unflushed(cluster, capture)
-            if any(key[0] == name for key in capture.dispatchers)}
+    unflushed = set(_unflushed(cluster, capture))
+    return {key[0] for key in capture.dispatchers if key[0] in unflushed} if unflushed else set()
 
 
 def stalled(cluster):
