@@ -17,6 +17,7 @@ struct run {
 	const char *changefeed; /* default/orders, if NULL */
 	const char *maintainer; /* the peer itself, if NULL */
 	const char *config;	/* of the changefeed */
+	const char *sink;	/* MySQL, if NULL */
 	const char *busy_ids;
 	bool has_local_maintainer;
 	bool has_password;
@@ -79,7 +80,7 @@ static void run_passes(struct peer *peer, struct run *run)
 static size_t count_moves(struct peer *peer, struct run *run)
 {
 	const char *busy_ids = run->busy_ids ? run->busy_ids : "20,21,22";
-	char detail[256], tables[256];
+	char detail[320], tables[256];
 	const struct rule rules[] = {{"GET /api/v2/changefeeds/orders?*", 200, JSON, detail},
 				     {"GET /api/v2/changefeeds/orders/tables?*", 200, JSON, tables},
 				     {"GET /api/v2/processors/orders/*", 200, JSON, "{'table_ids':[" FOURTEEN "]}"},
@@ -88,8 +89,9 @@ static size_t count_moves(struct peer *peer, struct run *run)
 
 	(void)snprintf(detail, sizeof(detail),
 		       "{'id':'orders','upstream_id':17300000000000000001,'maintainer_addr':'%s','config':{%s},"
-		       "'task_status':[{'capture_id':'busy','table_ids':[%s]}]}",
-		       run->maintainer ? run->maintainer : peer->address, run->config ? run->config : "", busy_ids);
+		       "'task_status':[{'capture_id':'busy','table_ids':[%s]}],'sink_uri':'%s'}",
+		       run->maintainer ? run->maintainer : peer->address, run->config ? run->config : "", busy_ids,
+		       run->sink ? run->sink : "mysql://db/");
 	(void)snprintf(tables, sizeof(tables),
 		       "{'items':[{'node_id':'busy','table_ids':[%s]},{'node_id':'" ID "','table_ids':[" FOURTEEN "]}]}",
 		       busy_ids);
@@ -194,6 +196,21 @@ static void first_moves_go_to_the_pods_own_process(void **state)
 	run.kinds = TD_MOVES_FIRST;
 	run.maintainer = "127.0.0.1:1";
 	assert_int_equal(count_moves(*state, &run), 14);
+}
+
+/* A changefeed can be created or resumed after the way was chosen. */
+static void a_storage_sinks_tables_neither_leave_first_nor_are_handed_off(void **state)
+{
+	struct run run = batch(200, 1);
+
+	run.sink = "s3://bucket/prefix";
+	run.kinds = TD_MOVES_FIRST;
+	assert_int_equal(count_moves(*state, &run), 0);
+	run.kinds = TD_MOVES_HAND_OFF;
+	assert_int_equal(count_moves(*state, &run), 0);
+	/* A drain that TiCDC has begun must still be able to finish. */
+	run.kinds = TD_MOVES_STEADY;
+	assert_true(count_moves(*state, &run) > 0);
 }
 
 static void redo_dispatchers_go_first(void **state)
@@ -315,6 +332,7 @@ int main(void)
 		peer_test(moves_stop_when_the_connections_are_spent),
 		peer_test(an_unsent_request_costs_neither_connections_nor_size),
 		peer_test(first_moves_go_to_the_pods_own_process),
+		peer_test(a_storage_sinks_tables_neither_leave_first_nor_are_handed_off),
 		peer_test(redo_dispatchers_go_first),
 		peer_test(a_split_table_gets_no_request_and_is_named),
 		peer_test(forgotten_tables_go_ten_at_a_time_even_after_a_minute),
