@@ -165,6 +165,7 @@ struct td_known_changefeed {
 	struct td_changefeed_details {
 		bool are_read;
 		bool has_storage_sink;
+		bool has_requested_tables;
 		/* True if a list has shown a part of a split table here. */
 		bool has_split_table;
 	} details;

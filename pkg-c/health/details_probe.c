@@ -1,6 +1,6 @@
-/* Implements details_probe.h. With TLS, a list of tables leaves connections open in TiCDC. So only
- * a changefeed that may split its tables gets one, and none if the connections rule out the drain.
- */
+/* Implements details_probe.h. With TLS, a list of tables leaves connections open in TiCDC, also if
+ * it fails. So only a changefeed that may split its tables gets one, and no second. A split table
+ * that stays unseen still rules out the drain, when the tables that leave first are listed. */
 #include "health/details_probe.h"
 
 #include "core/needs.h"
@@ -48,24 +48,35 @@ static void on_tables(const struct td_table_list *list, const struct td_error *e
 	end_lookup(lookup, *err);
 }
 
+/* True if a split table could follow its maintainer, and a list of the tables can be afforded. */
+static bool needs_list(const struct td_known_changefeeds *known,
+		       const struct td_known_changefeed *changefeed,
+		       const struct td_changefeed_info *info)
+{
+	bool may_have_followers = changefeed->has_maintainer_here && changefeed->has_tables_here;
+
+	if (known->drain.lacks_connections || changefeed->details.has_requested_tables)
+		return false;
+	return info->may_split_tables && may_have_followers;
+}
+
 static void on_details(const struct td_reading *reading, void *userdata)
 {
 	const struct td_changefeed_info *info = reading->info;
 	struct td_details_lookup *lookup = userdata;
 	struct td_details_probe *probe = lookup->probe;
 	struct td_known_changefeed *changefeed = td_known_find(probe->known, lookup->changefeed);
-	bool may_have_followers =
-		changefeed && changefeed->has_maintainer_here && changefeed->has_tables_here;
-	bool may_list = !probe->known->drain.lacks_connections;
 
 	if (info && changefeed)
 		changefeed->details.has_storage_sink = info->has_storage_sink;
-	if (info && info->may_split_tables && may_have_followers && may_list)
-		lookup->tables = td_ticdc_get_tables(probe->context->ticdc, TD_FAMILY_NATIVE,
-						     &probe->through, lookup->changefeed,
-						     probe->known->capture, on_tables, lookup);
-	else
+	if (!info || !changefeed || !needs_list(probe->known, changefeed, info)) {
 		end_lookup(lookup, reading->err);
+		return;
+	}
+	changefeed->details.has_requested_tables = true;
+	lookup->tables =
+		td_ticdc_get_tables(probe->context->ticdc, TD_FAMILY_NATIVE, &probe->through,
+				    lookup->changefeed, probe->known->capture, on_tables, lookup);
 }
 
 static void look_up_next(struct td_details_probe *probe, struct td_details_lookup *lookup)
