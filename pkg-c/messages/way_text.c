@@ -34,7 +34,7 @@ static const struct way_text texts[TD_WAY_CAUSE_COUNT] = {
 		SEE_WAYS},
 	[TD_WAY_CAUSE_CONNECTIONS] = {"Connections", OF_CLUSTER,
 		"with TLS, the moves of so many tables could lock TiCDC's API",
-		SEE_WAYS},
+		"See docs/reference/limits.md#tls"},
 	[TD_WAY_CAUSE_KEYSPACE] = {"Keyspace", OF_CHANGEFEED,
 		"is in a keyspace that cannot be listed, so no pause could protect its rows",
 		"See docs/reference/limits.md#keyspaces"},
@@ -69,6 +69,9 @@ static const struct way_text unread_version = {NULL, OF_CLUSTER,
 static const struct way_text jumped_checkpoint = {"Unpaused", OF_CHANGEFEED,
 	"has a checkpoint that has jumped, so it must not be paused",
 	"Follow docs/operations.md#a-checkpoint-has-jumped"};
+static const struct way_text pause_is_off = {"Unpaused", OF_CHANGEFEED,
+	"does not keep up, and the automatic pause is switched off",
+	"Check its sink and TiKV, and follow docs/operations.md#the-safe-order"};
 /* clang-format on */
 
 static const struct way_text *text_of(const struct td_core *core)
@@ -80,6 +83,8 @@ static const struct way_text *text_of(const struct td_core *core)
 		return &unread_version;
 	if (drain.way_cause == TD_WAY_CAUSE_UNPAUSED && td_core_shows(core, TD_RULE_JUMP))
 		return &jumped_checkpoint;
+	if (drain.way_cause == TD_WAY_CAUSE_UNPAUSED && !drain.desired->lag_limit_ms)
+		return &pause_is_off;
 	return &texts[drain.way_cause];
 }
 

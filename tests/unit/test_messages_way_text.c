@@ -120,6 +120,15 @@ static void a_silent_capture_is_no_old_version(void **)
 	assert_false(status_of(&core).is_fault);
 }
 
+static void a_lag_without_a_pause_says_if_the_pause_is_off(void **)
+{
+	struct td_core core = core_in(TD_STATE_UNDRAINABLE, TD_WAY_CAUSE_UNPAUSED);
+
+	assert_mentions(&core, "the automatic pause is switched off");
+	core.desired.lag_limit_ms = 30000;
+	assert_mentions(&core, "is not paused");
+}
+
 static void a_refused_login_is_not_expected(void **)
 {
 	struct td_core core = core_in(TD_STATE_UNDRAINABLE, TD_WAY_CAUSE_PASSWORD);
@@ -185,6 +194,7 @@ int main(void)
 		cmocka_unit_test(only_a_passing_cause_raises_an_alarm),
 		cmocka_unit_test(a_missing_hook_raises_the_alert_whatever_the_way),
 		cmocka_unit_test(a_silent_capture_is_no_old_version),
+		cmocka_unit_test(a_lag_without_a_pause_says_if_the_pause_is_off),
 		cmocka_unit_test(a_refused_login_is_not_expected),
 		cmocka_unit_test(failing_reads_justify_no_eviction),
 		cmocka_unit_test(a_dry_run_without_all_reads_promises_no_drain),
