@@ -40,11 +40,10 @@ static bool has_uncovered_changefeed(const struct td_core *core)
 
 static bool is_unread_for(const struct td_core *core, enum td_request_kind kind, int64_t span_ms)
 {
-	int64_t read_ms = td_max_ms(core->polls[kind].received_ms, core->desired.since_ms);
-
 	if (td_core_is_failing(core, kind))
 		return td_core_failing_for(core, kind, span_ms);
-	return td_core_is_hanging(core, kind) && td_elapsed(core, read_ms, span_ms);
+	return td_core_is_hanging(core, kind) &&
+	       td_elapsed(core, core->polls[kind].sent_ms, span_ms);
 }
 
 bool td_way_lacks_reads_for(const struct td_core *core, int64_t span_ms)

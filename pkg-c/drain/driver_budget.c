@@ -60,6 +60,14 @@ static struct td_budget_demand find_demand(const struct td_driver *driver)
 	return demand;
 }
 
+/* The size is read with the details, and only those hold the drain back. So details that have
+ * outlasted the size, as from a request that has become a deletion, are read again. */
+static void outdate_details(struct td_known_changefeeds *known)
+{
+	for (size_t i = 0; i < known->count; i++)
+		known->at[i].details.are_read = false;
+}
+
 void td_driver_share_connections(struct td_driver *driver)
 {
 	struct td_budget_demand demand;
@@ -68,6 +76,8 @@ void td_driver_share_connections(struct td_driver *driver)
 	driver->known->drain.lacks_connections = false;
 	if (!td_driver_has_limited_connections(driver))
 		return;
+	if (td_driver_lacks_cluster_size(driver))
+		outdate_details(driver->known);
 	demand = find_demand(driver);
 	shares = td_budget_for_stop(driver->context, &demand);
 	driver->first_connections.share = shares.first;

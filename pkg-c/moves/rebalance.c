@@ -85,7 +85,7 @@ bool td_rebalance_is_needed(const struct td_context *context)
 		bool has_begun =
 			drain->is_drained || drain->left.maintainers < drain->initial.maintainers;
 
-		if (has_begun && drain->finished_wall_ms > since_wall_ms &&
+		if (has_begun && !drain->is_classic && drain->finished_wall_ms > since_wall_ms &&
 		    is_real_drain(context, drain))
 			return true;
 	}

@@ -114,6 +114,19 @@ static void reads_that_fail_for_a_minute_rule_out_a_drain(void **)
 	}
 }
 
+static void a_long_round_of_details_late_in_a_drain_is_no_failure(void **)
+{
+	struct script s;
+
+	begin(&s, TD_RULE_MOVES);
+	request(&s);
+	script_pass(&s, 70000);
+	s.found = (struct found){.by[TD_RULE_DETAILS] = ORDERS};
+	s.takes_ms[TD_REQUEST_DETAILS] = 30000;
+	script_pass(&s, 25000);
+	assert_int_equal(s.core.state, TD_STATE_ASKING);
+}
+
 static void a_drain_begins_when_its_reads_work_again(void **)
 {
 	struct script s;
@@ -261,6 +274,7 @@ int main(void)
 		cmocka_unit_test(no_obstacle_concerns_classic_ticdc_or_a_drain_that_has_begun),
 		cmocka_unit_test(nothing_moves_before_the_details_are_read),
 		cmocka_unit_test(reads_that_fail_for_a_minute_rule_out_a_drain),
+		cmocka_unit_test(a_long_round_of_details_late_in_a_drain_is_no_failure),
 		cmocka_unit_test(a_drain_begins_when_its_reads_work_again),
 		cmocka_unit_test(a_plain_stop_waits_for_the_moves_of_its_maintainers),
 		cmocka_unit_test(a_plain_stop_waits_for_another_pods_drain),
