@@ -596,9 +596,19 @@ static bool have_sinks_had_time(const struct td_core *core)
 	return td_elapsed(core, desired->since_ms, td_min_ms(SINKS_WAIT_MS, quarter_ms));
 }
 
+/* The controller evicts the pod of a stuck maintainer with a short grace period. The restart cures
+ * that lag, and a pause would only prolong it. */
+static bool may_await_sinks(const struct td_core *core)
+{
+	int64_t span_ms = core->desired.deadline_ms - core->desired.since_ms;
+	bool is_quick_cure = core->stuck_changefeed[0] && span_ms < SINKS_WAIT_MS;
+
+	return may_pause_for_lag(core) && !is_quick_cure;
+}
+
 static bool may_pause_after_wait(const struct td_core *core)
 {
-	return may_pause_for_lag(core) && have_sinks_had_time(core);
+	return may_await_sinks(core) && have_sinks_had_time(core);
 }
 
 /* Beside a storage sink nothing moves, and the wait for its next flush would only let TiCDC's
@@ -612,7 +622,7 @@ static bool is_wait_for_sinks_useful(const struct td_core *core)
 static bool may_wait_for_sinks(const struct td_core *core)
 {
 	if (core->desired.pod_terminating)
-		return may_pause_for_lag(core) && is_wait_for_sinks_useful(core) &&
+		return may_await_sinks(core) && is_wait_for_sinks_useful(core) &&
 		       !have_sinks_had_time(core);
 	return td_core_heeds_lag(core) &&
 	       !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS);
@@ -621,7 +631,7 @@ static bool may_wait_for_sinks(const struct td_core *core)
 /* Within TD_LAG_MS, the lists show that a changefeed has passed, or that it needs a pause. */
 static bool may_await_decision(const struct td_core *core)
 {
-	if (!may_pause_for_lag(core) || !is_wait_for_sinks_useful(core))
+	if (!may_await_sinks(core) || !is_wait_for_sinks_useful(core))
 		return false;
 	return !td_core_failing_for(core, TD_REQUEST_CHECKPOINTS, OPTIONAL_RESPONSE_MS) &&
 	       !td_core_is_hanging(core, TD_REQUEST_CHECKPOINTS);

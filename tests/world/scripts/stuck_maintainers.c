@@ -2,10 +2,9 @@
 #include "scripts.h"
 
 /* A stuck maintainer loses no rows, so RowsAtRisk is not among its Warnings. */
-#define HARMLESS_WARNINGS "Undrained RestartedForStall DrainedPodStillRuns NotCaughtUp NotDrained NotReady"
-#define WITHOUT_RISK .has_no_slow_joins = true, .expected_warnings = HARMLESS_WARNINGS
-/* By the time of an eviction the changefeed lags, so the pod's hook pauses it. */
-#define WITH_PAUSE .has_no_slow_joins = true, .expected_warnings = HARMLESS_WARNINGS " ChangefeedsPaused"
+#define WITHOUT_RISK                                                                                                        \
+	.has_no_slow_joins = true,                                                                                          \
+	.expected_warnings = "Undrained RestartedForStall DrainedPodStillRuns NotCaughtUp NotDrained NotReady"
 
 const struct life scripts_stuck_maintainers[] = {
 	{
@@ -86,7 +85,7 @@ const struct life scripts_stuck_maintainers[] = {
 			   .stuck_maintainers = 1,
 			   .hangs_stop_table_0 = true,
 			   .alter_ms = ALTER_PERIOD_MS,
-			   WITH_PAUSE},
+			   WITHOUT_RISK},
 		.replicas = 3,
 		.mode = MODE_NEW_PODS,
 		.stall_limit_s = 45,
@@ -95,8 +94,10 @@ const struct life scripts_stuck_maintainers[] = {
 	{
 		.name = "a maintainer that a rollout has left stuck is restarted without a risk",
 		.shows = "judge: a pod was evicted for its stuck maintainer",
-		.traits =
-			{.first_version = {FIRST_VERSION + 1, FIRST_VERSION}, .ddls = 1, .stuck_maintainers = 1, WITH_PAUSE},
+		.traits = {.first_version = {FIRST_VERSION + 1, FIRST_VERSION},
+			   .ddls = 1,
+			   .stuck_maintainers = 1,
+			   WITHOUT_RISK},
 		.replicas = 3,
 		.mode = MODE_ALL_PODS,
 		.stall_limit_s = 45,
