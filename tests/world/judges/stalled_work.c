@@ -346,7 +346,7 @@ static bool is_clearly_guarded(const struct pod *pod)
 {
 	if (!may_wait_for_standstill(pod) || !holds_any(pod, is_surely_stalled) || !has_watched(pod, 0))
 		return false;
-	if (may_wait_for_tikv(pod))
+	if (may_wait_for_tikv(pod) || (pod_is_terminating(pod) && may_wait_for_pauses(pod)))
 		return false;
 	FOR_EACH_REPLICA (other)
 		if (other != pod && truth_of(other)->wanted_ms != NEVER)
@@ -550,8 +550,11 @@ const char *admit_stop_for_stall(const struct pod *pod)
 		bool may_run_ddls = is_recent(state->ddls_ms[feed], READ_MS);
 		bool is_closing = is_paused(feed) && holds_work_of(pod, feed);
 		bool holds_jumped_table = has_jumped(feed) && changefeeds[feed].jump_capture == pod->capture;
+		/* A plain stop names the first changefeed that rules out the drain. */
+		bool rules_out_drain = find_cause_of_plain_stop(pod) && (may_have_lagged(feed, READ_MS) || has_jumped(feed));
 
-		state->stopped_beside[feed] = has_lagged || may_run_ddls || is_closing || holds_jumped_table;
+		state->stopped_beside[feed] =
+			has_lagged || may_run_ddls || is_closing || holds_jumped_table || rules_out_drain;
 	}
 	return state->cause;
 }

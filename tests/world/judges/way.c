@@ -32,6 +32,11 @@ static struct way_history *history_of(const struct pod *pod)
 
 /* ---- observing ---- */
 
+static bool is_stopped(int feed)
+{
+	return is_paused(feed) || !is_listed_as_running(feed);
+}
+
 static bool can_read_changefeeds(void)
 {
 	for (int feed = 0; feed < FEEDS; feed++)
@@ -63,7 +68,7 @@ void way_observe(void)
 		bool may_have_jump = has_jumped(feed) || (changefeeds[feed].has_had_jump && has_unreadable_capture());
 
 		note_if(!is_paused(feed) || is_listed_as_running(feed), &running_ms[feed]);
-		note_if(is_paused(feed) || !is_listed_as_running(feed), &stopped_ms[feed]);
+		note_if(is_stopped(feed), &stopped_ms[feed]);
 		note_if(may_have_jump, &jumped_ms[feed]);
 	}
 	FOR_EACH_POD (pod) {
@@ -143,7 +148,7 @@ void judge_way_of_drain(const struct pod *caller, const struct pod *pod, int64_t
 	int64_t listed_ms = read_ms - LIST_AGE_MS;
 
 	for (int feed = 0; feed < FEEDS; feed++) {
-		if (stopped_ms[feed] >= listed_ms)
+		if (is_stopped(feed) || stopped_ms[feed] >= listed_ms)
 			continue;
 		if (writes_to_storage(feed))
 			sim_fail("way: %s drains %s beside the storage sink of %s", caller->name, pod->name,
