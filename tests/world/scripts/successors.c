@@ -10,7 +10,7 @@ const struct life scripts_successors[] = {
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, 0, AT(40)},
 			      {INCIDENT_KUBELET_LOST, 0, AT(46), .span_ms = SECONDS(80)},
-			      {INCIDENT_DAEMON_FROZEN, 0, AT(64), .span_ms = SECONDS(8)},
+			      {INCIDENT_SIDECAR_HUNG, 0, AT(64), .span_ms = SECONDS(25)},
 			      {INCIDENT_NEW_COORDINATOR, 1, AT(65)}},
 	},
 	{
