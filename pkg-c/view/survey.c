@@ -1,6 +1,7 @@
 /* Implements survey.h. */
 #include "view/survey.h"
 
+#include "api/pod.h"
 #include "base/memory.h"
 
 #include <errno.h>
@@ -14,6 +15,7 @@ static constexpr size_t CAPTURES_MAX = 1000;
 struct td_survey_member {
 	struct td_survey *survey;
 	struct td_reader reader;
+	char pod_address[TD_ADDRESS_MAX];
 };
 
 void td_survey_done(struct td_survey *survey)
@@ -79,14 +81,34 @@ static void on_member(const struct td_reading *reading, void *userdata)
 		finish(survey);
 }
 
+/* Returns an endpoint that needs no lookup of the capture's name, if its pod is known. */
+static struct td_ticdc_endpoint find_pod_endpoint(const struct td_context *context,
+						  const char *address,
+						  struct td_survey_member *member)
+{
+	const struct td_kube_object *pod = td_pod_for_address(context->pods, address, "");
+	const struct td_ticdc_endpoint by_name = {.name = address};
+
+	if (!pod || !td_pod_of(pod)->ip[0])
+		return by_name;
+	td_pod_address(td_pod_of(pod)->ip, address, member->pod_address);
+	if (strcmp(member->pod_address, address) == 0)
+		return by_name;
+	if (pod == td_pod_find_by_uid(context->pods, context->pod_uid))
+		return context->process;
+	return (struct td_ticdc_endpoint){.name = address, .connect_to = member->pod_address};
+}
+
 static void ask_member(struct td_survey *survey, size_t index)
 {
 	const struct td_capture *capture = &survey->captures[index].capture;
 	struct td_survey_member *member = &survey->members[index];
-	const struct td_ticdc_endpoint endpoint = {.name = capture->address};
+	struct td_ticdc_endpoint endpoint = {.name = capture->address};
 	struct td_demand demand = {
 		.part = TD_VIEW_STATUS, .since_ms = survey->demand.since_ms, .endpoint = &endpoint};
 
+	if (survey->demand.dials_pods)
+		endpoint = find_pod_endpoint(survey->context, capture->address, member);
 	if (survey->demand.reads_metrics) {
 		demand.part = TD_VIEW_METRICS;
 		demand.capture = capture->id;

@@ -18,6 +18,8 @@ struct td_survey_demand {
 	int64_t since_ms;
 	/* True to read each capture's metrics, and not only its status. */
 	bool reads_metrics;
+	/* True to reach each capture at its pod's IP. A terminating pod's name may not resolve. */
+	bool dials_pods;
 	/* The ID of a capture that is not asked, or NULL. It is borrowed until the survey ends. */
 	const char *except;
 	/* The time that the captures have to respond, counted from the arrival of the list. */
