@@ -5,10 +5,11 @@ import socket
 
 import alarms
 from certificates import make_authority, sign
-from claims import Stop, cluster_of
+from claims import ONE_CHANGEFEED, cluster_of
 from harness import NAMESPACE, PEERS, PODS, UNTIL_ENDED_MS, Cluster, wait_for
 from rollout import STATEFULSETS, Rollout, condition
 from scenarios_rollout import untouched
+from scenarios_single_moves import plain_stop
 
 OPERATOR = {"app.kubernetes.io/managed-by": "tidb-operator", "app.kubernetes.io/instance": "basic"}
 
@@ -23,11 +24,13 @@ class Declaring(Cluster):
 
     All pods share one loopback, so each TiCDC has a port of its own. labels: more of the pods. hosts: what TiCDC's
     certificate is valid for. wrong_port: the pods declare this port, and the sidecars have the right one as an option.
+
+    The captures do not advertise those ports, so single moves fail, and only a pod without a maintainer is drained.
     """
 
     def __init__(self, family, labels=OPERATOR, hosts=None, wrong_port=None, **options):
         self.labels, self.hosts, self.wrong_port = labels, hosts, wrong_port
-        super().__init__(family, names=True, tls=bool(hosts), changefeeds=6, tables=30, **options)
+        super().__init__(family, names=True, tls=bool(hosts), **ONE_CHANGEFEED, **options)
 
     def _make_certificates(self):
         authority = make_authority(self.dir)
@@ -60,18 +63,18 @@ def declaring(**options):
 
 def scenario_port_and_tls_name_come_from_the_pod():
     with declaring(hosts=[f"*.ticdc-peer.{NAMESPACE}"]) as cluster:
-        Stop(cluster).delete().drained()
+        plain_stop(cluster).delete().drained()
 
 
 def scenario_declared_port_is_second_and_tls_by_loopback_stays():
     """The pod is not TiDB Operator's, so port 8300 is tried first."""
     with declaring(labels={}, hosts=["127.0.0.1"]) as cluster:
-        Stop(cluster).delete().drained()
+        plain_stop(cluster).delete().drained()
 
 
 def scenario_port_option_wins_over_the_pod():
     with declaring(wrong_port=8300) as cluster:
-        Stop(cluster).delete().drained()
+        plain_stop(cluster).delete().drained()
 
 
 @alarms.expect("NotReady")
@@ -88,7 +91,7 @@ def scenario_certificate_of_another_name_is_refused():
 def scenario_hook_comes_before_the_port_is_known():
     """A restarted sidecar cannot read its pod. The default port refuses it for longer than a TiCDC may be silent."""
     with declaring() as cluster:
-        stop = Stop(cluster)
+        stop = plain_stop(cluster)
         cluster.kube_sim("POST", "/sim/outage", {"ms": UNTIL_ENDED_MS, "how": "refuse"})
         cluster.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{stop.pod}/ticdc-drain/kill")
         wait_for("the sidecar starts again", lambda: cluster.log_of(stop.pod).count('"event":"started"') == 2)

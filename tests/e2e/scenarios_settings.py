@@ -9,7 +9,7 @@ import tempfile
 import threading
 
 import alarms
-from claims import ONE_CHANGEFEED, Stop, cluster_of, daemon_of, is_moving
+from claims import DRAINABLE_WITH_TLS, ONE_CHANGEFEED, Stop, cluster_of, daemon_of, is_moving
 from harness import wait_for
 from ports import reserve_port
 from scenarios_single_moves import plain_stop
@@ -83,7 +83,7 @@ def scenario_unknown_key_in_the_settings_blocks_no_known_key():
 @alarms.expect("WrongSettings")
 def scenario_settings_that_lead_to_no_ticdc():
     """Nothing is wrong with their form. What has led to TiCDC still does, also for a daemon that starts again, and a drain goes on."""
-    with cluster_of("N1", tls=True, password="\ufeffright") as cluster:
+    with cluster_of("N1", tls=True, password="\ufeffright", **DRAINABLE_WITH_TLS) as cluster:
         cluster.configure("auth_401", user="drainer", password="right")
         stop = Stop(cluster)
         port = cluster.reserve_port()
