@@ -2,10 +2,12 @@
 #include "autopause/rounds.h"
 
 #include "base/hash.h"
+#include "core/shared_timing.h"
 #include "view/lookups.h"
 
-/* With TLS, each further read in flight costs a handshake. */
+/* With TLS, each further read in flight costs a handshake, which pays off only for many reads. */
 static constexpr unsigned READS_MAX = 4;
+static constexpr size_t CHANGEFEEDS_PER_FURTHER_READ = 125;
 /* A read that has taken this long no longer holds up the other changefeeds. */
 static constexpr int64_t SLOW_READ_MS = 1000;
 /* A list of many changefeeds is costly to parse, so it is not read in each round. */
@@ -85,6 +87,7 @@ static void on_list(const struct td_reading *list, void *userdata)
 static void demand_list(struct td_rounds *rounds)
 {
 	size_t list_requests = 1 + td_ticdc_keyspaces(rounds->context->ticdc)->count;
+	int64_t interval_ms = LIST_MS + td_pausing_rest_ms(rounds->record->count);
 	size_t followed = 0;
 
 	if (td_reader_waits(&rounds->list))
@@ -96,7 +99,7 @@ static void demand_list(struct td_rounds *rounds)
 			rounds->at[i].listed_ms = 0;
 		return;
 	}
-	if (rounds->list.last && now_ms(rounds) - rounds->list.last->began_ms < LIST_MS)
+	if (rounds->list.last && now_ms(rounds) - rounds->list.last->began_ms < interval_ms)
 		return;
 	td_reader_done(&rounds->list);
 	rounds->list =
@@ -149,6 +152,7 @@ static void read_changefeed(struct td_rounds *rounds, struct td_round_reader *re
 static struct td_round_reader *find_free_reader(struct td_rounds *rounds)
 {
 	struct td_round_reader *found = NULL;
+	size_t further_reads = rounds->record->count / CHANGEFEEDS_PER_FURTHER_READ;
 	unsigned young_reads = 0;
 
 	for (size_t i = 0; i < TD_ROUND_READERS; i++) {
@@ -159,7 +163,7 @@ static struct td_round_reader *find_free_reader(struct td_rounds *rounds)
 		else if (now_ms(rounds) - reader->demanded_ms < SLOW_READ_MS)
 			young_reads++;
 	}
-	return young_reads < READS_MAX ? found : NULL;
+	return young_reads < READS_MAX + further_reads ? found : NULL;
 }
 
 static bool needs_read(const struct td_rounds *rounds, size_t index)

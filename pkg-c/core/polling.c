@@ -28,10 +28,21 @@ bool td_has_lasted(int64_t since_ms, int64_t until_ms, int64_t span_ms)
 	return since_ms && until_ms - since_ms >= span_ms;
 }
 
+/* The pauser has reads of its own, which need the processor more. */
+static int64_t rest_ms(const struct td_core *core, enum td_request_kind kind)
+{
+	bool grows_with_changefeeds = kind == TD_REQUEST_CHECKPOINTS || kind == TD_REQUEST_COUNTS;
+
+	if (!grows_with_changefeeds || !core->desired.pauses.is_pauser_busy || !core->known)
+		return 0;
+	return 2 * td_pausing_rest_ms(core->known->count);
+}
+
 void td_poll_every(struct td_core *core, enum td_request_kind kind, int64_t every_ms)
 {
 	struct td_poll *poll = &core->polls[kind];
 
+	every_ms += rest_ms(core, kind);
 	if (td_elapsed(core, poll->sent_ms, every_ms))
 		poll->wanted = true;
 	else

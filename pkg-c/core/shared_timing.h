@@ -5,6 +5,9 @@
 
 #include "core/lag.h"
 
+#include <stddef.h>
+#include <stdint.h>
+
 /* Any state of a drain: how long to wait for TiCDC to elect a coordinator, which takes up to 15 s.
  */
 #define TD_ELECTION_MS 20000
@@ -48,5 +51,19 @@
 #define TD_PAUSE_WAIT_MS 30000
 /* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
 #define TD_PAUSE_CLOSING_MS 150000
+
+/* Returns how much longer a list or a read of the metrics rests while so many changefeeds are being
+ * paused. With 1,000 of them, these reads would otherwise use up the default CPU limit. */
+static inline int64_t td_pausing_rest_ms(size_t changefeeds)
+{
+	constexpr size_t FEW_CHANGEFEEDS = 100;
+	constexpr size_t MANY_CHANGEFEEDS = 1000;
+	constexpr int64_t MS_PER_CHANGEFEED = 3;
+	size_t counted = changefeeds < MANY_CHANGEFEEDS ? changefeeds : MANY_CHANGEFEEDS;
+
+	if (counted <= FEW_CHANGEFEEDS)
+		return 0;
+	return (int64_t)(counted - FEW_CHANGEFEEDS) * MS_PER_CHANGEFEED;
+}
 
 #endif
