@@ -764,8 +764,8 @@ static const struct need_rule rules[] = {
 	[TD_RULE_BEHIND]      = {is_behind, may_wait_for_sinks, TD_NEEDS_WAIT_FOR_SINK, NULL},
 	/* A table that follows its maintainer can make a new table lose its first rows. */
 	[TD_RULE_FOLLOWERS]   = {has_followers, may_send_tables_first, TD_NEEDS_TABLES_FIRST, NULL},
-	/* So can the drain's moves just after TiCDC's balancer has moved a maintainer. It takes them
-	 * from all full captures at once, so this capture's stand for those of the others. */
+	/* So can the drain's moves just after TiCDC's balancer has moved a maintainer. It takes
+	 * them from all full captures at once, so this capture's stand for those of the others. */
 	[TD_RULE_MOVED_MAINTAINER] = {has_moved_maintainer, may_send_tables_first,
 				      TD_NEEDS_WAIT_FOR_MAINTAINER, NULL},
 	/* A sink can hang just as a hand-off begins. The stop would then restart a maintainer amid
@@ -779,9 +779,9 @@ static const struct need_rule rules[] = {
 	[TD_RULE_OLD_HOLD]    = {may_hide_jump, may_look_for_holds, TD_NEEDS_LOOK_BEFORE_STOP,
 				 NULL},
 
-	/* way.c says why each of the last four rules out a drain. */
-	[TD_RULE_DETAILS]     = {td_changefeed_lacks_details, td_core_may_withhold_way, TD_NEEDS_DETAILS,
-				 NULL},
+	/* way.c says why each of the four after this one rules out a drain. */
+	[TD_RULE_DETAILS]     = {td_changefeed_lacks_details, td_core_may_withhold_way,
+				 TD_NEEDS_DETAILS, NULL},
 	[TD_RULE_STORAGE_SINK] = {has_storage_sink, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
 				  NULL},
 	[TD_RULE_SPLIT_TABLE] = {has_split_follower, td_core_may_withhold_way, TD_NEEDS_PLAIN_STOP,
