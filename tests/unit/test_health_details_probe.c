@@ -4,8 +4,8 @@
 #include "health/details_probe.h"
 
 #define ORDERS "default/orders"
-#define DETAILS                                                                                                        \
-	"{'id':'orders','state':'normal','checkpoint_ts':1,'create_time':'2026-01-01T00:00:00Z','sink_uri':'mysql://db/'," \
+#define DETAILS                                                                                                             \
+	"{'id':'orders','state':'normal','checkpoint_ts':1,'create_time':'2026-01-01T00:00:00Z','sink_uri':'mysql://db/',"  \
 	"'maintainer_addr':'cdc-0:8300','config':{'scheduler':{'enable_table_across_nodes':true}}}"
 #define SPLIT_TABLE "{'items':[{'node_id':'other','table_ids':[1]},{'node_id':'" ID "','table_ids':[1]}]}"
 

@@ -69,7 +69,8 @@ static struct td_drainrequest write_and_read(const struct td_core *core, const s
 
 static void a_dry_run_and_a_report_name_each_cause_in_the_same_words(void **)
 {
-	FOR_EACH_PLAIN_CAUSE (cause) {
+	FOR_EACH_PLAIN_CAUSE(cause)
+	{
 		const struct td_core dry_run = core_in(TD_STATE_DRY_RUN, cause);
 		const struct td_core stop = core_in(TD_STATE_UNDRAINABLE, cause);
 		char words[TD_WAY_TEXT_MAX];
@@ -86,7 +87,8 @@ static void a_dry_run_and_a_report_name_each_cause_in_the_same_words(void **)
 
 static void only_a_passing_cause_raises_an_alarm(void **)
 {
-	FOR_EACH_PLAIN_CAUSE (cause) {
+	FOR_EACH_PLAIN_CAUSE(cause)
+	{
 		const struct td_core core = core_in(TD_STATE_UNDRAINABLE, cause);
 		const struct td_drain_status status = status_of(&core);
 		const struct td_drainrequest report = write_and_read(&core, &status);

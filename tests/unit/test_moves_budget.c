@@ -57,8 +57,8 @@ static bool lacks(struct td_budget_demand demand, const char *pods, const char *
 static void the_last_pod_of_a_quick_rolling_restart_is_drained_and_refilled(void **)
 {
 	static const char two[] = ENDED("a", "Drained", "70/70") "," ENDED("b", "Drained", "70/70");
-	static const char three[] = ENDED("a", "Drained", "70/70") "," ENDED("b", "Drained", "70/70") "," ENDED(
-		"c", "Drained", "70/70");
+	static const char three[] =
+		ENDED("a", "Drained", "70/70") "," ENDED("b", "Drained", "70/70") "," ENDED("c", "Drained", "70/70");
 	const struct td_budget_shares shares = shares_of(small, LOCAL, two, 10).stop;
 
 	assert_false(shares.is_lacking);
@@ -77,8 +77,8 @@ static void an_empty_pod_of_a_large_cluster_is_not_drained(void **)
 
 static void each_earlier_stop_counts_until_its_connections_have_closed(void **)
 {
-	static const char drains[] = ENDED("a", "Drained", "70/70") "," ENDED("b", "Drained", "70/70") "," ENDED(
-		"c", "Drained", "70/70");
+	static const char drains[] =
+		ENDED("a", "Drained", "70/70") "," ENDED("b", "Drained", "70/70") "," ENDED("c", "Drained", "70/70");
 
 	assert_true(lacks(small, LOCAL, drains, 10));
 	assert_false(lacks(small, LOCAL, drains, 100));
@@ -95,7 +95,8 @@ static void first_moves_count_only_while_their_pod_exists(void **)
 static void a_request_and_the_report_of_its_pod_count_once(void **)
 {
 	static const char both[] = ENDED("a", "Drained", "150/150") "," DRAIN(
-		"request", "'podName':'a'", "'phase':'Drained','podUID':'u-a','tables':'150/150','completionTime':'ENDTIME'");
+		"request", "'podName':'a'",
+		"'phase':'Drained','podUID':'u-a','tables':'150/150','completionTime':'ENDTIME'");
 
 	assert_false(lacks(small, LOCAL, both, 1));
 }

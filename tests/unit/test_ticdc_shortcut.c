@@ -80,7 +80,8 @@ static void serve(struct evhttp_request *request, void *userdata)
 		reply(request, 500, td_strdup(FAULT("", "TiCDC cluster is unavailable, please try again later")));
 	else if (strcmp(path, "/api/v1/captures") == 0)
 		reply(request, 200,
-		      td_asprintf("[{'id':'" ID "','is_owner':%s,'address':'%s'},{'id':'" OTHER_ID "','is_owner':%s,'address':'%s'}]",
+		      td_asprintf("[{'id':'" ID "','is_owner':%s,'address':'%s'},{'id':'" OTHER_ID
+				  "','is_owner':%s,'address':'%s'}]",
 				  truth(server == &cluster->own), cluster->own.address, truth(server == &cluster->other),
 				  cluster->other.address));
 	else
@@ -180,7 +181,8 @@ static void on_paused(const struct td_error *err, void *userdata)
 static const char *pause_through(struct cluster *cluster, const struct td_ticdc_endpoint *endpoint)
 {
 	struct peer *peer = cluster->peer;
-	const char *log = requests_of(cluster, td_ticdc_post_pause(peer->client, endpoint, "default/orders", on_paused, peer));
+	const char *log =
+		requests_of(cluster, td_ticdc_post_pause(peer->client, endpoint, "default/orders", on_paused, peer));
 
 	assert_int_equal(peer->err.code, TD_OK);
 	return log;
@@ -267,8 +269,8 @@ static const char *list_tables(struct cluster *cluster, enum td_ticdc_connection
 	struct peer *peer = cluster->peer;
 
 	cluster->process.connection = connection;
-	return requests_of(cluster, td_ticdc_get_tables(peer->client, TD_FAMILY_NATIVE, &cluster->process, "default/orders", ID,
-							on_tables, peer));
+	return requests_of(cluster, td_ticdc_get_tables(peer->client, TD_FAMILY_NATIVE, &cluster->process, "default/orders",
+							ID, on_tables, peer));
 }
 
 static void a_request_about_tables_is_kept_only_if_it_cannot_be_forwarded(void **state)

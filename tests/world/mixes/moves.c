@@ -125,9 +125,13 @@ static void live(void)
 int main(int argc, char **argv)
 {
 	static const char *const required_counts[] = {
-		"moves: a table was moved in a batch",	   "moves: a redo dispatcher was moved in a batch",
-		"moves: a table was moved in a wave",	   "moves: a forgotten table was moved",
-		"moves: a classic table was moved singly", HUNG_BATCH, NULL,
+		"moves: a table was moved in a batch",
+		"moves: a redo dispatcher was moved in a batch",
+		"moves: a table was moved in a wave",
+		"moves: a forgotten table was moved",
+		"moves: a classic table was moved singly",
+		HUNG_BATCH,
+		NULL,
 	};
 	const struct simulation simulation = {
 		.make_target = "simulate-moves", .live = live, .usual_lives = 100, .required_counts = required_counts};
