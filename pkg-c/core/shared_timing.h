@@ -52,14 +52,14 @@
 /* A pause finishes within this time, because a hung COMMIT fails after two minutes. */
 #define TD_PAUSE_CLOSING_MS 150000
 
-/* Returns how much longer a list or a read of the metrics rests while so many changefeeds are being
+/* Returns how much longer a list or a read of the metrics rests while `count` changefeeds are being
  * paused. With 1,000 of them, these reads would otherwise use up the default CPU limit. */
-static inline int64_t td_pausing_rest_ms(size_t changefeeds)
+static inline int64_t td_pausing_rest_ms(size_t count)
 {
 	constexpr size_t FEW_CHANGEFEEDS = 100;
 	constexpr size_t MANY_CHANGEFEEDS = 1000;
 	constexpr int64_t MS_PER_CHANGEFEED = 3;
-	size_t counted = changefeeds < MANY_CHANGEFEEDS ? changefeeds : MANY_CHANGEFEEDS;
+	size_t counted = count < MANY_CHANGEFEEDS ? count : MANY_CHANGEFEEDS;
 
 	if (counted <= FEW_CHANGEFEEDS)
 		return 0;
