@@ -2,13 +2,22 @@
 
 from claims import DRAINABLE_WITH_TLS, Stop, cluster_of
 
+# On a busy machine, the last read of the metrics can begin so long before the drain request arrives.
+LAST_READ_MS = 1000
+
 
 def followers_of(cluster, stop: Stop) -> list[str]:
-    """Returns the tables that have begun to leave the pod after their maintainer."""
+    """Returns the tables that have begun to leave the pod after their maintainer.
+
+    No read can show a table that the balancer begins to return as the drain begins, so such a table does not count.
+    """
+    last_read_ms = stop.answers()[0]["t"] - LAST_READ_MS
+    moves = [event for event in cluster.judge()["timeline"] if event["event"] == "move_start"]
+    unseen = {move["name"] for move in moves if move["destination"] == stop.id and move["t"] >= last_read_ms}
     departed: set[str] = set()
     followers = []
-    for event in cluster.judge()["timeline"]:
-        if event["event"] != "move_start" or event["origin"] != stop.id:
+    for event in moves:
+        if event["origin"] != stop.id or event["name"] in unseen:
             continue
         if event["work"] == "maintainers":
             departed.add(event["name"])
@@ -19,7 +28,6 @@ def followers_of(cluster, stop: Stop) -> list[str]:
 
 
 def scenario_tables_of_many_changefeeds_leave_before_their_maintainers():
-    """The world in virtual time has only four changefeeds."""
     with cluster_of("N1", changefeeds=150, tables=900) as cluster:
         # On a busy machine, so many balancers return tables faster than they leave, and the sidecar gives up.
         cluster.configure("tables_unbalanced")

@@ -71,6 +71,7 @@ static void a_pod_does_not_wait_for_a_withheld_hand_off(void **state)
 	for (int is_readable = 0; is_readable <= 1; is_readable++) {
 		prepare(&s, TD_FAMILY_UNDRAINABLE);
 		set_racy_version(&s, is_readable ? "v8.5.6" : "");
+		s.others.has_unresponsive = !is_readable;
 		need_moves(&s, TD_MOVES_HAND_OFF);
 		assert_int_equal(s.core.ending, TD_ENDING_HAND_OFF_OVER);
 		assert_int_equal(says(&s, "version could not be read"), !is_readable);
