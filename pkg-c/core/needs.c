@@ -533,10 +533,13 @@ bool td_core_may_withhold_way(const struct td_core *core)
 }
 
 /* A lag that begins after the choice, but before the drain, is not the drain's own. It may be that
- * of another pod's drain, which is left to end first. */
+ * of another pod's drain, which is left to end first. Beside a storage sink no drain follows, and
+ * each move by TiCDC's balancer makes that sink lag until its next flush. */
 static bool may_pause_for_new_lag(const struct td_core *core)
 {
 	if (!td_core_may_pause(core) || !core->pauses.termination.is_choice_made)
+		return false;
+	if (td_core_subject(core, TD_RULE_STORAGE_SINK))
 		return false;
 	return td_core_may_withhold_way(core) && !core->peers.has_unfinished_drain;
 }

@@ -505,6 +505,9 @@ static void a_lag_between_the_choice_and_the_drain_needs_a_pause_unless_another_
 	assert_true(needs(TD_NEEDS_PAUSE));
 	test.core.peers.has_unfinished_drain = true;
 	assert_false(needs(TD_NEEDS_PAUSE));
+	test.core.peers.has_unfinished_drain = false;
+	test.changefeed.details.has_storage_sink = true;
+	assert_false(needs(TD_NEEDS_PAUSE));
 }
 
 static void a_changefeed_that_runs_with_a_lag_or_a_jump_rules_out_the_drain(void **state)
