@@ -208,8 +208,7 @@ static const struct drain_step steps[] = {
 				  .pursue = pursue_reads},
 	/* An election can cure reads that fail, so only the drain itself waits for them to work. */
 	[TD_STEP_WORKING_READS] = {.is_unfinished = lacks_reads, .holds = DRAIN_REQUEST},
-	[TD_STEP_DETAILS]      = {.need = TD_NEEDS_DETAILS, .holds = BEGINNING,
-				  .pursue = read_details},
+	[TD_STEP_DETAILS]      = {.need = TD_NEEDS_DETAILS, .holds = BEGINNING},
 
 	/* A hold hides whether the sinks work, and only a sink that stays behind is paused. */
 	[TD_STEP_TIKV]         = {.is_unfinished = td_core_waits_for_tikv, .holds = ALL_CHANGES,
@@ -300,6 +299,9 @@ void td_steps_run(struct td_core *core)
 	/* Such a pod sends no more drain requests, so their earlier failures no longer matter. */
 	if (td_core_stops_as_owner(core) || td_move_race_forbids_drain(core))
 		core->polls[TD_REQUEST_DRAIN].failing_ms = 0;
+	/* The details also decide which waits and pauses apply, so they await no due request. */
+	if (core->state > TD_STATE_IDENTIFYING && !td_state_is_terminal(core->state))
+		read_details(core);
 	td_tables_first_run(core, are_tables_due(core));
 	for (enum td_request_kind kind = 0; kind < TD_REQUEST_COUNT; kind++)
 		if (core->polls[kind].wanted)

@@ -99,6 +99,21 @@ static void nothing_moves_before_the_details_are_read(void **)
 	script_until(&s, TD_STATE_MOVING, 2000);
 }
 
+static void a_coordinator_reads_the_details_while_its_resignation_waits(void **)
+{
+	struct script s;
+
+	begin(&s, TD_RULE_DETAILS);
+	s.found.by[TD_RULE_BEHIND] = ORDERS;
+	s.goal.lag_limit_ms = 30000;
+	s.goal.deadline_ms = s.now_ms + 570000;
+	s.status.is_coordinator = true;
+	script_delete(&s);
+	script_pass(&s, 1000);
+	assert_int_equal(s.core.state, TD_STATE_MOVING_OWNERSHIP);
+	assert_int_not_equal(s.asked[TD_REQUEST_DETAILS], 0);
+}
+
 static void reads_that_fail_for_a_minute_rule_out_a_drain(void **)
 {
 	static const enum td_request_kind reads[] = {TD_REQUEST_COUNTS, TD_REQUEST_CHECKPOINTS, TD_REQUEST_DETAILS};
@@ -273,6 +288,7 @@ int main(void)
 		cmocka_unit_test(too_few_connections_rule_out_a_drain),
 		cmocka_unit_test(no_obstacle_concerns_classic_ticdc_or_a_drain_that_has_begun),
 		cmocka_unit_test(nothing_moves_before_the_details_are_read),
+		cmocka_unit_test(a_coordinator_reads_the_details_while_its_resignation_waits),
 		cmocka_unit_test(reads_that_fail_for_a_minute_rule_out_a_drain),
 		cmocka_unit_test(a_long_round_of_details_late_in_a_drain_is_no_failure),
 		cmocka_unit_test(a_drain_begins_when_its_reads_work_again),
