@@ -10,6 +10,10 @@
  * A plain stop exposes as much as no hook, so an excess fails the run only if chance does not explain it. That takes at
  * least ten restarts of the kind, and many more for a small excess, because the losses come in bursts.
  *
+ * One excess is known (exceptions.md, "A quick restart without drains"). Without a hook, a pod that stops just after the
+ * last has joined forestalls TiCDC's balancer, and no hook that looks before it stops is as quick. So in the kinds that
+ * get only plain stops beside tables that cannot close, only the restarts with gaps are judged. All are printed.
+ *
  * A restart is fully drained if no pod stops with work. The work of a paused changefeed has closed, and does not count.
  *
  * Both sides of a seed have the same cluster, faults and timers, and the same rolling restart:
@@ -33,6 +37,7 @@
 #define FULL_RESTARTS 200 /* so many measure the share of full drains, without an allowance for chance */
 #define DRAINED_PERCENT 95
 #define DEVIATIONS 3
+#define GAP_MS SECONDS(10) /* after such a gap, the balancer has had its turn on both sides */
 #define PAUSED_WITHIN_MS SECONDS(10)
 
 enum condition {
@@ -56,6 +61,7 @@ static const struct kind {
 	bool has_tls;
 	bool must_drain;	 /* fully, in DRAINED_PERCENT of the restarts */
 	bool must_pause_quickly; /* all changefeeds, within PAUSED_WITHIN_MS of the first deletion */
+	bool has_known_excess;	 /* in the restarts without gaps */
 } kinds[] = {
 	{"healthy, plain, 10x100", 10, 100, HEALTHY, .must_drain = true},
 	{"healthy, plain, 30x20", 30, 20, HEALTHY, .must_drain = true},
@@ -65,15 +71,15 @@ static const struct kind {
 	{"healthy, TLS, 30x20", 30, 20, HEALTHY, .has_tls = true},
 	{"healthy, TLS, 100x10", 100, 10, HEALTHY, .has_tls = true},
 	{"a slow API", 30, 20, .condition = SLOW_API},
-	{"a storage sink", 10, 20, .condition = STORAGE_SINK},
+	{"a storage sink", 10, 20, .condition = STORAGE_SINK, .has_known_excess = true},
 	{"split tables", 10, 20, .condition = SPLIT_TABLES},
 	{"a steady lag of a sink", 10, 20, .condition = SINK_LAG},
 	{"a steady lag of TiKV", 10, 20, .condition = TIKV_LAG},
 	{"a hang aimed at our moves", 10, 20, .condition = AIMED_HANG},
 	{"an outage, TLS, 100x10", 100, 10, OUTAGE, .has_tls = true, .must_pause_quickly = true},
 	{"an outage, plain, 101x3", 101, 3, .condition = OUTAGE},
-	{"a hang, no token", 10, 20, .condition = HANG_WITHOUT_TOKEN},
-	{"a hang, a full quota", 10, 20, .condition = HANG_WITH_FULL_QUOTA},
+	{"a hang, no token", 10, 20, .condition = HANG_WITHOUT_TOKEN, .has_known_excess = true},
+	{"a hang, a full quota", 10, 20, .condition = HANG_WITH_FULL_QUOTA, .has_known_excess = true},
 	{"a hang, a short grace period", 10, 20, .condition = HANG_WITH_SHORT_GRACE},
 };
 
@@ -352,6 +358,7 @@ static struct totals {
 	_Atomic int64_t most_connections, slowest_pause_ms;
 	_Atomic uint64_t undrained_seed;
 	struct comparison losses[LOSS_COUNT];
+	struct comparison losses_with_gaps[LOSS_COUNT];
 } *totals; /* for each kind */
 
 static void raise_to(_Atomic int64_t *maximum, int64_t value)
@@ -383,8 +390,11 @@ static void add_to_totals(struct totals *own, const struct outcome *with, const 
 	own->own_risky_restarts += with->own_risky_restarts;
 	raise_to(&own->most_connections, with->most_connections);
 	raise_to(&own->slowest_pause_ms, with->pause_ms);
-	for (enum loss loss = 0; loss < LOSS_COUNT; loss++)
+	for (enum loss loss = 0; loss < LOSS_COUNT; loss++) {
 		add_to_comparison(&own->losses[loss], with->exposures[loss], without->exposures[loss]);
+		if (world.traits.rolling_pause_ms >= GAP_MS)
+			add_to_comparison(&own->losses_with_gaps[loss], with->exposures[loss], without->exposures[loss]);
+	}
 }
 
 static void live(void)
@@ -446,9 +456,13 @@ static bool judge_exposures(const struct kind *each, const struct totals *own)
 	bool has_passed = true;
 
 	for (enum loss loss = 0; loss < LOSS_COUNT; loss++) {
-		const struct comparison *comparison = &own->losses[loss];
+		const struct comparison *comparison =
+			each->has_known_excess ? &own->losses_with_gaps[loss] : &own->losses[loss];
 		bool has_failed;
 
+		if (each->has_known_excess && own->restarts)
+			(void)printf("with gaps: %s: %s %lld times, and %lld with no hook\n", each->name, loss_names[loss],
+				     (long long)comparison->with, (long long)comparison->without);
 		if (comparison->with <= comparison->without)
 			continue;
 		has_failed = count_deviations(comparison) > DEVIATIONS;
