@@ -28,6 +28,9 @@ def check_login(login: Login) -> None:
     try:
         run_sql(login, "SELECT 1")
     except SqlError as error:
+        if error.is_tls_failure:
+            raise Unusable(f"{error}. In its file, name the server's CA with ssl-ca=FILE. "
+                           "For a server without TLS, add the line skip-ssl.") from None
         named = f"{login.user} at {login.host}:{login.port}"
         raise Unusable(f"{error}. Check the host, port, user and password in its file, which names {named}.") from None
 

@@ -18,6 +18,7 @@ _END = "end of the statements"
 _OPTIONS = ("--batch", "--skip-column-names", "--unbuffered", "--skip-reconnect", "--connect-timeout=10",
             "--init-command=SET autocommit = 1")
 _DENIED = (1044, 1142, 1143)  # a database, a table, a column
+_TLS_FAILED = 2026
 _MFD_CLOEXEC = 1
 
 
@@ -28,6 +29,7 @@ class SqlError(Exception):
         super().__init__(f"{login.name}: {text}")
         code = re.match(r"ERROR (\d+)", text)
         self.is_denial = code is not None and int(code[1]) in _DENIED
+        self.is_tls_failure = code is not None and int(code[1]) == _TLS_FAILED
 
 
 def find_client() -> str:

@@ -134,6 +134,14 @@ def test_only_options_of_security_reach_the_client(folder):
     assert 'ssl-ca="/ca.pem"\nskip-ssl\n' in text and "verbose" not in text and "safe-updates" not in text, text
 
 
+def test_the_check_of_the_certificate_is_skipped_only_on_loopback(folder):
+    skips = {"127.0.0.1": True, "127.8.0.3": True, "::1": True, "localhost": True,
+             "tidb": False, "10.0.0.1": False, "127.0.0.1.example.com": False, "localhost.example.com": False}
+    for host, is_skipped in skips.items():
+        text = read(folder, f"{GOOD}host={host}\n").option_file()
+        expect(host, "ssl-verify-server-cert" in text, is_skipped)
+
+
 def test_a_missing_host_or_user_is_named(folder):
     expect_refusal("names no host", read, folder, GOOD.replace("host=tidb\n", ""))
     expect_refusal("names no host", read, folder, GOOD.replace("[client]", "[tidb]"))
