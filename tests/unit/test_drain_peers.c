@@ -299,6 +299,32 @@ static void the_end_of_a_drain_stays_known_after_its_pod_has_gone(void **state)
 					 cases[i].is_broken);
 }
 
+static unsigned count_destinations_beside_silence(const char *drains)
+{
+	const struct td_probed_capture peer = {.capture = {.id = "peer", .address = "127.0.1.1:8300"},
+					       .reachability = TD_PROBED_SILENT};
+	struct td_node node;
+	struct td_nodes nodes = {.at = &node};
+	struct cluster cluster;
+	struct td_peers peers;
+
+	cluster_start(&cluster, "", drains, on_changed, NULL);
+	(void)cluster_run(&cluster, 100);
+	assert_true(td_peers_summarize(&cluster.context, "local", &peer, 1, &(struct td_error){0}, TD_POD_CACHE_CURRENT,
+				       &nodes, &peers));
+	cluster_stop(&cluster);
+	assert_int_equal(node.liveness == TD_ALIVE, peers.available);
+	return peers.available;
+}
+
+/* Tables that were sent there would come back when TiCDC unlists it, and then follow their maintainer. */
+static void a_capture_whose_pod_has_gone_takes_no_work(void **state)
+{
+	(void)state;
+	assert_int_equal(count_destinations_beside_silence(REPORT(1, "'phase':'Drained','captureID':'peer'")), 0);
+	assert_int_equal(count_destinations_beside_silence(REPORT(1, "'phase':'Drained','captureID':'another'")), 1);
+}
+
 static bool lacks_version(struct td_probed_capture peer)
 {
 	struct td_node node;
@@ -334,6 +360,7 @@ int main(void)
 		cmocka_unit_test(another_pods_drain_dates_from_its_deletion),
 		cmocka_unit_test(a_drain_is_broken_if_its_capture_is_down_or_no_longer_listed),
 		cmocka_unit_test(the_end_of_a_drain_stays_known_after_its_pod_has_gone),
+		cmocka_unit_test(a_capture_whose_pod_has_gone_takes_no_work),
 		cmocka_unit_test(only_a_silent_capture_that_has_never_responded_has_an_unknown_version),
 	};
 
