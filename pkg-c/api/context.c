@@ -40,23 +40,32 @@ static json_t *new_event(const struct td_context *context,
 
 static void create(const struct td_context *context, json_t *event)
 {
-	td_event_sender_send(context->events, event, NULL);
+	td_event_sender_send(context->events, event, false);
 }
 
-void td_event_warn_once_with_waiter(const struct td_context *context,
-				    const struct td_object_reference *subject, const char *reason,
-				    const char *message, struct td_event_waiter *waiter)
+/* The Event's name is the same each time, so the API server stores only the first. */
+static json_t *new_single_warning(const struct td_context *context,
+				  const struct td_object_reference *subject, const char *reason,
+				  const char *message)
 {
 	uint64_t id = td_hash_string(subject->uid) ^ td_hash_string(reason);
-	json_t *event = new_event(context, subject, id, "Warning", reason, message);
 
-	td_event_sender_send(context->events, event, waiter);
+	return new_event(context, subject, id, "Warning", reason, message);
 }
 
 void td_event_warn_once(const struct td_context *context, const struct td_object_reference *subject,
 			const char *reason, const char *message)
 {
-	td_event_warn_once_with_waiter(context, subject, reason, message, NULL);
+	create(context, new_single_warning(context, subject, reason, message));
+}
+
+void td_event_warn_urgently(const struct td_context *context,
+			    const struct td_object_reference *subject, const char *reason,
+			    const char *message)
+{
+	json_t *event = new_single_warning(context, subject, reason, message);
+
+	td_event_sender_send(context->events, event, true);
 }
 
 void td_event_warn_once_for_capture(const struct td_context *context,

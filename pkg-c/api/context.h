@@ -52,9 +52,9 @@ void td_event_warn_once_for_capture(const struct td_context *context,
 				    const struct td_object_reference *pod, const char *capture,
 				    const char *reason, const char *message);
 
-/* Like td_event_warn_once(), for an urgent Event that the process should not end without. */
-void td_event_warn_once_with_waiter(const struct td_context *context,
-				    const struct td_object_reference *subject, const char *reason,
-				    const char *message, struct td_event_waiter *waiter);
+/* Like td_event_warn_once(), for an Event that no other may displace or delay. */
+void td_event_warn_urgently(const struct td_context *context,
+			    const struct td_object_reference *subject, const char *reason,
+			    const char *message);
 
 #endif

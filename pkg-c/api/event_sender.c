@@ -18,7 +18,6 @@ struct pending_event {
 	unsigned attempts;
 	bool is_urgent;
 	struct td_kube_call *call;
-	struct td_event_waiter *waiter;
 };
 
 struct td_event_sender {
@@ -46,17 +45,6 @@ static void drop(struct pending_event *event)
 	*event = (struct pending_event){0};
 }
 
-static void end_wait(struct pending_event *event)
-{
-	struct td_event_waiter *waiter = event->waiter;
-
-	if (!waiter)
-		return;
-	event->waiter = NULL;
-	waiter->is_waiting = false;
-	waiter->done(waiter->userdata);
-}
-
 static void back_off(struct td_event_sender *sender, unsigned retries)
 {
 	int64_t wait_ms = td_backoff_ms(retries + 1, FIRST_BACKOFF_MS, MAX_BACKOFF_MS);
@@ -76,7 +64,6 @@ static void on_response(json_t *object, const struct td_error *err, void *userda
 	td_timer_arm(sender->timer, 0);
 	if (is_stored) {
 		back_off(sender, 0);
-		end_wait(event);
 		drop(event);
 	} else if (event->attempts == 1) {
 		log_failure(err->text);
@@ -124,14 +111,6 @@ static void reconcile(void *userdata)
 	for (size_t i = 0; i < TD_EVENTS_PENDING_MAX; i++) {
 		struct pending_event *event = &sender->events[i];
 
-		if (event->waiter &&
-		    td_clock_reached_or_wake(&clock, event->created_ms + TD_EVENT_WAIT_MS)) {
-			/* The callback may send an Event, so the reconcile begins again after it.
-			 */
-			td_timer_arm(sender->timer, 0);
-			end_wait(event);
-			return;
-		}
 		if (event->body && td_clock_reached_or_wake(&clock, event->created_ms + KEPT_MS))
 			drop(event);
 	}
@@ -158,8 +137,7 @@ static struct pending_event *take_slot(struct td_event_sender *sender)
 	return oldest;
 }
 
-void td_event_sender_send(struct td_event_sender *sender, json_t *event,
-			  struct td_event_waiter *waiter)
+void td_event_sender_send(struct td_event_sender *sender, json_t *event, bool is_urgent)
 {
 	struct pending_event *slot = take_slot(sender);
 
@@ -167,27 +145,14 @@ void td_event_sender_send(struct td_event_sender *sender, json_t *event,
 		json_decref(event);
 		return;
 	}
-	if (waiter || !td_event_sender_is_busy(sender))
+	if (is_urgent || !td_event_sender_is_busy(sender))
 		back_off(sender, 0);
-	if (waiter)
-		waiter->is_waiting = true;
 	*slot = (struct pending_event){.sender = sender,
 				       .body = event,
 				       .created_ms = td_loop_now_ms(sender->loop),
-				       .is_urgent = waiter != NULL,
-				       .waiter = waiter};
+				       .is_urgent = is_urgent};
 	attempt(slot);
 	td_timer_arm(sender->timer, 0);
-}
-
-void td_event_sender_cancel_wait(struct td_event_sender *sender, struct td_event_waiter *waiter)
-{
-	if (!waiter->is_waiting)
-		return;
-	waiter->is_waiting = false;
-	for (size_t i = 0; i < TD_EVENTS_PENDING_MAX; i++)
-		if (sender->events[i].waiter == waiter)
-			sender->events[i].waiter = NULL;
 }
 
 bool td_event_sender_is_busy(const struct td_event_sender *sender)
@@ -195,6 +160,20 @@ bool td_event_sender_is_busy(const struct td_event_sender *sender)
 	for (size_t i = 0; i < TD_EVENTS_PENDING_MAX; i++)
 		if (sender->events[i].body)
 			return true;
+	return false;
+}
+
+bool td_event_sender_is_under_way(const struct td_event_sender *sender)
+{
+	int64_t now_ms = td_loop_now_ms(sender->loop);
+
+	for (size_t i = 0; i < TD_EVENTS_PENDING_MAX; i++) {
+		const struct pending_event *event = &sender->events[i];
+		bool is_young = event->body && now_ms - event->created_ms < TD_EVENT_WAIT_MS;
+
+		if (event->call || is_young)
+			return true;
+	}
 	return false;
 }
 

@@ -6,32 +6,24 @@
 
 #include "kube/client.h"
 
-/* With this many Events unsent, a new Event displaces the oldest that never had a waiter. */
+/* With this many Events unsent, a new Event displaces the oldest that is not urgent. */
 #define TD_EVENTS_PENDING_MAX 32
-/* A waiter waits at most this long. The retries go on after that. */
-#define TD_EVENT_WAIT_MS 3000
+/* A process that ends waits for the retries of an Event until that is this old. */
+constexpr int64_t TD_EVENT_WAIT_MS = 3000;
 
 struct td_event_sender;
-
-/* Lets a caller wait for an urgent Event. To initialize the struct, set the first two members. */
-struct td_event_waiter {
-	/* Runs from the event loop when the wait has ended. */
-	void (*done)(void *userdata);
-	void *userdata;
-	bool is_waiting;
-};
 
 /* The sender lives as long as its process. */
 struct td_event_sender *td_event_sender_new(struct td_loop *loop, struct td_kube_client *kube);
 
-/* Takes ownership of `event`. `waiter` may be NULL. An Event with a waiter is retried first. */
-void td_event_sender_send(struct td_event_sender *sender, json_t *event,
-			  struct td_event_waiter *waiter);
-
-/* Ends the wait without the callback. The Event is still sent. */
-void td_event_sender_cancel_wait(struct td_event_sender *sender, struct td_event_waiter *waiter);
+/* Takes ownership of `event`. An urgent Event is retried first. */
+void td_event_sender_send(struct td_event_sender *sender, json_t *event, bool is_urgent);
 
 /* True if any Event is not stored yet. */
 bool td_event_sender_is_busy(const struct td_event_sender *sender);
+
+/* True if the process should not end yet: an Event awaits its response, or has only just failed.
+ * The API server drops a request whose client has gone. */
+bool td_event_sender_is_under_way(const struct td_event_sender *sender);
 
 #endif

@@ -293,7 +293,7 @@ enum td_flush td_publisher_flush_state(const struct td_publisher *publisher,
 							  publisher->duplicate};
 	enum td_flush worst = TD_FLUSH_DONE;
 
-	if (awaits_checkpoints(publisher, core) || publisher->risk_warning.waiter.is_waiting)
+	if (awaits_checkpoints(publisher, core))
 		return TD_FLUSH_PENDING;
 	for (size_t i = 0; i < sizeof(writers) / sizeof(writers[0]); i++)
 		if (td_status_writer_flush_state(writers[i]) < worst)
@@ -319,8 +319,7 @@ void td_publisher_init(struct td_publisher *publisher, const struct td_context *
 		.report = td_status_writer_new(context, changed, userdata),
 		.request = td_status_writer_new(context, changed, userdata),
 		.duplicate = td_status_writer_new(context, changed, userdata),
-		.risk_warning = {.context = context,
-				 .waiter = {.done = changed, .userdata = userdata}},
+		.risk_warning = {.context = context},
 	};
 }
 
@@ -329,5 +328,4 @@ void td_publisher_done(struct td_publisher *publisher)
 	td_status_writer_free(publisher->report);
 	td_status_writer_free(publisher->request);
 	td_status_writer_free(publisher->duplicate);
-	td_risk_warning_done(&publisher->risk_warning);
 }

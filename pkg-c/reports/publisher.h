@@ -83,8 +83,8 @@ void td_publisher_sync(struct td_publisher *publisher, const struct td_publisher
 /* Gives the writers no further status. A write that is under way goes on. */
 void td_publisher_stop(struct td_publisher *publisher);
 
-/* Returns the worst state of all writes. The first reads of the checkpoints by `core`, and the
- * Warning about them, count as pending. */
+/* Returns the worst state of all writes. The first reads of the checkpoints by `core` count as
+ * pending. */
 enum td_flush td_publisher_flush_state(const struct td_publisher *publisher,
 				       const struct td_core *core);
 

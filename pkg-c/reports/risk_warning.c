@@ -5,11 +5,6 @@
 
 #include <inttypes.h>
 
-void td_risk_warning_done(struct td_risk_warning *warning)
-{
-	td_event_sender_cancel_wait(warning->context->events, &warning->waiter);
-}
-
 static void log_risks(const struct td_lagging_list *risks, const char *pod)
 {
 	for (size_t i = 0; i < risks->count; i++) {
@@ -24,14 +19,13 @@ static void log_risks(const struct td_lagging_list *risks, const char *pod)
 	}
 }
 
-static void create_event(struct td_risk_warning *warning, const struct td_lagging_list *risks)
+static void create_event(const struct td_context *context, const struct td_lagging_list *risks)
 {
-	const struct td_context *context = warning->context;
 	const struct td_object_reference pod = {"v1", "Pod", context->pod_name, context->pod_uid};
 	char message[TD_MESSAGE_MAX];
 
 	td_lagging_list_describe_risks(risks, context->pod_name, message);
-	td_event_warn_once_with_waiter(context, &pod, "RowsAtRisk", message, &warning->waiter);
+	td_event_warn_urgently(context, &pod, "RowsAtRisk", message);
 }
 
 void td_risk_warning_send(struct td_risk_warning *warning, const struct td_lagging_list *risks)
@@ -40,5 +34,5 @@ void td_risk_warning_send(struct td_risk_warning *warning, const struct td_laggi
 		return;
 	warning->is_sent = true;
 	log_risks(risks, warning->context->pod_name);
-	create_event(warning, risks);
+	create_event(warning->context, risks);
 }

@@ -7,14 +7,11 @@
 #include "api/context.h"
 #include "messages/lagging.h"
 
-/* To initialize the struct, set the first two members, and zero the rest. */
+/* To initialize the struct, set the context, and zero the rest. */
 struct td_risk_warning {
 	const struct td_context *context;
-	struct td_event_waiter waiter;
 	bool is_sent;
 };
-
-void td_risk_warning_done(struct td_risk_warning *warning);
 
 /* Warns once, as soon as the list of the changefeeds at risk is not empty. */
 void td_risk_warning_send(struct td_risk_warning *warning, const struct td_lagging_list *risks);

@@ -10,6 +10,7 @@
 #define TD_SIDECAR_PRESTOP_POLICY_H
 
 #include "api/termination.h"
+#include "reports/status_writer.h"
 #include "sidecar/gate.h"
 
 struct td_core;
@@ -47,12 +48,17 @@ struct td_prestop_decision {
 struct td_prestop_decision td_prestop_decide_ticdc(struct td_prestop *prestop,
 						   const struct td_prestop_input *input);
 
+/* What the sidecar has yet to tell the API server. */
+struct td_last_writes {
+	enum td_flush status;
+	bool has_event_under_way;
+};
+
 /* Decides whether the preStop hook of the sidecar's own container may return. Call it after
- * td_prestop_decide_ticdc(). is_reported is true once the drain's final status is written, or the
- * write keeps failing. */
+ * td_prestop_decide_ticdc(). */
 struct td_prestop_decision td_prestop_decide_sidecar(const struct td_prestop *prestop,
 						     const struct td_prestop_input *input,
-						     bool is_reported);
+						     struct td_last_writes writes);
 
 /* True if the drain's status will not change any more. Either the drain is over, or it has timed
  * out and --on-timeout=Hold keeps TiCDC's preStop hook waiting until the kubelet kills the

@@ -37,6 +37,17 @@ def scenario_reports_hang():
     drained_although(("/sim/fault", {**REPORT, "verb": "create", "action": "hang"}))
 
 
+def scenario_closing_event_is_stored_before_the_sidecar_ends():
+    """A real API server drops a request whose client has gone."""
+    with cluster_of("N1") as cluster:
+        stop = Stop(cluster)
+        cluster.kube_sim("POST", "/sim/fault", {"verb": "create", "resource": "events", "action": "delay", "delayMs": 4000})
+        stop.delete()
+        wait_for("the sidecar has ended", lambda: stop.event("exited", "ticdc-drain"))
+        reasons = [event["reason"] for event in cluster.events() if event["involvedObject"]["uid"] == stop.uid]
+        assert "Drained" in reasons, reasons
+
+
 def scenario_api_server_is_gone():
     """As behind a mesh's proxy, which ends when the pod is deleted: the hooks alone say that it stops."""
     with cluster_of("N1") as cluster:

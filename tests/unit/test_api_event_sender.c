@@ -4,10 +4,9 @@
 static struct {
 	struct peer peer;
 	struct td_event_sender *sender;
-	struct td_event_waiter waiter;
 	/* The API server's response to each Event but the one named "invalid". */
 	int status;
-	int requests, stored, urgent_stored, callbacks;
+	int requests, stored, urgent_stored;
 } test;
 
 static void on_request(struct peer *peer, const struct peer_request *request)
@@ -21,24 +20,17 @@ static void on_request(struct peer *peer, const struct peer_request *request)
 	peer_reply(request, status, "{}");
 }
 
-static void on_done(void *userdata)
-{
-	(void)userdata;
-	test.callbacks++;
-}
-
 static void start(int status)
 {
 	memset(&test, 0, sizeof(test));
 	peer_start(&test.peer, on_request, NULL);
 	test.sender = peer_event_sender(&test.peer);
-	test.waiter.done = on_done;
 	test.status = status;
 }
 
-static void send_event(const char *reason, struct td_event_waiter *waiter)
+static void send_event(const char *reason, bool is_urgent)
 {
-	td_event_sender_send(test.sender, json_pack("{s:s}", "reason", reason), waiter);
+	td_event_sender_send(test.sender, json_pack("{s:s}", "reason", reason), is_urgent);
 	peer_run_for(&test.peer, 10);
 }
 
@@ -46,8 +38,7 @@ static void an_event_that_exists_already_is_not_retried(void **state)
 {
 	(void)state;
 	start(409);
-	send_event("urgent", &test.waiter);
-	assert_int_equal(test.callbacks, 1);
+	send_event("urgent", true);
 	assert_false(td_event_sender_is_busy(test.sender));
 	peer_stop(&test.peer);
 }
@@ -56,14 +47,12 @@ static void a_brief_error_loses_no_event_even_beside_an_invalid_one(void **state
 {
 	(void)state;
 	start(500);
-	send_event("invalid", NULL);
-	send_event("plain", NULL);
-	send_event("urgent", &test.waiter);
-	td_event_sender_cancel_wait(test.sender, &test.waiter);
+	send_event("invalid", false);
+	send_event("plain", false);
+	send_event("urgent", true);
 	test.status = 201;
 	peer_run_for(&test.peer, 5000);
 	assert_int_equal(test.stored, 2);
-	assert_int_equal(test.callbacks, 0);
 	peer_stop(&test.peer);
 }
 
@@ -71,16 +60,15 @@ static void an_outage_ends_the_wait_after_3_s_and_the_retries_after_a_minute(voi
 {
 	(void)state;
 	start(503);
-	send_event("urgent", &test.waiter);
+	send_event("urgent", true);
 	for (int i = 0; i < 9; i++)
-		send_event("plain", NULL);
-	assert_true(test.waiter.is_waiting);
+		send_event("plain", false);
+	assert_true(td_event_sender_is_under_way(test.sender));
 	peer_run_for(&test.peer, TD_EVENT_WAIT_MS);
-	assert_false(test.waiter.is_waiting);
+	assert_false(td_event_sender_is_under_way(test.sender));
 	peer_run_for(&test.peer, 58000);
 	assert_false(td_event_sender_is_busy(test.sender));
 	assert_int_equal(test.requests, 10 + 7);
-	assert_int_equal(test.callbacks, 1);
 	peer_stop(&test.peer);
 }
 
@@ -89,11 +77,11 @@ static void a_flood_neither_displaces_nor_delays_an_urgent_event(void **state)
 	(void)state;
 	start(500);
 	for (int i = 0; i < TD_EVENTS_PENDING_MAX; i++)
-		send_event("plain", NULL);
+		send_event("plain", false);
 	peer_run_for(&test.peer, 20000);
-	send_event("urgent", &test.waiter);
+	send_event("urgent", true);
 	for (int i = 0; i < TD_EVENTS_PENDING_MAX; i++)
-		send_event("plain", NULL);
+		send_event("plain", false);
 	test.status = 201;
 	peer_run_for(&test.peer, 500);
 	assert_int_equal(test.urgent_stored, 1);
