@@ -1,17 +1,20 @@
-"""The off switch and the end of the sidecars' token, with Helm 3 and 4, and across the upgrade from 0.17.0."""
+"""The off switch, the settings and the sidecars' token, with Helm 3 and 4, across an upgrade and `helm uninstall`."""
 
 import json
+import pathlib
+import re
 
 import guide
 import sidecar_token
 from machine import CACHE, ENVIRONMENT, LAST_RELEASE
 from scenarios_incident import paste
 from scenarios_publish import REMOVAL
-from scenarios_readme import CHECK, OFF, ON, REMOVE
+from scenarios_readme import CHECK, OFF, ON, REMOVE, STATUS, TASKS
 from scenarios_rollout import Rollout, ticdc
+from scenarios_stops import delete, expect_drained
 from scenarios_upgrade import busiest_pod, delete_a_pod, delete_undrained
 from schedule import runs
-from world import CHART, ROOT, wait_for
+from world import CHART, CONTROLLER, ROOT, SIDECAR, wait_for
 
 UPGRADE = 'helm upgrade --install ticdc-drain "$CHART" -n "$NS" --reset-then-reuse-values'
 
@@ -34,10 +37,14 @@ class OnCall(Rollout):
         return paste(self, commands, status=status, PATH=self.path, CHART=str(self.chart), VERSION=guide.VERSION)
 
     def upgrade(self, values, options=""):
-        self.paste(f"{UPGRADE} --set image.pullPolicy=Never,image.tag={self.tag},{values} {options}")
+        return self.paste(f"{UPGRADE} --set image.pullPolicy=Never,image.tag={self.tag},{values} {options}")
 
     def roll_back(self, revision):
         self.paste(f'helm rollback ticdc-drain {revision} -n "$NS"')
+
+    def uninstall(self):
+        self.paste('helm uninstall ticdc-drain -n "$NS"')
+        wait_for("the controller has gone", lambda: not self.items("pods", labelSelector=CONTROLLER))
 
     def helm_values(self):
         return json.loads(self.paste('helm get values ticdc-drain -n "$NS" -o json'))
@@ -124,14 +131,77 @@ def switch_across_the_upgrade(name, helm):
 
 
 def remove_by_helm(name, helm):
-    """The manual's block for scripts ends a token that the last release has created."""
+    """The controller ends a token that the last release has created. The manual's block for scripts then creates
+    another, which must not stay either."""
     with OnCall(name, helm, pods=2, deploy=False) as world:
         world.install_last_release()
         token = sidecar_token.read(world)
         world.upgrade_to_this_release()
-        world.paste(guide.with_function(REMOVAL))
+        world.upgrade("sidecarTemplate.rollout=Remove")
+        world.wait_ready()
+        assert not world.sidecars() and not world.get("secrets", "ticdc-drain-token")
         sidecar_token.expect_refusal(world, token)
+        world.paste(guide.with_function(REMOVAL))
+        assert not world.items("secrets")
+        return world.finish()
+
+
+def mounted_settings(world, pod):
+    """Returns the settings file that the sidecar sees, after the kubelet has refreshed the pod's volumes."""
+    world.kubectl("annotate", "pod", pod["metadata"]["name"], "refresh=now")
+    path = pathlib.Path(f"/proc/{world.process(pod, SIDECAR)}/root/etc/ticdc-drain/settings.yaml")
+    wait_for("the settings file is there", path.exists)
+    return path.read_text()
+
+
+def uninstall_while_off(world):
+    """One pod is replaced meanwhile, so it loses its sidecar."""
+    settings = world.settings_file()
+    world.paste(OFF)
+    world.uninstall()
+    assert re.search("was uninstalled(?s:.*)Their drains are switched off", world.paste(STATUS, status=1))
+    delete_undrained(world, "off, helm uninstall", world.pod("ticdc-2"))
+    assert world.settings_file() == settings == mounted_settings(world, world.pod("ticdc-0"))
+
+
+def uninstall_amid_a_removal(world):
+    """The sidecars can still pause, and report. The release comes back with its switch, which holds the removal."""
+    token = sidecar_token.read(world)
+    assert "the drains stay switched off" in world.upgrade("sidecarTemplate.rollout=Remove")
+    world.wait_reason("Paused")
+    world.uninstall()
+    assert "The drains are on" in world.paste(ON)
+
+    world.fault("sink_hangs", changefeeds=["changefeed-000"], ago_ms=45000)
+    pod = world.pod("ticdc-1")
+    expect_drained(world, "Remove, helm uninstall, a hang", pod, delete(world, pod))
+    pause, = world.report(pod)["pause"]["changefeeds"]
+    assert pause["changefeed"] == "default/changefeed-000", pause
+    world.fault("sink_hangs", enabled=False)
+    wait_for("the pause has ended", lambda: world.report(pod)["pause"]["changefeeds"][0]["state"] == "Ended", 240)
+    assert sidecar_token.works(world, token)
+    return token
+
+
+def uninstall_and_return(name, helm):
+    """`helm uninstall` takes nothing from the sidecars that remain, and the manual's removal then leaves nothing."""
+    with OnCall(name, helm, changefeeds=3, tables=18, deploy=False) as world:
+        world.early_allowed = True
+        world.upgrade("sidecarTemplate.rollout=AllPods,maxDrainSeconds=90")
+        world.wait_injecting()
+        world.deploy_bare()
+        world.wait_for_sidecars()
+        uninstall_while_off(world)
+        token = uninstall_amid_a_removal(world)
+
+        world.upgrade("sidecarTemplate.rollout=NewPods")
+        world.paste(guide.with_function(REMOVAL))
         assert not world.sidecars() and not world.items("secrets")
+        sidecar_token.expect_refusal(world, token)
+        world.paste(TASKS["Clean up"][0])
+        left = world.kubectl("get", "configmaps,serviceaccounts,roles,rolebindings,leases,drains", "-o", "name").split()
+        assert left == ["configmap/kube-root-ca.crt", "serviceaccount/default"], left
+        assert len(world.early_releases()) <= 1, world.early_releases()
         return world.finish()
 
 
@@ -163,3 +233,13 @@ def scenario_token_after_a_removal_helm_3(name):
 @runs(on=("1.34",), seconds=120)
 def scenario_token_after_a_removal_helm_4(name):
     return remove_by_helm(name, 4)
+
+
+@runs(on=("1.34",), seconds=200)
+def scenario_uninstall_and_return_helm_3(name):
+    return uninstall_and_return(name, 3)
+
+
+@runs(on=("1.34",), seconds=200)
+def scenario_uninstall_and_return_helm_4(name):
+    return uninstall_and_return(name, 4)

@@ -38,11 +38,16 @@ describe_missing_release() (
 describe_uninstalled_release() (
   read_pod "$(say "$1" | head -n 1)"
   former=${pod_made_with%%/*}
+  switch=''
+  if [ -n "$(rows switch "$former")" ]; then
+    switch="${BREAK}Their drains are switched off, also after another installation. To switch"
+    switch="$switch them on: $plugin on"
+  fi
   # `helm uninstall` keeps the account, and Helm takes it over only under the release's old name.
   owner=$(query 'jsonpath=<name>{.metadata.annotations.meta\.helm\.sh/release-name}<end>' \
     get serviceaccount "$former" 2>/dev/null)
   say "The Helm release $former was uninstalled, so new pods get no sidecar. These pods still" \
-    "have theirs: $(names_of "$1")${BREAK}Install the release again with ONE of these" \
+    "have theirs: $(names_of "$1")$switch${BREAK}Install the release again with ONE of these" \
     "commands. If it had Helm values of your own, append -f FILE with them, or they are" \
     "lost.${BREAK}To keep the sidecars: $(helm_install "${owner:-$former}" NewPods)${BREAK}To" \
     "remove the sidecars, which drains and replaces the pods:" \

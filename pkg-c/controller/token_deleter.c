@@ -1,0 +1,89 @@
+/* Implements token_deleter.h. */
+#include "controller/token_deleter.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "controller/plan/rules.h"
+
+#include <string.h>
+
+#define RETRY_FIRST_MS 1000
+#define RETRY_MAX_MS 60000
+
+static const struct td_kube_resource secrets = {"", "v1", "secrets"};
+
+static void warn(const struct td_token_deleter *deleter, const struct td_error *err)
+{
+	const struct td_object_reference subject = {"drain.ticdc.dev/v1alpha1", "SidecarTemplate",
+						    deleter->template_name, deleter->template_uid};
+	char message[TD_MESSAGE_MAX];
+
+	td_snprintf_utf8(message, sizeof(message),
+			 "the removal has finished, but the sidecars' token could not be deleted "
+			 "(%s). To delete it: kubectl ticdc-drain rollout --remove",
+			 err->text);
+	td_event_record_for(deleter->queue->context, &subject, "Warning", "TokenNotDeleted",
+			    message);
+}
+
+static void on_response(json_t *, const struct td_error *err, void *userdata)
+{
+	struct td_token_deleter *deleter = userdata;
+	int64_t now_ms = td_loop_now_ms(deleter->queue->context->loop);
+
+	if (err->code == TD_OK || err->http_status == 404) {
+		deleter->is_deleted = true;
+		td_log(TD_LOG_INFO, "token_deleted", NULL);
+		return;
+	}
+	if (!deleter->failures)
+		warn(deleter, err);
+	deleter->failures++;
+	deleter->retry_ms = now_ms + td_backoff_ms(deleter->failures, RETRY_FIRST_MS, RETRY_MAX_MS);
+}
+
+/* Starts anew for another SidecarTemplate, or another generation. */
+static void follow(struct td_token_deleter *deleter, const struct td_kube_object *template)
+{
+	int64_t generation = td_sidecartemplate_of(template)->generation;
+
+	if (deleter->generation == generation && strcmp(deleter->template_uid, template->uid) == 0)
+		return;
+	td_queue_cancel(&deleter->call);
+	*deleter = (struct td_token_deleter){.queue = deleter->queue, .generation = generation};
+	(void)td_strlcpy_utf8(deleter->template_name, TD_NAME_MAX, template->name);
+	(void)td_strlcpy_utf8(deleter->template_uid, TD_UID_MAX, template->uid);
+}
+
+/* In the mode Remove, the status is Ready only if no pod has the sidecar. */
+static bool removal_has_finished(const struct td_status_report *report)
+{
+	return report->snapshot->mode == TD_ROLLOUT_REMOVE &&
+	       td_situation_health(report->plan->situation) == TD_HEALTH_READY;
+}
+
+enum td_status_sync td_token_deleter_sync(struct td_token_deleter *deleter,
+					  const struct td_kube_object *template,
+					  const struct td_status_report *report,
+					  struct td_clock *clock)
+{
+	const struct td_kube_request request = {.verb = TD_KUBE_DELETE,
+						.resource = &secrets,
+						.name = td_sidecartemplate_of(template)->token};
+	enum td_status_sync meanwhile;
+
+	follow(deleter, template);
+	if (deleter->is_deleted || !request.name[0] || !removal_has_finished(report))
+		return TD_STATUS_WRITTEN;
+
+	meanwhile = deleter->failures ? TD_STATUS_WRITTEN : TD_STATUS_PENDING;
+	if (td_queue_is_busy(&deleter->call))
+		return meanwhile;
+	if (deleter->failures && !td_clock_reached_or_wake(clock, deleter->retry_ms))
+		return meanwhile;
+	/* A stale watch could hide a pod that has the sidecar. */
+	if (!td_watch_is_confirmed(report->snapshot))
+		return TD_STATUS_NEEDS_POD_LIST;
+	td_queue_send(deleter->queue, &deleter->call, &request, on_response, deleter);
+	return meanwhile;
+}
