@@ -139,7 +139,8 @@ static json_t *awaits_pod_condition(const struct td_drainrequest_status_input *i
 
 /* Builds the status condition AwaitsChangefeed, or returns NULL if it does not apply. Its message
  * is the changefeed that the drain waits for, or that it would wait for after a dry run. Its
- * status is Unknown if the dry run cannot tell. */
+ * status is Unknown if the dry run cannot tell. Its reason tells the controller if a pause would
+ * end the wait. */
 static json_t *awaits_changefeed_condition(const struct td_drainrequest_status_input *input)
 {
 	const struct td_drain_status *status = input->status;
@@ -151,6 +152,8 @@ static json_t *awaits_changefeed_condition(const struct td_drainrequest_status_i
 	condition = new_condition(input, "AwaitsChangefeed", true, status->awaited_changefeed);
 	if (status->is_wait_uncertain)
 		(void)json_object_set_new(condition, "status", json_string("Unknown"));
+	if (input->core && td_core_pause_would_end_wait(input->core))
+		(void)json_object_set_new(condition, "reason", json_string("SinkLags"));
 	return condition;
 }
 

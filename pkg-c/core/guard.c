@@ -91,6 +91,43 @@ static void watch_order(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_PODS, PODS_POLL_MS);
 }
 
+/* ---- the waits that a pause would end ---- */
+
+/* True if a changefeed lags although TiCDC lists it as stopped. No automatic pause follows then. */
+static bool has_missed_pause(const struct td_core *core)
+{
+	for (size_t i = 0; i < core->known->count; i++) {
+		const struct td_known_changefeed *changefeed = &core->known->at[i];
+
+		if (changefeed->is_stopped &&
+		    td_changefeed_needs(changefeed, core, TD_NEEDS_WAIT_FOR_HEALTH))
+			return true;
+	}
+	return false;
+}
+
+/* True if a stop could harm a changefeed that the pause does not protect. */
+static bool has_unpausable_changefeed(const struct td_core *core)
+{
+	if (td_core_shows(core, TD_RULE_JUMP) || has_missed_pause(core))
+		return true;
+	return td_core_shows(core, TD_RULE_DDL) || td_core_shows(core, TD_RULE_NEW_TABLES) ||
+	       td_core_needs(core, TD_NEEDS_WAIT_FOR_COVERAGE);
+}
+
+bool td_core_pause_would_end_wait(const struct td_core *core)
+{
+	const struct td_desired *desired = &core->desired;
+
+	/* Only after this time does a sink that hangs stand still. Its pause might not close. */
+	if (!td_elapsed(core, desired->since_ms, TD_STILL_MS))
+		return false;
+	if (desired->dry_run || desired->stops_at_once)
+		return false;
+	return td_core_finding(core, TD_NEEDS_WAIT_FOR_HEALTH).rule == TD_RULE_LAG &&
+	       !has_unpausable_changefeed(core);
+}
+
 /* ---- the reads that end the waits for changefeeds ---- */
 
 /* Returns the interval of the lists while the checkpoints must pass a moment. The quick lists are

@@ -34,6 +34,10 @@ void td_guard_observe_holds(struct td_core *core, bool shows_hold);
 /* Returns the pod that must stop before this terminating pod may stop with its work, or NULL. */
 const char *td_core_pod_to_outlast(const struct td_core *core);
 
+/* True if a request's drain waits only for sinks that work and lag, and the pause of a terminating
+ * pod would end that wait. The controller may then leave the pod to its hook. */
+bool td_core_pause_would_end_wait(const struct td_core *core);
+
 /* True if the guard needs the metrics of the other captures that drain, or are about to stop. */
 bool td_core_needs_peer_health(const struct td_core *core);
 

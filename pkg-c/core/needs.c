@@ -749,8 +749,8 @@ static const struct need_rule rules[] = {
 				 "is replicating a DDL"},
 	[TD_RULE_MOVES]       = {may_have_moves, td_core_may_withhold_drain, TD_NEEDS_WAIT_FOR_GAP,
 				 "has unfinished moves of tables"},
-	/* The restart that follows a request would have to pause the changefeed. The request waits
-	 * without a bound. */
+	/* The restart that follows a request would have to pause the changefeed. The request waits,
+	 * until the controller leaves its pod to the hook (guard.h). */
 	[TD_RULE_LAG]         = {has_slow_sink, td_core_heeds_lag, TD_NEEDS_WAIT_FOR_HEALTH,
 				 "lags by 10 s or more"},
 	/* No wait and no pause protects a changefeed that the lists lack, so nothing moves. If the

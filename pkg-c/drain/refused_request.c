@@ -1,6 +1,8 @@
 /* Implements refused_request.h. */
 #include "drain/refused_request.h"
 
+#include "api/hook_time.h"
+#include "core/guard.h"
 #include "core/status.h"
 #include "core/way.h"
 #include "messages/drain_phrases.h"
@@ -115,6 +117,29 @@ static void describe_for_user(const struct td_core *core, const char *pod, const
 		    status->message, td_message_argument(pod, "POD"));
 }
 
+bool td_refused_request_may_go_to_hook(const struct td_target_requests *requests)
+{
+	const struct td_drainrequest *request = td_target_requests_get_open(requests);
+	const struct td_context *context = requests->facts->context;
+
+	if (!request || !(request->restarts_pod || is_of_rollout(requests)))
+		return false;
+	if (context->is_remote ||
+	    !td_hook_has_time_to_pause(&requests->facts->pod, context->config))
+		return false;
+	return td_core_pause_would_end_wait(requests->facts->core);
+}
+
+static void describe_wait_for_lag(const char *pod, struct td_drain_status *status)
+{
+	set_message(status,
+		    "the drain of %s has not begun. Changefeed %s lags by 10 s or more, so a drain "
+		    "could make TiCDC lose rows. If that lasts for a minute, the controller evicts "
+		    "the pod, whose hook then pauses the changefeed. Without a controller, restart "
+		    "it yourself: kubectl delete pod %s",
+		    pod, status->awaited_changefeed, td_message_argument(pod, "POD"));
+}
+
 void td_refused_request_describe(const struct td_target_requests *requests,
 				 struct td_drain_status *status)
 {
@@ -123,6 +148,8 @@ void td_refused_request_describe(const struct td_target_requests *requests,
 	const char *pod = requests->facts->context->pod_name;
 	char cause[TD_WAY_TEXT_MAX];
 
+	if (status->awaited_changefeed[0] && td_refused_request_may_go_to_hook(requests))
+		describe_wait_for_lag(pod, status);
 	if (!request || !is_refused(core, status))
 		return;
 	(void)td_way_format_cause(core, cause);

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "core/guard.h"
 #include "core/needs.h"
 #include "core/stalls.h"
 #include "core/status.h"
@@ -38,6 +39,7 @@ struct content {
 	int64_t deadline_ms;
 	/* The condition ChangefeedStalled can change while the message stays. */
 	bool has_stall, has_own_stall;
+	bool awaits_lagging_sink;
 	/* td_lagging_list_hash() of the update's list, or 0. */
 	uint64_t lagging;
 };
@@ -244,6 +246,8 @@ static struct content content_of(const struct td_status_update *update)
 		content.deadline_ms = drain.desired->deadline_ms;
 		content.has_stall = td_core_stall(update->core) != NULL;
 		content.has_own_stall = td_core_shows(update->core, TD_RULE_OWN_STALL);
+		content.awaits_lagging_sink = update->status->awaited_changefeed[0] &&
+					      td_core_pause_would_end_wait(update->core);
 	}
 	return content;
 }
@@ -282,6 +286,8 @@ static bool is_written(const struct selection *selected, const struct content *c
 	    !is_same_work(&sent->initial, &content->initial))
 		return false;
 	if (sent->has_stall != content->has_stall || sent->has_own_stall != content->has_own_stall)
+		return false;
+	if (sent->awaits_lagging_sink != content->awaits_lagging_sink)
 		return false;
 	return sent->deadline_ms == content->deadline_ms && sent->lagging == content->lagging;
 }

@@ -94,7 +94,7 @@ const struct td_option td_options[] = {
 	LIMIT(DAEMON, "pause-lagging-seconds", pause_lagging_seconds, 0, 604800,
 	      "before a pod of TiCDC's new architecture stops, pause each changefeed whose sink "
 	      "lags by more than this, or does not catch up within 30 s, and resume it after the "
-	      "restart; DrainRequests and rollouts wait instead; at least 10, and 0 switches this "
+	      "restart; DrainRequests wait for such a sink; at least 10, and 0 switches this "
 	      "off; 30 if it is not set or higher"),
 	LIMIT(DAEMON, "max-batch-size", max_batch_size, 0, TD_OPTION_BATCH_SIZE_MAX,
 	      "most tables that the sidecar moves at a time, 100 if not set; 0 switches batches "

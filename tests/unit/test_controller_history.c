@@ -57,6 +57,44 @@ static void a_passing_cause_rules_a_drain_out_the_second_time(void **)
 	assert_true(is_ruled_out_by_refusal(&history, 35000));
 }
 
+enum wait { NO_WAIT, FOR_LAG, FOR_STANDSTILL };
+
+static bool is_lag_overdue(struct td_pod_history *history, enum wait wait, int64_t now_ms)
+{
+	struct td_drain_snapshot drain = {.phase = TD_DRAIN_RUNNING,
+					  .uid = "u",
+					  .capture = "",
+					  .awaited_changefeed = wait == NO_WAIT ? NULL : "default/orders",
+					  .awaits_lagging_sink = wait == FOR_LAG};
+	struct td_clock clock = {.now_ms = now_ms, .wake_ms = INT64_MAX};
+
+	td_history_follow_drain(history, 600000, 0, &clock, &drain);
+	return drain.is_lag_overdue;
+}
+
+static void a_sink_that_writes_in_steps_is_overdue_just_after_a_step(void **)
+{
+	struct td_pod_history history = {0};
+
+	assert_false(is_lag_overdue(&history, FOR_STANDSTILL, 1000));
+	assert_false(is_lag_overdue(&history, FOR_LAG, 100000));
+	assert_false(is_lag_overdue(&history, FOR_LAG, 159000));
+	assert_false(is_lag_overdue(&history, FOR_STANDSTILL, 170000));
+	assert_false(is_lag_overdue(&history, FOR_STANDSTILL, 219000));
+	assert_true(is_lag_overdue(&history, FOR_LAG, 220000));
+}
+
+static void a_later_lag_gets_its_own_minute(void **)
+{
+	struct td_pod_history history = {0};
+
+	assert_false(is_lag_overdue(&history, FOR_LAG, 1000));
+	assert_false(is_lag_overdue(&history, NO_WAIT, 31000));
+	assert_false(is_lag_overdue(&history, FOR_LAG, 62000));
+	assert_false(is_lag_overdue(&history, NO_WAIT, 91000));
+	assert_true(is_lag_overdue(&history, FOR_LAG, 122000));
+}
+
 static void a_response_from_before_the_drain_does_not_end_it(void **state)
 {
 	struct td_pod_history history = {.drain_asked = true};
@@ -209,6 +247,8 @@ int main(void)
 		cmocka_unit_test(a_request_that_a_stale_watch_hides_counts_from_its_first_creation),
 		cmocka_unit_test(a_second_request_counts_from_its_own_beginning),
 		cmocka_unit_test(a_passing_cause_rules_a_drain_out_the_second_time),
+		cmocka_unit_test(a_sink_that_writes_in_steps_is_overdue_just_after_a_step),
+		cmocka_unit_test(a_later_lag_gets_its_own_minute),
 		cmocka_unit_test(a_response_from_before_the_drain_does_not_end_it),
 		cmocka_unit_test(a_failed_preview_does_not_outlast_the_switch_to_remove),
 		cmocka_unit_test(a_previews_warning_lasts_until_the_next_result),

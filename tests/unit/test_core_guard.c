@@ -59,6 +59,45 @@ static void no_drain_or_hand_off_begins_until_the_risk_has_passed(void **state)
 	}
 }
 
+static void wait_as_request(struct script *s, const struct found *found, int64_t span_ms)
+{
+	begin(s, found);
+	s->goal.lag_limit_ms = 30000;
+	request(s);
+	script_pass(s, span_ms);
+}
+
+static void a_pause_ends_only_the_wait_for_a_sink_that_works(void **)
+{
+	static const enum td_rule obstacles[] = {TD_RULE_STILL,	     TD_RULE_JUMP,	  TD_RULE_DDL,
+						 TD_RULE_NEW_TABLES, TD_RULE_NEW_KEYSPACE};
+	struct script s;
+
+	wait_as_request(&s, &backlog, 9000);
+	assert_false(td_core_pause_would_end_wait(&s.core));
+	script_pass(&s, 2000);
+	assert_true(td_core_pause_would_end_wait(&s.core));
+	s.core.desired.stops_at_once = true;
+	assert_false(td_core_pause_would_end_wait(&s.core));
+	for (size_t i = 0; i < sizeof(obstacles) / sizeof(obstacles[0]); i++) {
+		struct found found = backlog;
+
+		found.by[obstacles[i]] = "default/other";
+		wait_as_request(&s, &found, 11000);
+		assert_false(td_core_pause_would_end_wait(&s.core));
+	}
+}
+
+static void no_pause_ends_the_wait_for_a_changefeed_that_has_missed_one(void **)
+{
+	struct script s;
+
+	wait_as_request(&s, &backlog, 11000);
+	for (size_t i = 0; i < s.records.known.count; i++)
+		s.records.at[i].is_stopped = true;
+	assert_false(td_core_pause_would_end_wait(&s.core));
+}
+
 static void a_queued_request_is_guarded_each_time(void **state)
 {
 	struct script s;
@@ -575,6 +614,8 @@ int main(void)
 		cmocka_unit_test(a_request_that_waits_long_for_a_sink_reads_all_metrics_only_twice_a_minute),
 		cmocka_unit_test(a_request_ends_when_the_lists_have_failed_for_a_minute),
 		cmocka_unit_test(a_pod_leaves_the_inventories_to_its_pauser_while_that_is_busy),
+		cmocka_unit_test(a_pause_ends_only_the_wait_for_a_sink_that_works),
+		cmocka_unit_test(no_pause_ends_the_wait_for_a_changefeed_that_has_missed_one),
 		cmocka_unit_test(a_short_wait_for_the_sinks_is_no_reason_to_report),
 	};
 

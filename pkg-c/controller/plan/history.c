@@ -34,6 +34,9 @@
 #define IMAGE_UPDATES_MAX 3
 #define IMAGE_RETRY_MS 600000
 
+/* A wait for a lag outlasts a gap of this length, in which its request is created again. */
+#define LAG_GAP_MS 30000
+
 #define DRAIN_RETRY_FIRST_MS 30000
 #define DRAIN_RETRY_MAX_MS 600000
 /* From this failure on, a cause that may pass rules the drain out. Each request can move tables in
@@ -203,6 +206,27 @@ void td_history_follow_pod(struct td_pod_history *history, const struct td_pod_i
 
 /* ---- the pod's DrainRequests ---- */
 
+/* A sink that writes in steps seems to stand still in between, so any wait for a changefeed
+ * continues one for a lag. */
+static void follow_lag_wait(struct td_pod_history *history, struct td_clock *clock,
+			    struct td_drain_snapshot *ret)
+{
+	struct td_streak *wait = &history->lag_wait;
+	bool is_seen = ret->awaits_lagging_sink || (wait->is_running && ret->awaited_changefeed);
+	bool is_in_gap;
+
+	if (is_seen)
+		history->lag_wait_ms = clock->now_ms;
+	is_in_gap = wait->is_running && !is_seen &&
+		    !td_clock_reached_or_wake(clock, history->lag_wait_ms + LAG_GAP_MS);
+	td_streak_update(wait, is_seen || is_in_gap, clock->now_ms);
+	ret->is_lag_overdue =
+		ret->awaits_lagging_sink && td_streak_lasts_or_wake(wait, TD_NO_PROGRESS_MS, clock);
+	/* A request that has timed out in this wait has moved nothing, so it needs no backoff. */
+	if (ret->phase == TD_DRAIN_FAILED && is_in_gap && !ret->is_refused_for_now)
+		ret->retry_due = true;
+}
+
 void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms, int64_t restarts,
 			     struct td_clock *clock, struct td_drain_snapshot *ret)
 {
@@ -235,6 +259,7 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 		ret->retry_due = !history->drain_failures ||
 				 td_clock_reached_or_wake(clock, history->drain_since_ms + wait_ms);
 	}
+	follow_lag_wait(history, clock, ret);
 	if (ret->is_refused_for_now && history->drain_failures >= FAILURES_THAT_RULE_OUT)
 		ret->is_ruled_out = true;
 	/* A sidecar ends a DrainRequest when its timeout passes. If the request is still running

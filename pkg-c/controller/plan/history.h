@@ -61,6 +61,9 @@ struct td_pod_history {
 	 * last changed. */
 	unsigned drain_failures;
 	struct td_streak drain_unconfirmed;
+	/* Runs while the pod's DrainRequests wait for a lag, which was last seen at lag_wait_ms. */
+	struct td_streak lag_wait;
+	int64_t lag_wait_ms;
 	struct td_work_history work;
 	struct td_drained_process drained;
 	/* Runs while a terminating pod waits for this pod, whose TiCDC does not respond. */

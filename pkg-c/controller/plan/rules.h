@@ -34,6 +34,14 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod);
  * an eviction. */
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 
+/* True if the pod's hook would pause the changefeeds that lag, as far as the pod and the settings
+ * show that. */
+bool td_hook_can_pause(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
+/* True if the pod's drain has waited a minute for a sink that lags, and its hook can take over now.
+ * The pod is then treated like any other whose drain is ruled out. */
+bool td_lag_rules_out_drain(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+
 /* True if the pod's drain is ruled out, and no hook would pause the changefeeds that
  * lag. The pod may then stop only while all changefeeds keep up. */
 bool td_stop_needs_keeping_up(const struct td_snapshot *snapshot,
@@ -85,7 +93,8 @@ bool td_hook_keeps_any_pod(const struct td_snapshot *snapshot);
 
 /* True if the pod's drain has made no progress for a minute, and slow moves do not explain that.
  * Its capture has not resigned, or all of its work is hopeless, or some of it had stopped
- * replicating before the drain. This only changes what the status says. */
+ * replicating before the drain, or a sink lags that no hook would pause. This only changes what the
+ * status says. */
 bool td_drain_is_blocked(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
 
 /* ---- one disruption at a time ---- */

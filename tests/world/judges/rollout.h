@@ -36,6 +36,7 @@ struct pod_record {
 	/* The last time at which each of these was true. */
 	int64_t empty_ms, last_hope_ms, admissible_ms, evictable_ms, ready_ms, available_ms, matching_ms;
 	int64_t emergency_ms, blocked_ms, hooked_ms, ruled_out_ms;
+	int64_t lag_wait_ms;   /* when a request first said that it waits for a sink that lags, or 0 */
 	bool is_requested;     /* the controller has asked for its drain */
 	int64_t requested_ms;  /* when it last did */
 	int requested_capture; /* the pod's last TiCDC process at that time */

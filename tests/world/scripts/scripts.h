@@ -56,5 +56,6 @@ extern const struct life scripts_overlaps[];
 extern const struct life scripts_single_moves[];
 extern const struct life scripts_hand_offs[];
 extern const struct life scripts_ways[];
+extern const struct life scripts_lagging_sinks[];
 
 #endif
