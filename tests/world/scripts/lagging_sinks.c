@@ -15,8 +15,9 @@
 #define OLD_SIDECARS .first_version = {FIRST_VERSION + 1, FIRST_VERSION}
 #define RARE_FLUSH .flush_ms = SECONDS(60)
 #define STEADY_LAG .sink_lag_ms = SECONDS(15)
-/* A TiCDC that starts slowly is not Ready, and a new pod sees the lag. Nothing says that a person is needed. */
-#define NO_WARNING .expected_warnings = "NotReady NotCaughtUp ChangefeedsPaused"
+/* A TiCDC that starts slowly is not Ready, a new pod sees the lag, and a hook pauses. If a replacement joins late, the
+ * pause lasts so long that its changefeed counts as stalled, which has a Warning, too. */
+#define NO_WARNING .has_no_slow_joins = true, .expected_warnings = "NotReady NotCaughtUp ChangefeedsPaused"
 
 #define BEGIN_MS SECONDS(120)
 #define POD_LIMIT_MS SECONDS(300) /* for each pod that is replaced */
@@ -261,7 +262,7 @@ const struct life scripts_lagging_sinks[] = {
 	{
 		.name = "a restart ends beside a steady lag",
 		ENDS(request_restart),
-		.traits = {STEADY_LAG, CURRENT_SIDECARS, NO_WARNING},
+		.traits = {STEADY_LAG, CURRENT_SIDECARS},
 		.replicas = 3,
 	},
 	{
@@ -279,7 +280,7 @@ const struct life scripts_lagging_sinks[] = {
 	{
 		.name = "a rollout ends beside a steady lag",
 		ENDS(roll_out),
-		.traits = {STEADY_LAG, OLD_SIDECARS, NO_WARNING},
+		.traits = {STEADY_LAG, OLD_SIDECARS},
 		.replicas = 3,
 	},
 	{
@@ -297,13 +298,19 @@ const struct life scripts_lagging_sinks[] = {
 	{
 		.name = "a removal ends beside a steady lag",
 		ENDS(remove_sidecars),
-		.traits = {STEADY_LAG, CURRENT_SIDECARS, NO_WARNING},
+		.traits = {STEADY_LAG, CURRENT_SIDECARS},
 		.replicas = 3,
 	},
 	{
 		.name = "a removal ends beside a backlog",
 		ENDS(remove_beside_backlog),
 		.traits = {CURRENT_SIDECARS},
+		.replicas = 3,
+	},
+	{
+		.name = "no Warning calls for a person while a removal waits for a lag",
+		ENDS(remove_sidecars),
+		.traits = {STEADY_LAG, CURRENT_SIDECARS, NO_WARNING},
 		.replicas = 3,
 	},
 	{
