@@ -34,15 +34,15 @@ static inline void add_extension(X509 *certificate, int id, const char *value)
 
 static inline void identity_write(const struct identity *identity)
 {
-	FILE *file = fopen(identity->certificate_file, "w");
+	BIO *file = BIO_new_file(identity->certificate_file, "w");
 
 	assert_non_null(file);
-	assert_true(PEM_write_X509(file, identity->certificate));
-	fclose(file);
-	file = fopen(identity->key_file, "w");
+	assert_true(PEM_write_bio_X509(file, identity->certificate));
+	BIO_free(file);
+	file = BIO_new_file(identity->key_file, "w");
 	assert_non_null(file);
-	assert_true(PEM_write_PrivateKey(file, identity->key, NULL, NULL, 0, NULL, NULL));
-	fclose(file);
+	assert_true(PEM_write_bio_PrivateKey(file, identity->key, NULL, NULL, 0, NULL, NULL));
+	BIO_free(file);
 }
 
 /* Writes DIR/NAME.pem and DIR/NAME.key. issuer NULL: an authority. names: "IP:127.0.0.1,DNS:td.test". */

@@ -9,9 +9,11 @@
 #include "core_state.h"
 
 #define NOW_MS 90000
+/* NOLINTBEGIN(bugprone-macro-parentheses): `cause` is the name in a declaration. */
 #define FOR_EACH_PLAIN_CAUSE(cause)                                                                                         \
 	for (enum td_way_cause cause = 0; cause < TD_WAY_CAUSE_COUNT; cause++)                                              \
 		if (td_way_of(cause) == TD_WAY_PLAIN_STOP)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 static struct td_core core_in(enum td_core_state state, enum td_way_cause cause)
 {

@@ -76,7 +76,7 @@ static void serve(struct evhttp_request *request, void *userdata)
 		reply(request, 200,
 		      td_asprintf("{'id':'%s','is_owner':%s%s}", capture->id, truth(capture == cluster->coordinator),
 				  cluster->is_classic && strcmp(path, "/status") == 0 ? "" : ",'liveness':0"));
-	else if (capture != server && forwards && atoi(forwards) > 2)
+	else if (capture != server && forwards && strtol(forwards, NULL, 10) > 2)
 		reply(request, 500, td_strdup(FAULT("", "TiCDC cluster is unavailable, please try again later")));
 	else if (strcmp(path, "/api/v1/captures") == 0)
 		reply(request, 200,

@@ -115,11 +115,18 @@ static struct outcome *outcome;	 /* of this fork's side */
 static void set_size(void)
 {
 	const char *text = getenv("SIZE");
-	int feeds = kind->feeds, tables = kind->tables;
+	char *rest;
+	int feeds;
 
-	if (text && text[0] && sscanf(text, "%dx%d", &feeds, &tables) != 2)
+	if (!text || !text[0]) {
+		cluster_set_size(kind->feeds, kind->tables);
+		return;
+	}
+	feeds = (int)strtol(text, &rest, 10);
+	if (*rest == 'x')
+		cluster_set_size(feeds, (int)strtol(rest + 1, NULL, 10));
+	else
 		sim_abort("SIZE must be a number of changefeeds and of tables, such as 30x20");
-	cluster_set_size(feeds, tables);
 }
 
 /* A move takes TiCDC at least 700 ms. A limit of 100m stretches a request's 0.2 ms of processor time tenfold, and also a
