@@ -140,6 +140,8 @@ static void begin_closing(int feed)
 	changefeed->healthy_close_ms = sim_now_ms() + sim_range(200, SECONDS(2));
 	if (!is_paused(feed))
 		changefeed->hung_close_ms = sim_now_ms() + sim_range(SECOND, sim_chance(600) ? SECONDS(10) : HUNG_COMMIT_MS);
+	if (has_hung_table(feed))
+		world.hung_close_ms = later(world.hung_close_ms, changefeed->hung_close_ms - sim_now_ms());
 	changefeed->finished_ms = NEVER;
 	world.ticdc.feeds[feed].is_paused = true;
 }

@@ -31,8 +31,6 @@ static const struct named_cells named[] = {
 	/* The sick pod's hook first pauses its changefeed, whose resume then waits for the replacement. */
 	{"new,*,request,@(sink-hung|queue-blocked),*", {110, 3}, .cause = "an-automatic-pause"},
 	{"new,[45]-parallel,request,puller-hung,*,-150", {110, 3}, .cause = "an-automatic-pause"},
-	/* A young hang gets 30 s to end before that pause, and the coordinator then waits until the pause has closed. */
-	{"new,*,delete-coordinator,sink-hung,*,-5", {160, 3}, .cause = "an-automatic-pause"},
 	/* A hung puller looks like a hold, so its cure waits until it is 120 s old. */
 	{"new,*,puller-hung,*,-20", {150, 2}, .cause = "a-long-transaction-looks-like-a-hang"},
 	/* All pods stop when the hold has ended. Without a hook, the hold hides the time in which no pod runs. */
@@ -70,6 +68,9 @@ void limits_judge(const struct outcome *outcome)
 	/* TiCDC adds this second fault by chance. The resume then waits for a dispatcher manager that never closes. */
 	if (outcome->with.stray_managers)
 		limits.added_stall_s += TD_PAUSE_CLOSING_MS / SECOND;
+	/* The coordinator's pod waits until its pause has closed, for which a hung table draws up to two minutes. */
+	if (cell_matches(outcome->cell, "new,*,delete-coordinator,sink-hung,*"))
+		limits.added_stall_s += (int)(outcome->with.hung_close_ms / SECOND);
 	if (added_s > limits.added_stall_s)
 		sim_fail("ticdc-drain adds a stall of %d s, and the limit is %d s", added_s, limits.added_stall_s);
 	if (outcome->with.stops_with_work > limits.stops_with_work)

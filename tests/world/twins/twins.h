@@ -96,6 +96,7 @@ struct side {
 	int risky_restarts; /* of a maintainer, beside a table that cannot close */
 	int held_tables_damaged;
 	int stray_managers;
+	int64_t hung_close_ms;
 };
 
 /* Runs the life that has been set up, and measures it from CALM_MS on. */
