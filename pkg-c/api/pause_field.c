@@ -60,6 +60,7 @@ static bool read_entry(const json_t *entry, struct td_pause *ret)
 			ret->reason = reason;
 	(void)read_text(entry, "createTime", ret->create_time, sizeof(ret->create_time));
 	(void)read_text(entry, "message", ret->message, sizeof(ret->message));
+	(void)read_text(entry, "claimedBy", ret->claimant, sizeof(ret->claimant));
 	if (!read_text(entry, "changefeed", ret->changefeed, sizeof(ret->changefeed)))
 		return false;
 	return td_is_changefeed_name(ret->changefeed) && td_pause_state_name(ret->state);
@@ -159,6 +160,8 @@ static json_t *new_entry(const struct td_pause *pause)
 	set_if_present(entry, "message", new_text(pause->message));
 	set_if_present(entry, "attempts", pause->attempts ? json_integer(pause->attempts) : NULL);
 	set_if_present(entry, "attemptTime", new_time(pause->attempt_wall_ms));
+	if (pause->state == TD_PAUSE_RESUMING)
+		set_if_present(entry, "claimedBy", new_text(pause->claimant));
 	set_if_present(entry, "repeated", pause->is_repeated ? json_true() : NULL);
 	return entry;
 }

@@ -154,9 +154,13 @@ static int64_t grace_end_wall_ms(const struct td_context *context,
 	return drain->began_wall_ms + pod->grace_ms;
 }
 
+bool td_pod_is_stopping(const struct td_context *context, const struct td_kube_object *pod)
+{
+	return grace_end_wall_ms(context, pod) > td_loop_wall_ms(context->loop) - STUCK_POD_MS;
+}
+
 struct td_pod_overview td_pod_overview_take(const struct td_context *context)
 {
-	int64_t wall_ms = td_loop_wall_ms(context->loop);
 	struct td_pod_overview pods = {0};
 	const struct td_pod *previous = NULL;
 	const struct td_kube_object *object;
@@ -175,7 +179,7 @@ struct td_pod_overview td_pod_overview_take(const struct td_context *context)
 			pods.unready_wall_ms =
 				td_max_ms(pods.unready_wall_ms, pod->started_wall_ms);
 		pods.running += pod->ip[0] && !pod->is_down;
-		pods.has_terminating |= grace_end_wall_ms(context, object) > wall_ms - STUCK_POD_MS;
+		pods.has_terminating |= td_pod_is_stopping(context, object);
 	}
 	for (size_t i = 0; (object = td_informer_at(context->drains, i)); i++) {
 		const struct td_drainrequest *drain = td_drainrequest_of(object);

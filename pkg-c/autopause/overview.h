@@ -55,6 +55,9 @@ struct td_pod_overview {
 
 struct td_pod_overview td_pod_overview_take(const struct td_context *context);
 
+/* True if the pod terminates, also without a deletion, and has not outlasted its grace period. */
+bool td_pod_is_stopping(const struct td_context *context, const struct td_kube_object *pod);
+
 /* Adds up the pauses for the metrics, which cover the whole namespace. So they also show a pause
  * that no daemon serves, as when no selector matches its pods. The struct starts zeroed. */
 struct td_pause_tally {

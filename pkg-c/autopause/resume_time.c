@@ -39,11 +39,28 @@ static bool is_next_stop_near(const struct td_pod_overview *pods, int64_t wall_m
 	       td_pause_is_recent(pods->unready_wall_ms, NEW_POD_READY_MS, wall_ms);
 }
 
+/* True if a TiCDC still runs whose stop would restart tables of the resumed changefeeds. */
+static bool has_stopping_capture(const struct td_context *context,
+				 const struct td_inventory *inventory)
+{
+	for (size_t i = 0; i < inventory->count; i++) {
+		const char *name = inventory->captures[i].pod;
+		const struct td_kube_object *pod = td_pod_find(context->pods, name, NULL);
+
+		if (strcmp(name, context->pod_name) == 0)
+			return true;
+		if (pod && td_pod_is_stopping(context, pod))
+			return true;
+	}
+	return false;
+}
+
 bool td_resume_time_has_come(const struct td_resume_time *time, const struct td_kube_object *report,
-			     unsigned joined)
+			     const struct td_inventory *inventory)
 {
 	const struct td_pause_summary *pause = &td_drainrequest_of(report)->pause;
 	const struct td_pod_overview pods = td_pod_overview_take(time->context);
+	unsigned joined = inventory ? inventory->joined_pods : pods.running;
 	int64_t wall_ms = td_loop_wall_ms(time->context->loop);
 	int64_t gone_wall_ms = last_stop_wall_ms(time, pause, &pods);
 	int64_t changed_wall_ms = td_max_ms(gone_wall_ms, pods.started_wall_ms);
@@ -51,6 +68,8 @@ bool td_resume_time_has_come(const struct td_resume_time *time, const struct td_
 	bool may_get_pod =
 		joined < pause->pods && td_pause_is_recent(changed_wall_ms, NEXT_POD_MS, wall_ms);
 
+	if (time->is_last)
+		return !inventory || !has_stopping_capture(time->context, inventory);
 	if (pods.has_terminating)
 		return false;
 	/* A resume stays due until a further pod stops. */

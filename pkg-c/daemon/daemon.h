@@ -86,6 +86,8 @@ struct td_daemon {
 	struct td_context context;
 	/* The role starts it, when it knows its release. */
 	struct td_off_switch off_switch;
+	/* The sidecar tells it when it is the last. */
+	struct td_resumer *resumer;
 
 	/* The context's configuration, into which the daemon writes the switch's position. */
 	struct td_config *config;
@@ -98,7 +100,6 @@ struct td_daemon {
 	struct td_request_gc *request_gc;
 	struct td_remote_drain *remote_drain;
 	struct td_still_running *still_running;
-	struct td_resumer *resumer;
 	struct td_jump_watch *jump_watch;
 	struct td_endpoints endpoints;
 	struct td_timer *heartbeat_timer, *retry_timer;

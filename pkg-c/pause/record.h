@@ -63,6 +63,9 @@ struct td_pause {
 	 */
 	unsigned attempts;
 	int64_t attempt_wall_ms;
+	/* In the state Resuming, the pod that sends the request. Two daemons can otherwise write
+	 * equal claims, and one whose write has timed out would take the other's for its own. */
+	char claimant[TD_NAME_MAX];
 	/* True if the changefeed was paused a second time, to remove a dispatcher manager. */
 	bool is_repeated;
 

@@ -88,6 +88,9 @@ struct td_pause_view {
 	 * TiCDC's record of operations, and when the pod that paused it stopped. Each may be 0. */
 	int64_t intervention_wall_ms;
 	int64_t pod_stopped_wall_ms;
+	/* Before the resume is due: true if a look at least TD_PAUSE_QUIET_MS ago has shown the
+	 * changefeed running. */
+	bool has_run_before;
 };
 
 /* Takes a step from the state Chosen or Pausing towards Paused. */
@@ -98,7 +101,8 @@ enum td_pause_request td_pause_step_to_pause(struct td_pause *pause,
 enum td_pause_request td_pause_step_to_resume(struct td_pause *pause,
 					      const struct td_pause_view *view);
 
-/* Takes a step for an open pause whose resume is not due. It only cures a lost checkpoint. */
+/* Takes a step for an open pause whose resume is not due. It only cures a lost checkpoint, and ends
+ * the pause of a changefeed that runs, so that a user's next pause cannot pass for ours. */
 enum td_pause_request td_pause_step_to_keep(struct td_pause *pause,
 					    const struct td_pause_view *view);
 

@@ -4,6 +4,7 @@
 #ifndef TD_SIDECAR_LOCAL_DRAIN_H
 #define TD_SIDECAR_LOCAL_DRAIN_H
 
+#include "autopause/resumer.h"
 #include "drain/target.h"
 #include "sidecar/gate.h"
 
@@ -14,6 +15,7 @@ struct td_local_drain;
 struct td_local_drain_options {
 	const struct td_context *context;
 	struct td_gate *gate;
+	struct td_resumer *resumer;
 	struct td_termination *termination;
 	struct td_core_snapshot *process;
 	/* Output: whether the pod uses the host network. It is set once the pod has been read. */

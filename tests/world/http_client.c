@@ -1,26 +1,41 @@
-/* net/http_client.h for the controller's request to a sidecar's metrics. No daemon of this world has a settings file, so
- * there is nothing to learn from them, and the request is lost. */
+/* net/http_client.h for the requests to a sidecar's metrics. Another sidecar gets only the metric that it reads. No daemon
+ * of this world has a settings file, so the controller has nothing to learn from them, and its request is lost. */
 #include "world.h"
 
 #include "base/memory.h"
 #include "net/http_client.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 struct td_http_call {
 	struct td_timer *timer;
 	td_http_done_fn done;
 	void *userdata;
+	char body[32]; /* "" if the request is lost */
 };
 
-static void time_out(void *userdata)
+static void finish(void *userdata)
 {
+	static const struct td_error timeout = {
+		.code = TD_ERR_TIMEOUT, .cause = TD_ERROR_CAUSE_SILENCE, .text = "timed out"};
 	struct td_http_call *call = userdata;
-	const struct td_http_response response = {.content_type = "", .body = ""};
-	const struct td_error err = {.code = TD_ERR_TIMEOUT, .cause = TD_ERROR_CAUSE_SILENCE, .text = "timed out"};
+	const struct td_http_response response = {.status = call->body[0] ? 200 : 0, .content_type = "", .body = call->body};
 
-	call->done(&response, &err, call->userdata);
+	call->done(&response, call->body[0] ? &(struct td_error){.code = TD_OK} : &timeout, call->userdata);
 	td_http_cancel(call);
+}
+
+static void serve(struct td_http_call *call, const char *url)
+{
+	FOR_EACH_POD (pod) {
+		char own_url[64];
+
+		(void)snprintf(own_url, sizeof(own_url), "http://%s:%d/metrics", pod->ip, METRICS_PORT);
+		if (is_equal(url, own_url) && daemon_listens(pod->daemon, METRICS_PORT) && !is_frozen(pod->daemon))
+			(void)snprintf(call->body, sizeof(call->body), "\nticdc_drain_ready %d\n",
+				       daemon_reports_ready(pod->daemon));
+	}
 }
 
 struct td_http_call *td_http_start(struct td_http_client *client, const struct td_http_request *request,
@@ -32,8 +47,10 @@ struct td_http_call *td_http_start(struct td_http_client *client, const struct t
 	transcript_add(sim_now_ms(), daemon_of_http_client(client)->pod->name, "to a sidecar: %s %s timeout_ms=%lld",
 		       request->method, request->url, (long long)request->total_timeout_ms);
 	*call = (struct td_http_call){.done = done, .userdata = userdata};
-	call->timer = td_timer_new(daemon_of_http_client(client)->loop, time_out, call);
-	td_timer_arm(call->timer, request->total_timeout_ms);
+	call->timer = td_timer_new(daemon_of_http_client(client)->loop, finish, call);
+	if (!is_controller(daemon_of_http_client(client)->pod))
+		serve(call, request->url);
+	td_timer_arm(call->timer, call->body[0] ? world.traits.latency_ms : request->total_timeout_ms);
 	return call;
 }
 

@@ -74,6 +74,11 @@ static struct td_endpoints_state read_state(const struct daemon *daemon)
 	return state;
 }
 
+bool daemon_reports_ready(const struct daemon *daemon)
+{
+	return !read_state(daemon).not_drainable;
+}
+
 bool daemon_reports_protection_lost(const struct daemon *daemon)
 {
 	return read_state(daemon).protection_lost;

@@ -2,6 +2,7 @@
  * hook, SIGTERM and deadline for each container; a restart that has begun ends before the pod stops; no
  * restart and no new status while it stops; then the last phase, and only then the removal of the object. */
 #include "judges/judges.h"
+#include "judges/pauses.h"
 
 #include "base/json.h"
 #include "base/text.h"
@@ -199,6 +200,8 @@ static bool run_hook(struct pod *pod, struct container *container)
 	}
 	if (hook->exchange && exchange_state(hook->exchange) == EXCHANGE_SUCCEEDED) {
 		pod->is_sidecar_released |= !is_ticdc && pod->is_stopping;
+		if (!is_ticdc && pod->is_stopping)
+			judge_sidecar_release(pod);
 		hook->exit_within_ms = exchange_exit_within_ms(hook->exchange);
 		return true;
 	}

@@ -168,6 +168,8 @@ static void judge_completion(const struct api_request *request)
 			sim_object("rule 3: the status becomes Complete while %s does not match", pod->name);
 	if (judge.missing.ms > NOTICE_MS && is_pod_missing())
 		sim_object("rule 3: the status becomes Complete while a pod is missing");
+	if (has_unended_pause() && judge.resumed_ms < request->sent_ms - FRESH_MS)
+		sim_object("rule 3: the status becomes Complete while our pause is open");
 }
 
 /* A finished rollout outlasts a pod that is briefly away, but it does not finish beside such a
@@ -197,18 +199,30 @@ static bool names_any_changefeed(const char *message)
 	return false;
 }
 
+/* The controller's cache has no names of paused changefeeds, but their report has. */
+static bool names_report_of_open_pause(const char *message)
+{
+	const json_t *report;
+
+	for (size_t i = 0; (report = api_at("drainrequests", i)); i++)
+		if (node_at(report, "status.pause") && strstr(message, text_at(report, "metadata.name")))
+			return true;
+	return false;
+}
+
 static void judge_new_reason(const json_t *template, const struct api_request *request)
 {
 	const char *reason = judge.claim.reason;
+	const char *message = text_at(template, "status.message");
 
 	if (is_equal(reason, "Looking"))
 		judge_first_look(template);
 	if (is_equal(reason, "Complete"))
 		judge_completion(request);
-	if (is_equal(reason, "NoProgress") && !names_any_changefeed(text_at(template, "status.message")))
+	if (is_equal(reason, "NoProgress") && !names_any_changefeed(message) && !names_report_of_open_pause(message))
 		sim_object("rule 6: NoProgress names no changefeed");
 	if (is_equal(reason, "NoProgress") && world.traits.has_stuck_changefeed && !may_need_plain_stop() &&
-	    strstr(text_at(template, "status.message"), "default/users"))
+	    strstr(message, "default/users"))
 		sim_object("rule 6: the rollout waits for a changefeed that has never replicated");
 }
 

@@ -53,6 +53,7 @@ extern const struct life scripts_settings[];
 extern const struct life scripts_holds[];
 extern const struct life scripts_new_tables[];
 extern const struct life scripts_overlaps[];
+extern const struct life scripts_open_pauses[];
 extern const struct life scripts_single_moves[];
 extern const struct life scripts_hand_offs[];
 extern const struct life scripts_ways[];
