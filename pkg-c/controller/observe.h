@@ -7,6 +7,7 @@
 #include "controller/dry_run.h"
 #include "controller/changefeed_watch.h"
 #include "controller/draining_watch.h"
+#include "controller/fault_watch.h"
 #include "controller/forecast.h"
 #include "controller/load_probe.h"
 #include "controller/metrics_watch.h"
@@ -28,6 +29,7 @@ struct td_observer {
 	const struct td_draining_watch *draining_watch;
 	const struct td_changefeed_watch *changefeed_watch;
 	const struct td_metrics_watch *metrics_watch;
+	const struct td_fault_watch *fault_watch;
 	const struct td_dry_run *dry_run;
 	const struct td_forecast *forecast;
 	const struct td_previewer *previewer;

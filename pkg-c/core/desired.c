@@ -30,7 +30,7 @@ bool td_desired_equal(const struct td_desired *a, const struct td_desired *b)
 	       a->deadline_ms == b->deadline_ms && a->extension_ms == b->extension_ms &&
 	       a->stops_at_once == b->stops_at_once && a->allows_batches == b->allows_batches &&
 	       a->endpoint_is_guess == b->endpoint_is_guess && a->lacks_port == b->lacks_port &&
-	       a->waits_for_hopeless == b->waits_for_hopeless &&
+	       a->has_fault == b->has_fault && a->waits_for_hopeless == b->waits_for_hopeless &&
 	       a->lag_limit_ms == b->lag_limit_ms && a->exit_timer_ms == b->exit_timer_ms &&
 	       a->all_terminating == b->all_terminating &&
 	       are_same_pauses(&a->pauses, &b->pauses) &&

@@ -73,6 +73,8 @@ struct td_desired {
 	/* True if the pod is on the host network, and does not tell TiCDC's port. No request can
 	 * then be sent to its TiCDC. */
 	bool lacks_port;
+	/* True if the pod's own sidecar has a fault (daemon/fault.h), and no helper is at work. */
+	bool has_fault;
 	/* When the drain or the dry run was requested. */
 	int64_t since_ms;
 	/* When the drain times out, or 0 for never. */

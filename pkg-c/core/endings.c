@@ -403,6 +403,37 @@ static bool is_handed_off(const struct td_core *core)
 	return td_hand_off_is_over(core) && !td_proof_may_follow_hand_off(core);
 }
 
+/* ---- a sidecar that cannot work ---- */
+
+/* True if the pod's work is on its way. A stop amid those moves could lose rows, and a drain that
+ * has begun needs no API server. TiCDC carries it on without a password, too. */
+static bool is_being_emptied(const struct td_core *core)
+{
+	bool has_progress = !td_elapsed(core, core->last.progress_ms, TD_FAULTY_HOLD_MS);
+
+	if (!td_elapsed(core, core->last.moved_ms, OWN_MOVE_MS))
+		return true;
+	if (!td_core_has_begun_drain(core))
+		return false;
+	return !td_core_is_failing(core, TD_REQUEST_DRAIN) || has_progress ||
+	       td_core_shows(core, TD_RULE_MOVES);
+}
+
+/* True if the pod's stop would restart a maintainer amid the moves of another pod's drain. */
+static bool moves_tables_for_peer(const struct td_core *core)
+{
+	return core->peers.has_unfinished_drain && td_core_shows(core, TD_RULE_MOVES);
+}
+
+static bool is_held_by_fault(const struct td_core *core)
+{
+	if (!core->desired.has_fault || !core->desired.pod_terminating)
+		return false;
+	if (is_being_emptied(core) || moves_tables_for_peer(core))
+		return false;
+	return td_elapsed(core, core->desired.since_ms, TD_FAULTY_HOLD_MS);
+}
+
 /* ---- the table ---- */
 
 #define IN(state) (1U << TD_STATE_##state)
@@ -491,6 +522,8 @@ static const struct ending {
 		{"tables_stalled", UNTIL_EMPTY, td_stalls_block_tables, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_LAG_GROWS] =
 		{"lag_grows", UNTIL_PROVEN, td_stalls_cost_too_much, TD_STATE_UNDRAINABLE, NULL},
+	[TD_ENDING_SIDECAR_FAULT] =
+		{"sidecar_fault", UNTIL_EMPTY, is_held_by_fault, TD_STATE_UNDRAINABLE, NULL},
 };
 /* clang-format on */
 static_assert(sizeof(endings) / sizeof(endings[0]) == TD_ENDING_COUNT, "a row for each cause");

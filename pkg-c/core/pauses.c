@@ -23,10 +23,15 @@ static const struct td_known_changefeeds *records(const struct td_core *core)
 	return core->known ? core->known : &none;
 }
 
-/* Returns the end of a wait, which leaves the drain at least half of its remaining time. */
+/* Returns the end of a wait, which leaves the drain at least half of its remaining time. A sidecar
+ * with a fault can pause nothing, so it does not wait for that beyond its own limit. */
 static int64_t wait_end_ms(const struct td_core *core, int64_t from_ms, int64_t span_ms)
 {
-	return from_ms + td_min_ms(span_ms, (core->desired.deadline_ms - from_ms) / 2);
+	int64_t end_ms = from_ms + td_min_ms(span_ms, (core->desired.deadline_ms - from_ms) / 2);
+
+	if (!core->desired.has_fault || td_core_has_begun_drain(core))
+		return end_ms;
+	return td_min_ms(end_ms, core->desired.since_ms + TD_FAULTY_HOLD_MS);
 }
 
 static bool has_time(const struct td_core *core, int64_t from_ms, int64_t span_ms)

@@ -32,6 +32,9 @@
 /* Any state of a drain: a sick, terminating pod is released, and its TiCDC ends, within this time.
  */
 #define TD_SICK_POD_STOPS_MS 120000
+/* Any state of a terminating pod: how long a sidecar with a fault waits for a drain to begin. A
+ * helper begins within 30 s, and with the last report the stop is held for under a minute. */
+#define TD_FAULTY_HOLD_MS 45000
 /* Drained, terminal states: the poll interval for a terminating pod, which may stop at any moment.
  */
 #define TD_TERMINATING_POLL_MS 3000

@@ -10,12 +10,24 @@
 #include "api/pod_endpoint.h"
 #include "core/core.h"
 #include "daemon/endpoints.h"
+#include "daemon/fault.h"
 #include "daemon/off_switch.h"
 #include "remote/remote_drain.h"
 #include "api/termination.h"
 #include "kube/config.h"
 #include "settings/config.h"
 #include "settings/reload.h"
+
+/* What the sidecar's readiness checks have found since its container started. */
+struct td_readiness_memory {
+	/* When the checks first began. */
+	int64_t started_ms;
+	/* True once all checks have passed. */
+	bool has_passed;
+	/* True once they have, or a fault or the off switch has let the pod be Ready. */
+	bool is_ready;
+	struct td_fault fault;
+};
 
 /* The state that survives a restart of the daemon. The supervisor (the parent process, which
  * restarts the daemon) keeps it in shared memory. It starts zeroed. */
@@ -24,7 +36,7 @@ struct td_shared_state {
 	 * It is 0 until the first successful start in this container. */
 	uint64_t heartbeats;
 	struct td_termination termination;
-	bool was_ready;
+	struct td_readiness_memory readiness;
 	/* The last position of the off switch. */
 	bool is_switched_off;
 	/* Which kind of drain API the local TiCDC has. The readiness check detects it. */

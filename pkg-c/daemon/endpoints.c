@@ -3,6 +3,7 @@
 #include "daemon/endpoints.h"
 
 #include "base/buf.h"
+#include "base/text.h"
 #include "api/drainrequest.h"
 #include "autopause/overview.h"
 #include "core/states.h"
@@ -42,9 +43,18 @@ static const char *not_ready_reason(const struct td_endpoints *endpoints)
 
 static void reply_readiness(const struct td_endpoints *endpoints, struct td_http_exchange *exchange)
 {
-	const char *not_ready = not_ready_reason(endpoints);
+	struct td_endpoints_state state = {0};
+	char text[sizeof(TD_READY_WITH_FAULT) + TD_MESSAGE_MAX];
 
-	reply_text(exchange, not_ready ? 503 : 200, not_ready ? not_ready : "ok\n");
+	endpoints->get_state(&state, endpoints->userdata);
+	if (state.not_ready) {
+		reply_text(exchange, 503, state.not_ready);
+	} else if (state.fault) {
+		td_snprintf_utf8(text, sizeof(text), TD_READY_WITH_FAULT "%s", state.fault);
+		reply_text(exchange, 200, text);
+	} else {
+		reply_text(exchange, 200, "ok\n");
+	}
 }
 
 static bool defers_probes(const struct td_endpoints *endpoints)

@@ -11,6 +11,9 @@ struct td_core;
 /* The most series of the metric ticdc_drain_sidecar_lost. */
 #define TD_LOST_SERIES_MAX 64
 
+/* With a fault, /readyz responds with 200, and with this text before the fault. */
+#define TD_READY_WITH_FAULT "ready, but cannot drain: "
+
 /* The state that the endpoints report. Strings are borrowed until the response is sent. */
 struct td_endpoints_state {
 	const char *version;
@@ -18,6 +21,8 @@ struct td_endpoints_state {
 	const char *not_ready;
 	/* Why a drain of this pod would fail now, or NULL if no reason is known. */
 	const char *not_drainable;
+	/* The sidecar's fault (fault.h), or NULL. */
+	const char *fault;
 	const struct td_core *core;
 	const struct td_informer *drains;
 	int64_t wall_ms;

@@ -45,6 +45,10 @@ enum td_flush td_target_flush_state(const struct td_target *target);
  * API. See td_driver_enable_managed(). */
 void td_target_enable_managed(struct td_target *target);
 
+/* Tells the next reconciles why the pod's own sidecar cannot drain it (daemon/fault.h), or with
+ * NULL that it can. The text is copied. */
+void td_target_set_fault(struct td_target *target, const char *fault);
+
 const struct td_core *td_target_core(const struct td_target *target);
 
 /* Returns the drain's status as of the last reconcile. */

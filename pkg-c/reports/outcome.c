@@ -345,14 +345,16 @@ static bool has_reached_limit(const struct td_outcome_input *input,
 
 static void name_limit(const struct td_outcome_input *input, struct td_drain_status *status)
 {
-	if (td_termination_is_immediate(input->termination))
+	if (td_termination_is_immediate(input->termination)) {
+		status->reason = "SwitchedOff";
 		set_message(status,
 			    "%s stops UNDRAINED: the drains are switched off, by the command off "
 			    "or by maxDrainSeconds=0. " TD_UNDRAINED_EFFECT,
 			    input->pod_name);
-	else
+	} else {
 		append(status, ". The setting maxDrainSeconds limits a drain to %lld s",
 		       (long long)input->termination->limit.seconds.value);
+	}
 	td_drain_append_slow_exit(input->core, status);
 }
 
@@ -486,6 +488,8 @@ static void add_advice(const struct td_outcome_input *input, struct td_drain_sta
 			(td_core_ran_until_ms(core, input->now_ms) - drain.desired->since_ms) /
 				1000,
 			status);
+	if (drain.ending == TD_ENDING_SIDECAR_FAULT && status->phase == TD_PHASE_UNDRAINED)
+		append(status, ". The fault: %s", input->fault);
 	if (is_limited)
 		name_limit(input, status);
 	if (lacks_progress(input, status))

@@ -14,6 +14,8 @@ struct td_outcome_input {
 	const struct td_core *core;
 	const struct td_termination *termination;
 	const char *pod_name;
+	/* Why the pod's own sidecar cannot drain it, or "". */
+	const char *fault;
 	/* The pod as it was last seen. It is zeroed if it was never seen. */
 	const struct td_pod *pod;
 	/* The DrainRequest with the last written status of this drain, or NULL. */

@@ -7,6 +7,7 @@
 #include "autopause/resumer.h"
 #include "drain/target.h"
 #include "sidecar/gate.h"
+#include "sidecar/readiness.h"
 
 struct td_local_drain;
 
@@ -16,6 +17,7 @@ struct td_local_drain_options {
 	const struct td_context *context;
 	struct td_gate *gate;
 	struct td_resumer *resumer;
+	struct td_readiness *readiness;
 	struct td_termination *termination;
 	struct td_core_snapshot *process;
 	/* Output: whether the pod uses the host network. It is set once the pod has been read. */

@@ -2,21 +2,37 @@
  * access to TiCDC), and that the changefeeds have caught up since the pod was replaced. After a
  * drain, they also wait for the rebalance to begin.
  *
- * The checks run when the pod starts, so that a fault stops a rollout at its first pod. Once ready,
- * the pod stays ready, because it would otherwise lose its traffic. After a restart of the
- * sidecar's container all checks run again, except for the wait for the changefeeds. */
+ * The checks run when the pod starts. The pod becomes Ready without them if they find a fault
+ * (daemon/fault.h), or if the drains are off. Once Ready, the pod stays so, because it would
+ * otherwise lose its traffic. After a restart of the sidecar's container all checks run again,
+ * except for the wait for the changefeeds. */
 #ifndef TD_SIDECAR_READINESS_H
 #define TD_SIDECAR_READINESS_H
 
-#include "api/context.h"
+#include "daemon/daemon.h"
 
 struct td_readiness;
 
-/* Starts the readiness checks. They set *was_ready when they have passed, and set *family to the
- * way in which this TiCDC can be drained. Keep both variables in struct td_shared_state, which
- * survives a crash of this process. */
-struct td_readiness *td_readiness_new(const struct td_context *context, bool *was_ready,
-				      enum td_family *family);
+/* Starts the readiness checks. They set *family to the way in which this TiCDC can be drained. Keep
+ * *memory and *family in struct td_shared_state, which survives a crash of this process. */
+struct td_readiness *td_readiness_new(const struct td_context *context,
+				      struct td_readiness_memory *memory, enum td_family *family);
+
+/* Makes the pod Ready if the drains are off. Call it when the off switch may have changed. */
+void td_readiness_follow_switch(struct td_readiness *readiness);
+
+/* Repeats the checks of the token and the login, unless that has just been done. Call it while a
+ * stop waits in vain, because either may have changed since the last check. */
+void td_readiness_recheck(struct td_readiness *readiness);
+
+/* Returns the sidecar's fault and what to do about it, or NULL. */
+const char *td_readiness_fault(const struct td_readiness *readiness);
+
+/* Returns the same if the fault limits the pod's stop, and otherwise NULL. */
+const char *td_readiness_lasting_fault(const struct td_readiness *readiness);
+
+/* True if the fault keeps the sidecar from using TiCDC. */
+bool td_readiness_lacks_ticdc(const struct td_readiness *readiness);
 
 /* Returns what is missing and what to do about it, or NULL if the pod is ready. */
 const char *td_readiness_not_ready_reason(const struct td_readiness *readiness);
@@ -26,7 +42,7 @@ bool td_readiness_ticdc_responds(const struct td_readiness *readiness);
 
 /* Returns why a drain of this pod would fail now, or NULL. The result feeds the metric
  * ticdc_drain_ready and its alert. It can change after the pod is Ready, because the sidecar checks
- * every 10 minutes whether TiCDC still accepts its credentials. */
+ * every 10 minutes whether the API server and TiCDC still accept its credentials. */
 const char *td_readiness_not_drainable_reason(const struct td_readiness *readiness);
 
 #endif

@@ -84,7 +84,7 @@ def scenario_certificate_of_another_name_is_refused():
         cluster.create_pod("ticdc-3")
         wait_for("an event says why the pod is not Ready", lambda: any(
             event["reason"] == "NotReady" and "subject name" in event["message"] for event in cluster.events()))
-        assert not cluster.is_ready("ticdc-3")
+        assert not cluster.can_drain("ticdc-3")
 
 
 @alarms.expect("NotReady")

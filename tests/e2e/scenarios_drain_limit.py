@@ -43,7 +43,7 @@ def scenario_drain_limit_of_zero_leaves_only_requests():
     with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
         set_for_all(cluster, "max-drain-seconds: 0\n")
         stop = Stop(cluster, cluster.ticdc_owner_pod()).delete()
-        stop.undrained("TimedOut", "maxDrainSeconds=0", "abort TiCDC")
+        stop.undrained("SwitchedOff", "maxDrainSeconds=0", "abort TiCDC")
         report = final_report(stop)
         assert report["phase"] == "Undrained" and "maxDrainSeconds" in report["message"], report
         cluster.wait_replaced(stop.pod, stop.uid)

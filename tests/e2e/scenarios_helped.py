@@ -9,11 +9,9 @@ import tempfile
 
 import alarms
 from claims import Stop, cluster_of, daemon_of, followers, holds, processes_of
-from harness import PATIENCE_S, wait_for
+from harness import wait_for
 from ports import reserve_port
 from steps import frozen_moves
-
-SHORT_GRACE_S = 60  # for the drains that only their deadline ends
 
 
 def emptied(stop):
@@ -36,7 +34,7 @@ def scenario_helped_with_a_wrong_port():
     """The sidecar asks for help, so its neighbours do not wait for a sign that it has failed."""
     with cluster_with_a_wrong_port() as cluster:
         stop = Stop(cluster, cluster.pods[-1])
-        assert not cluster.is_ready(stop.pod)
+        assert not cluster.can_drain(stop.pod)
         stop.delete()
         assert stop.end()["phase"] == "Drained"
         emptied(stop)
@@ -153,10 +151,10 @@ def scenario_helped_by_the_only_one_with_a_password():
 
 def scenario_helped_by_nobody():
     """All passwords are wrong. The report goes on saying so, whoever tries."""
-    with cluster_of("N1", early_allowed=True, grace=SHORT_GRACE_S, password="old") as cluster:
+    with cluster_of("N1", early_allowed=True, password="old") as cluster:
         cluster.fault("auth_401", user="drainer", password="new")
         stop = Stop(cluster).delete()
-        stop.undrained("TimedOut", "401", timeout=PATIENCE_S + SHORT_GRACE_S)
+        stop.undrained("Undrainable", "401")
         messages = stop.messages()
         since_refusal = list(itertools.dropwhile(lambda message: "401" not in message, messages))
         assert len(since_refusal) > 1 and all("401" in message for message in since_refusal), messages
@@ -164,10 +162,10 @@ def scenario_helped_by_nobody():
 
 def scenario_refused_moves_managed():
     """All passwords are wrong where the sidecars move the work. The report says so, and blames no version of TiCDC."""
-    with cluster_of("M", early_allowed=True, password="old", grace=SHORT_GRACE_S) as cluster:
+    with cluster_of("M", early_allowed=True, password="old") as cluster:
         cluster.fault("auth_401", user="drainer", password="new")
         stop = Stop(cluster).delete()
-        stop.undrained("TimedOut", "401", "200 tables were not moved", timeout=PATIENCE_S + SHORT_GRACE_S)
+        stop.undrained("Undrainable", "401", "200 tables were not moved")
 
 
 def scenario_refused_and_empty():

@@ -103,14 +103,11 @@ def scenario_host_network_without_a_port_holds_no_pod():
 
 @alarms.expect("NotReady")
 def scenario_host_network_with_several_ports_drains_once_the_value_is_set():
-    def can_drain(pod):
-        return "\nticdc_drain_ready 1\n" in cluster.ask_sidecar(pod, "/metrics")
-
     with on_host_network(SEVERAL) as cluster:
         wait_for("a Warning names the value", lambda: any(CURE in event["message"] for event in cluster.events()))
-        assert all(cluster.is_ready(pod) and not can_drain(pod) for pod in cluster.pods)
+        assert all(cluster.is_ready(pod) and not cluster.can_drain(pod) for pod in cluster.pods)
         cluster.set_port()
-        wait_for("the sidecars have the value", lambda: all(map(can_drain, cluster.pods)))
+        wait_for("the sidecars have the value", lambda: all(map(cluster.can_drain, cluster.pods)))
         Stop(cluster).delete().drained()
 
 

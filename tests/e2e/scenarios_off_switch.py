@@ -47,7 +47,7 @@ def busiest(cluster):
 
 def expect_immediate_stop(cluster, stop):
     """The pod is healthy, so a sidecar that held it would have asked TiCDC for its drain."""
-    stop.delete().undrained("TimedOut", "switched off")
+    stop.delete().undrained("SwitchedOff", "switched off")
     cluster.wait_replaced(stop.pod, stop.uid)
     assert holds(stop.stop()["truth"]) and not stop.answers(), stop.stop()
     cluster.wait_for_ticdc()

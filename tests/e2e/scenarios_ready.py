@@ -52,9 +52,10 @@ def ready_when_ticdc_takes_the_password(family):
         cluster.wait_replaced(stop.pod, stop.uid)
         uid = cluster.pod(stop.pod)["metadata"]["uid"]
         wait_for("it is said", lambda: any("ticdc.basicAuth.secretName" in said for said in events_of(cluster, uid, "NotReady")))
-        assert not cluster.is_ready(stop.pod)
+        wait_for("it is Ready all the same", lambda: cluster.is_ready(stop.pod))
+        assert not cluster.can_drain(stop.pod)
         cluster.set_password("new")
-        wait_for("it is ready", lambda: cluster.is_ready(stop.pod))
+        wait_for("it can be drained", lambda: cluster.can_drain(stop.pod))
 
 
 def scenario_ready_when_ticdc_takes_the_password_native():

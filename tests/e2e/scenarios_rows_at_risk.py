@@ -75,7 +75,7 @@ def scenario_rows_at_risk_with_the_drains_off():
         sick = Stop(cluster)
         entry = hang_in(sick)
         cluster.kube_sim("POST", "/sim/fault", {"resource": "events", "action": "delay", "delayMs": SLOW_EVENT_MS})
-        sick.delete().undrained("TimedOut", "maxDrainSeconds=0")
+        sick.delete().undrained("SwitchedOff", "maxDrainSeconds=0")
         ended = wait_for("the sidecar has ended", lambda: sick.event("exited", "ticdc-drain"))
         outlived_ms = ended["t"] - sick.event("delete-requested", "")["t"]
         assert outlived_ms >= SLOW_EVENT_MS, f"the sidecar ended after {outlived_ms} ms, with its Warning in flight"
@@ -90,7 +90,7 @@ def scenario_rows_at_risk_without_an_api_server():
         entry = hang_in(sick)
         for verb in ("create", "patch"):
             cluster.kube_sim("POST", "/sim/fault", {"verb": verb, "userAgent": "ticdc-drain", "action": "hang"})
-        sick.delete().undrained("TimedOut", "maxDrainSeconds=0")
+        sick.delete().undrained("SwitchedOff", "maxDrainSeconds=0")
         assert_is_logged(sick, entry)
         wait_for("the sidecar has ended", lambda: sick.event("exited", "ticdc-drain"))
         assert not sick.status(), sick.status()

@@ -77,7 +77,7 @@ def scenario_unknown_key_in_the_settings_blocks_no_known_key():
         cluster.set_settings("max-drain-second: 90\n")
         wait_for("an event names the misspelled key", lambda: warnings_about('"max-drain-second"'))
         crash_daemon(cluster, stop.pod)
-        stop.delete().undrained("TimedOut", "maxDrainSeconds=0")
+        stop.delete().undrained("SwitchedOff", "maxDrainSeconds=0")
 
 
 @alarms.expect("WrongSettings")
@@ -161,7 +161,7 @@ def scenario_pod_whose_options_and_settings_lead_to_no_ticdc():
             pod = cluster.pods[-1]
             wait_for("an event tells it", lambda: any(event["reason"] == "NotReady" and "no TiCDC gives a valid status" in event["message"] and
                                                       event["involvedObject"]["name"] == pod for event in cluster.events()))
-            assert not cluster.is_ready(pod)
+            assert not cluster.can_drain(pod)
             with open(path, "w", encoding="ascii") as out:
                 out.write(f"ticdc-address: {cluster.capture_of(pod)['address']}\n")
-            wait_for("it is ready", lambda: cluster.is_ready(pod))
+            wait_for("it can be drained", lambda: cluster.can_drain(pod))

@@ -125,6 +125,11 @@ static void arrange(struct script *s, enum td_ending ending)
 	case TD_ENDING_LAG_GROWS:
 		s->health.added_lag_ms = TD_STALL_MS;
 		break;
+	case TD_ENDING_SIDECAR_FAULT:
+		s->goal.has_fault = true;
+		s->fails[TD_REQUEST_DRAIN] = "401";
+		s->cause = TD_ERROR_CAUSE_LOGIN_REFUSED;
+		break;
 	case TD_ENDING_NONE:
 	case TD_ENDING_COUNT:
 		break;
@@ -345,6 +350,27 @@ static void an_owner_whose_list_is_refused_stops_with_all_pods(void **state)
 	script_delete(&s);
 	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS), 60000, 80000);
 	assert_int_equal(s.core.ending, TD_ENDING_ALL_PODS_REFUSED);
+}
+
+static void a_fault_of_the_sidecar_holds_a_stop_for_45_s(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with(&s, TD_ENDING_SIDECAR_FAULT);
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS), 44000, 46000);
+}
+
+static void a_fault_of_the_sidecar_ends_a_begun_drain_only_when_no_work_leaves(void **state)
+{
+	struct script s;
+
+	(void)state;
+	begin_with(&s, TD_ENDING_SIDECAR_FAULT);
+	s.status.liveness = TD_DRAINING;
+	script_pass(&s, 40000);
+	s.counts.dispatchers--;
+	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS), 44000, 50000);
 }
 
 static void a_refused_resignation_does_not_end_a_drain(void **state)
@@ -712,6 +738,8 @@ int main(void)
 		cmocka_unit_test(a_refused_drain_waits_until_a_list_shows_that_all_pods_terminate),
 		cmocka_unit_test(a_refused_drain_waits_for_a_minute_after_work_last_left),
 		cmocka_unit_test(an_owner_whose_list_is_refused_stops_with_all_pods),
+		cmocka_unit_test(a_fault_of_the_sidecar_holds_a_stop_for_45_s),
+		cmocka_unit_test(a_fault_of_the_sidecar_ends_a_begun_drain_only_when_no_work_leaves),
 		cmocka_unit_test(a_refused_resignation_does_not_end_a_drain),
 		cmocka_unit_test(the_process_is_read_at_once_when_its_hook_leaves),
 		cmocka_unit_test(after_the_end_a_process_without_a_hook_is_read_until_its_port_closes),

@@ -31,6 +31,7 @@ struct td_http_exchange {
 	enum exchange_state state;
 	bool is_closed; /* by the client */
 	int64_t heard_ms;
+	int status;
 	char line[512];
 	int exit_within_s;
 	void (*on_end)(struct pod *pod, const char *line);
@@ -72,6 +73,19 @@ static struct td_endpoints_state read_state(const struct daemon *daemon)
 
 	endpoints->get_state(&state, endpoints->userdata);
 	return state;
+}
+
+int daemon_read_readiness(struct daemon *daemon, int port, char *into, size_t size)
+{
+	const struct td_http_server *server = find_server(daemon, port);
+	struct td_http_exchange exchange = {.daemon = daemon};
+
+	if (!server)
+		return 0;
+	exchange.route = find_route(server, "/readyz");
+	exchange.route->handler(&exchange, exchange.route->userdata);
+	(void)td_strlcpy_utf8(into, size, exchange.line);
+	return exchange.status;
 }
 
 bool daemon_reports_ready(const struct daemon *daemon)
@@ -192,6 +206,8 @@ void td_http_reply(struct td_http_exchange *exchange, int status, const char *co
 {
 	transcript_add(sim_now_ms(), exchange->daemon->pod->name, "answers %s: %d %s %.*s", exchange->route->path, status,
 		       content_type, (int)len, body);
+	exchange->status = status;
+	td_snprintf_utf8(exchange->line, sizeof(exchange->line), "%.*s", (int)len, body);
 	exchange->state = status == 200 ? EXCHANGE_SUCCEEDED : EXCHANGE_FAILED;
 }
 

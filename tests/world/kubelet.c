@@ -312,6 +312,10 @@ struct pod *pod_create(const struct pod *model, json_t *object)
 	pod->sidecar.name = item_with(containers, "name", "ticdc-drain") ? "ticdc-drain" : NULL;
 	pod->grace_ms = SECONDS(json_integer_value(node_at(object, "spec.terminationGracePeriodSeconds")));
 	pod->is_removed = !object;
+	if (pod->flaw == FLAW_TOKEN)
+		pod->trouble_until_ms[TROUBLE_NO_TOKEN] = NEVER;
+	if (pod->flaw != FLAW_NONE && pod->flaw != FLAW_METRICS_PORT)
+		note_mishap(MISHAP_POD, NEVER / 2);
 	assign_address(pod);
 	if (object) {
 		(void)json_object_set_new(node_at(object, "spec"), "nodeName", json_sprintf("node-of-%s", pod->name));

@@ -88,6 +88,7 @@ static void create(struct owner *owner, int ordinal)
 	json_t *object = pod_object_new(&model);
 	bool lacks_sidecar = world.traits.first_version.text == NO_SIDECAR || world.traits.new_pods_lack_sidecars;
 
+	model.flaw = world.traits.flaw_of_new_pods;
 	if (world.traits.has_merged_sidecars && !lacks_sidecar)
 		object = with_sidecar(&model, object, world.traits.first_version);
 	object = admission_admit(object, false);

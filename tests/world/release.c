@@ -69,7 +69,7 @@ void release_template_changed(const json_t *template)
 
 void controller_create(void)
 {
-	struct pod model = {.version = world.release.version};
+	struct pod model = {.version = world.release.version, .flaw = world.traits.flaw_of_controller};
 
 	(void)snprintf(model.name, sizeof(model.name), "controller-%d", world.pod_count);
 	(void)pod_create(&model, controller_object_new(model.name));

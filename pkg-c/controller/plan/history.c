@@ -286,6 +286,24 @@ void td_history_follow_own_drain(struct td_pod_history *history, struct td_pod_s
 	pod->drain_asked = history->drain_asked;
 }
 
+void td_history_follow_removal(const struct td_pod_history *history, enum td_rollout_mode mode,
+			       struct td_clock *clock, struct td_pod_snapshot *pod)
+{
+	struct td_drain_snapshot *drain = &pod->drain;
+	bool has_begun = drain->phase == TD_DRAIN_DONE || pod->process == TD_PROCESS_DRAINED;
+
+	if (mode != TD_ROLLOUT_REMOVE || !pod->sidecar_fault)
+		return;
+	if (!drain->lacks_access || drain->is_external || has_begun)
+		return;
+	if (drain->phase == TD_DRAIN_RUNNING &&
+	    !td_clock_reached_or_wake(clock, history->drain_since_ms + TD_FAULTY_HOLD_MS))
+		return;
+	drain->is_ruled_out = true;
+	/* A new request would meet the same fault. */
+	drain->retry_due = false;
+}
+
 bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,
 			    struct td_clock *clock)
 {

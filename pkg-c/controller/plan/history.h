@@ -122,6 +122,11 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 			     struct td_clock *clock, struct td_drain_snapshot *ret);
 /* Sets pod->drain_asked, unless TiCDC shows that the controller's drain is over. */
 void td_history_follow_own_drain(struct td_pod_history *history, struct td_pod_snapshot *pod);
+
+/* In a removal, rules out the drain of a pod whose sidecar has a fault, once the helpers have had
+ * their time. The user should not have to repair ticdc-drain to be rid of it. */
+void td_history_follow_removal(const struct td_pod_history *history, enum td_rollout_mode mode,
+			       struct td_clock *clock, struct td_pod_snapshot *pod);
 /* Records the work that the pod's DrainRequest shows as left. Returns true if that has been the
  * same for TD_NO_PROGRESS_MS. */
 bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,

@@ -65,6 +65,11 @@ bool td_only_sidecar_fails(const struct td_snapshot *snapshot, const struct td_c
  * else NULL. Neither silence nor an undrainable TiCDC proves that. */
 const struct td_condition *td_find_wrong_values(const struct td_snapshot *snapshot);
 
+/* Returns a pod whose sidecar has a fault that stops the rollout, or NULL. An update may repair an
+ * outdated sidecar, so that counts only with counts_outdated. No fault stops a removal. */
+const struct td_pod_snapshot *td_find_faulty_sidecar(const struct td_snapshot *snapshot,
+						     bool counts_outdated);
+
 /* True if wrong values keep the pod from being replaced. A broken or drained pod has nothing to
  * lose. */
 bool td_dry_run_guards(const struct td_pod_snapshot *pod);
