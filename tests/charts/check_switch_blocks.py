@@ -3,14 +3,13 @@ import re
 import subprocess
 import unittest
 
-from check_docs import PLAIN, TREE, pages, section
+from check_docs import TREE, pages, section
 
 # A command that writes prints what it was given. The generated patch is just the text of the settings.
 TOOLS = """
 kubectl() {
   case "$*" in
     'get sidecartemplate'*) printf %s "$LIVE_MODE" ;;
-    'get drains'*) ;;
     get*--ignore-not-found*) printf %s "${STORED-}" ;;
     get*) [ "${STORED+exists}" ] ;;
     create*--dry-run=client*) printf %s "${6#--from-literal=settings.yaml=}" ;;
@@ -36,7 +35,7 @@ def blocks(page, heading):
 
 def paste(block, **variables):
     env = {"PATH": "/usr/bin:/bin", "NS": "ns", "CHART": "chart", "VALUES": "values", "VERSION": "1", **variables}
-    script = TOOLS + blocks(PLAIN, "Check for open pauses")[0] + block
+    script = TOOLS + block
     return subprocess.run(["sh", "-uc", script], env=env, capture_output=True, text=True, check=False)
 
 
@@ -66,7 +65,7 @@ class WaitingBlocks(unittest.TestCase):
         for block, mode in self.cases():
             done = paste(block, REGISTRY="registry", LIVE_MODE=self.IDLE_MODE[mode])
             self.assertNotEqual(done.returncode, 0, block)
-            commands = done.stdout.removeprefix("Open pauses: none\n").splitlines()
+            commands = done.stdout.splitlines()
             self.assertEqual([self.mode_set_by(line) for line in commands], [mode], block)
 
     def test_a_block_succeeds_in_its_mode(self):

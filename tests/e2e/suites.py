@@ -39,6 +39,7 @@ PLUMBING = (
     "sidecar_of_the_last_release_helps_a_current_sidecar", "current_sidecar_helps_a_sidecar_of_the_last_release",
     # TLS and passwords.
     "autopause_is_resumed_by_the_controller_with_tls_and_a_password", "plain_commands_with_tls_and_a_password",
+    "autopause_is_resumed_by_the_last_sidecar_with_tls_and_a_password",
     "first_rollout_over_mutual_tls", "tables_leave_first_in_a_request_with_tls",
     "connections_rule_out_the_drain_with_tls",
     "rebalance_works_with_tls", "few_tables_with_tls_are_handed_off", "peers_freeze_classic",

@@ -387,6 +387,25 @@ static void before_the_resume_only_a_lost_checkpoint_gets_a_request(void **state
 			 TD_SEND_RESIGN);
 }
 
+static void before_the_resume_a_changefeed_that_has_run_in_two_looks_ends_its_pause(void **state)
+{
+	const struct td_pause_view *second_look = VIEW(20, .changefeed = &running, .has_run_before = true);
+	struct td_pause pause = pause_in(TD_PAUSE_PAUSING);
+
+	(void)state;
+	(void)td_pause_step_to_keep(&pause, second_look);
+	assert_int_equal(pause.state, TD_PAUSE_PAUSING);
+	pause = pause_in(TD_PAUSE_PAUSED);
+	pause.reason = TD_PAUSE_MANAGER_STAYS;
+	(void)td_pause_step_to_keep(&pause, second_look);
+	assert_int_equal(pause.state, TD_PAUSE_PAUSED);
+	pause = pause_in(TD_PAUSE_PAUSED);
+	(void)td_pause_step_to_keep(&pause, VIEW(20, .changefeed = &missed, .has_run_before = true));
+	assert_int_equal(pause.state, TD_PAUSE_PAUSED);
+	assert_int_equal(td_pause_step_to_keep(&pause, second_look), TD_SEND_NOTHING);
+	assert_true(pause.state == TD_PAUSE_ENDED && pause.reason == TD_PAUSE_RUNNING);
+}
+
 static void a_dispatcher_manager_does_not_put_the_election_off(void **state)
 {
 	struct td_pause pause = pause_in(TD_PAUSE_PAUSED);
@@ -550,6 +569,7 @@ int main(void)
 		cmocka_unit_test(a_resume_makes_its_checks),
 		cmocka_unit_test(a_lost_checkpoint_is_cured_by_at_most_five_elections),
 		cmocka_unit_test(before_the_resume_only_a_lost_checkpoint_gets_a_request),
+		cmocka_unit_test(before_the_resume_a_changefeed_that_has_run_in_two_looks_ends_its_pause),
 		cmocka_unit_test(a_dispatcher_manager_does_not_put_the_election_off),
 		cmocka_unit_test(a_stored_loss_ends_the_pause_with_the_recorded_checkpoint),
 		cmocka_unit_test(a_resumer_repeats_a_pause_that_has_missed),

@@ -157,8 +157,20 @@ static void roll_pods_without_sidecars(void)
 	roll();
 }
 
+/* The last sidecar would resume before the controller does. */
+static void kill_sidecar_after_its_ticdc(void *userdata)
+{
+	struct pod *pod = userdata;
+
+	if (pod->ticdc.state == CONTAINER_TERMINATED)
+		container_kill(pod, &pod->sidecar);
+	else if (pod->ended_ms == NEVER)
+		sim_after(SLOW_TICK_MS, kill_sidecar_after_its_ticdc, pod);
+}
+
 static void leave_resume_to_controller(void)
 {
+	sim_after(STOP_MS, kill_sidecar_after_its_ticdc, &world.pods[0]);
 	world.traits.has_idle_controller = true;
 	world.traits.new_pods_lack_sidecars = true;
 	for (int ordinal = 1; ordinal < ORDINALS_MAX; ordinal++)
