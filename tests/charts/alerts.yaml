@@ -88,8 +88,8 @@ tests:
           - exp_labels: {namespace: db, pod: ticdc-0, severity: warning}
             exp_annotations:
               runbook: docs/operations.md#ticdcdrainnotready
-              summary: "The sidecar of a TiCDC pod has not been ready for 10 minutes, so a drain may fail. Labels: namespace=db pod=ticdc-0"
-              description: "The pod's event NotReady says what is missing: kubectl describe pod -n db ticdc-0"
+              summary: "The sidecar of a TiCDC pod has been unable to drain it for 10 minutes, even if the pod is Ready. Labels: namespace=db pod=ticdc-0"
+              description: "To see the cause and the fix: kubectl ticdc-drain check -n db"
 
   - name: of three pods one has no sidecar, and one whose image is missing; another namespace has never heard of us
     interval: 1m

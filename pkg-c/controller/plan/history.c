@@ -286,22 +286,31 @@ void td_history_follow_own_drain(struct td_pod_history *history, struct td_pod_s
 	pod->drain_asked = history->drain_asked;
 }
 
+/* True if the controller's request cannot lead to a pod that is known to be empty. */
+static bool is_request_in_vain(const struct td_pod_history *history,
+			       const struct td_pod_snapshot *pod, struct td_clock *clock)
+{
+	const struct td_drain_snapshot *drain = &pod->drain;
+
+	/* A sidecar with older values has drained it, and the controller cannot check that. */
+	if (drain->phase == TD_DRAIN_DONE)
+		return drain->confirmation_overdue && drain->load == TD_LOAD_UNREADABLE;
+	if (!pod->sidecar_fault || !drain->lacks_access || pod->process == TD_PROCESS_DRAINED)
+		return false;
+	return drain->phase == TD_DRAIN_FAILED ||
+	       td_clock_reached_or_wake(clock, history->drain_since_ms + TD_FAULTY_HOLD_MS);
+}
+
 void td_history_follow_removal(const struct td_pod_history *history, enum td_rollout_mode mode,
 			       struct td_clock *clock, struct td_pod_snapshot *pod)
 {
-	struct td_drain_snapshot *drain = &pod->drain;
-	bool has_begun = drain->phase == TD_DRAIN_DONE || pod->process == TD_PROCESS_DRAINED;
-
-	if (mode != TD_ROLLOUT_REMOVE || !pod->sidecar_fault)
+	if (mode != TD_ROLLOUT_REMOVE || pod->sidecar != TD_SIDECAR_RUNS || pod->drain.is_external)
 		return;
-	if (!drain->lacks_access || drain->is_external || has_begun)
+	if (!is_request_in_vain(history, pod, clock))
 		return;
-	if (drain->phase == TD_DRAIN_RUNNING &&
-	    !td_clock_reached_or_wake(clock, history->drain_since_ms + TD_FAULTY_HOLD_MS))
-		return;
-	drain->is_ruled_out = true;
+	pod->drain.is_ruled_out = true;
 	/* A new request would meet the same fault. */
-	drain->retry_due = false;
+	pod->drain.retry_due = false;
 }
 
 bool td_history_follow_work(struct td_work_history *work, const struct td_pod_snapshot *pod,

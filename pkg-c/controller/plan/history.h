@@ -123,8 +123,9 @@ void td_history_follow_drain(struct td_pod_history *history, int64_t timeout_ms,
 /* Sets pod->drain_asked, unless TiCDC shows that the controller's drain is over. */
 void td_history_follow_own_drain(struct td_pod_history *history, struct td_pod_snapshot *pod);
 
-/* In a removal, rules out the drain of a pod whose sidecar has a fault, once the helpers have had
- * their time. The user should not have to repair ticdc-drain to be rid of it. */
+/* In a removal, rules out a drain that wrong values keep from beginning, once the helpers have had
+ * their time, or from being confirmed. The user should not have to repair ticdc-drain to be rid of
+ * it. */
 void td_history_follow_removal(const struct td_pod_history *history, enum td_rollout_mode mode,
 			       struct td_clock *clock, struct td_pod_snapshot *pod);
 /* Records the work that the pod's DrainRequest shows as left. Returns true if that has been the

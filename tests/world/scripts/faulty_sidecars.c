@@ -232,6 +232,13 @@ const struct life scripts_faulty_sidecars[] = {
 		.stop_limit_s = 60,
 	},
 	{
+		.name = "fault: a removal ends although the controller cannot check a helper's drain",
+		.shows = "judge: an empty pod was evicted",
+		.traits = {INSTALLED, .first_pods = {[1] = {.flaw = FLAW_TICDC_PORT}}, .flaw_of_controller = FLAW_TICDC_PORT},
+		.replicas = 2,
+		.mode = MODE_REMOVE,
+	},
+	{
 		.name = "fault: the controller drains the pods of a removal without a token",
 		.shows = "judge: an empty pod was evicted",
 		.forbids = PLAIN_REMOVAL,
