@@ -43,8 +43,10 @@ static void kill_after_release(enum pause_step step, struct pod *actor)
 		sim_after(sim_range(0, SECONDS(3)), kill_resumer, actor);
 }
 
+/* The next daemon checks its password without its own TiCDC, and must not take that for a fault. */
 static void plan_crash(void *)
 {
+	pause_faults.sink_unreachable_until_ms = SECONDS(260);
 	pause_history.on_step = kill_after_release;
 }
 
@@ -154,6 +156,22 @@ const struct life scripts_open_pauses[] = {
 		.check = watch_resumes,
 	},
 	{
+		.name = "the last sidecar resumes beside sidecars with a wrong password",
+		.shows = LAST_RESUMED,
+		.traits = {NO_NEW_SIDECARS, .first_pods = {{}, {.flaw = FLAW_PASSWORD}, {.flaw = FLAW_PASSWORD}}},
+		.replicas = 3,
+		.incidents = {BLOCKED_SINK, {INCIDENT_DELETION, 0, AT(120)}},
+		.check = watch_resumes,
+	},
+	{
+		.name = "the last sidecar resumes within a grace period of 30 s",
+		.shows = LAST_RESUMED,
+		.traits = {NO_NEW_SIDECARS, ONE_SIDECAR, .flush_ms = SECONDS(60), .grace_s = 30},
+		.replicas = 3,
+		.incidents = {{INCIDENT_DELETION, 0, AT(120)}},
+		.check = watch_resumes,
+	},
+	{
 		.name = "a sidecar leaves the resume to a peer that works",
 		.shows = RESUME_SERVED,
 		.forbids = LAST_RESUMED,
@@ -165,7 +183,7 @@ const struct life scripts_open_pauses[] = {
 	{
 		.name = "the daemon of the last sidecar dies before its resume",
 		.shows = LAST_RESUMED,
-		.traits = {NO_NEW_SIDECARS, ONE_SIDECAR},
+		.traits = {NO_NEW_SIDECARS, ONE_SIDECAR, .has_passwords = true},
 		.replicas = 3,
 		.incidents = {BLOCKED_SINK, {INCIDENT_DELETION, 0, AT(120)}},
 		.check = plan_crash,
