@@ -10,7 +10,7 @@
 #define TD_SIDECAR_PRESTOP_POLICY_H
 
 #include "api/termination.h"
-#include "reports/status_writer.h"
+#include "drain/target.h"
 #include "sidecar/gate.h"
 
 struct td_core;
