@@ -140,6 +140,16 @@ const struct life scripts_open_pauses[] = {
 		.check = watch_resumes,
 	},
 	{
+		.name = "two last sidecars end their plain stops together",
+		.shows = LAST_RESUMED,
+		.traits = {.arch = UNDRAINABLE, .has_merged_sidecars = true, .new_pods_lack_sidecars = true, TWO_SIDECARS,
+			   .sink_lag_ms = SECONDS(15), .kubelet_delay_ms = 1},
+		.replicas = 3,
+		.stop_limit_s = 120,
+		.incidents = {{INCIDENT_DELETION, 0, AT(120)}, {INCIDENT_DELETION, 1, AT(120)}},
+		.check = watch_resumes,
+	},
+	{
 		.name = "all pods stop together, and their successors have no sidecars",
 		.shows = LAST_RESUMED,
 		.traits = {NO_NEW_SIDECARS},
