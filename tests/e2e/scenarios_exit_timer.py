@@ -64,7 +64,7 @@ def scenario_exit_timer_is_named_in_the_report():
     with cluster_of("N1", kind=Timed, early_allowed=True, **SMALL) as cluster:
         set_for_all(cluster, "max-drain-seconds: 0\n")
         stop = with_raised_grace(Stop(cluster)).delete()
-        stop.undrained("TimedOut", f"exit timer will abort TiCDC unless it has exited {FORMER_GRACE_S} s")
+        stop.undrained("SwitchedOff", f"exit timer will abort TiCDC unless it has exited {FORMER_GRACE_S} s")
 
 
 def scenario_exit_timers_curl_outlives_the_kubelet():

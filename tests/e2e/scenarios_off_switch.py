@@ -1,9 +1,12 @@
 """The off switch, which the sidecars and the controller read from the release's ConfigMap through the API server."""
 
+import time
+
 import alarms
 from claims import Stop, daemon_of, holds
 from harness import NAMESPACE, TOKEN, ApiError, call, wait_for
 from rollout import OPTIONAL, RELEASE, RIGHTS, condition
+from scenarios_ready import oldest_checkpoint
 from scenarios_rollout import is_complete, rollout_of, untouched
 
 CONFIGMAPS = f"/api/v1/namespaces/{NAMESPACE}/configmaps"
@@ -45,14 +48,23 @@ def busiest(cluster):
     return Stop(cluster, max(cluster.pods, key=lambda pod: cluster.truth_of(pod)["dispatchers"]))
 
 
+def has_caught_up(cluster, moment):
+    """False while TiCDC elects a coordinator."""
+    try:
+        return oldest_checkpoint(cluster) > moment
+    except (ApiError, OSError, StopIteration, TypeError, ValueError):
+        return False
+
+
 def expect_immediate_stop(cluster, stop):
     """The pod is healthy, so a sidecar that held it would have asked TiCDC for its drain."""
     stop.delete().undrained("SwitchedOff", "switched off")
     cluster.wait_replaced(stop.pod, stop.uid)
     assert holds(stop.stop()["truth"]) and not stop.answers(), stop.stop()
     cluster.wait_for_ticdc()
-    # A stop amid the lag that this stop has left may be marked.
-    wait_for("all are ready", lambda: all(map(cluster.is_ready, cluster.pods)))
+    # A stop amid the lag that this stop has left may be marked, and the new pod is Ready without waiting for it.
+    replaced_at = time.time()
+    wait_for("the changefeeds have caught up", lambda: has_caught_up(cluster, replaced_at))
 
 
 def scenario_off_switch_lets_a_pod_stop_at_once():

@@ -4,6 +4,7 @@
  *  - It holds a stop for at most a minute, unless a drain has begun, or the wait protects rows.
  *  - Its metric says that it is not ready.
  *  - With the drains off, it keeps no pod unready, and no report says TimedOut. */
+#include "pauses.h"
 #include "truth.h"
 
 #define UNREADY_MS SECONDS(30)
@@ -69,13 +70,20 @@ static void judge_metric(const struct pod *pod)
 		sim_object("the sidecar of %s cannot work, and its metric says that it is ready", pod->name);
 }
 
+/* True if the pod's stop could lose rows now: amid a drain, beside a hold, or as an election beside a pause that closes. */
+static bool would_risk_rows(const struct pod *pod)
+{
+	if (is_draining(pod) || has_other_pod(pod, is_draining) || may_wait_for_tikv(pod))
+		return true;
+	return pod->capture == world.ticdc.coordinator && may_wait_for_pauses(pod);
+}
+
 static void judge_hold(const struct pod *pod)
 {
 	int64_t *excused_ms = &held_excused_ms[pod - world.pods];
 	bool is_held = pod_is_terminating(pod) && waits_in_hook(pod) && has_wrong_values(pod) && can_find_fault(pod);
-	bool protects_rows = is_held && (is_draining(pod) || has_other_pod(pod, is_draining) || may_wait_for_tikv(pod));
 
-	note_if(!is_held || protects_rows, excused_ms);
+	note_if(!is_held || would_risk_rows(pod), excused_ms);
 	if (!is_recent(later(*excused_ms, pod->created_ms), HELD_MS))
 		sim_object("the sidecar of %s cannot work, and holds its stop for over a minute", pod->name);
 }

@@ -10,6 +10,7 @@
 #define PLAIN_REMOVAL "judge: a pod of an undrainable version got a plain stop"
 #define STOPPED_AT_FIRST "check: the rollout stopped at its first pod"
 #define STILL_UNREADY "check: the pod still waited"
+#define HAS_ENDED "check: the pod with the fault had ended"
 #define DELETION {INCIDENT_DELETION, THE_NEXT_POD, AT(95)}
 #define HANG {INCIDENT_SINK_BLOCKED, 0, AT(60), .span_ms = SECONDS(200)}
 
@@ -32,6 +33,20 @@ static void check_new_pod_is_unready(void *)
 			sim_fail("%s is Ready before its TiCDC has responded", pod->name);
 		else if (pod->created_ms > 0 && pod->ticdc.started_wall_ms < sim_wall_ms() - SECONDS(40))
 			sim_count(STILL_UNREADY);
+	}
+}
+
+static void check_faulty_pod_has_ended(void *)
+{
+	FOR_EACH_POD (pod) {
+		/* The coordinator rightly waits until the pause has closed. */
+		bool is_coordinator = is_serving(&pod->ticdc) && pod->capture == world.ticdc.coordinator;
+
+		if (pod->flaw == FLAW_NONE || !pod_is_terminating(pod) || is_coordinator)
+			continue;
+		if (pod->ended_ms == NEVER)
+			sim_fail("%s still waits for a resume that it cannot make", pod->name);
+		sim_count(HAS_ENDED);
 	}
 }
 
@@ -100,6 +115,17 @@ const struct life scripts_faulty_sidecars[] = {
 		.replicas = 3,
 		.stop_limit_s = 60,
 		.incidents = {{INCIDENT_DELETION_OF_ALL, 0, AT(95)}},
+	},
+	{
+		.name = "fault: a sidecar with a wrong password does not stay for another pod's pause",
+		.shows = HAS_ENDED,
+		.traits = {.has_merged_sidecars = true,
+			   .first_pods = {[1] = {.flaw = FLAW_PASSWORD}, [2] = {.flaw = FLAW_PASSWORD}},
+			   .flaw_of_new_pods = FLAW_PASSWORD},
+		.replicas = 3,
+		.incidents = {HANG, {INCIDENT_DELETION, 0, AT(95)}, {INCIDENT_DELETION, 1, AT(110)}},
+		.check = check_faulty_pod_has_ended,
+		.check_ms = SECONDS(170),
 	},
 	{
 		.name = "fault: a wrong port does not hold a rolling restart",
