@@ -71,7 +71,6 @@ enum td_ending {
 	TD_ENDING_COORDINATOR_STUCK,
 	TD_ENDING_PEERS_LOST,
 	TD_ENDING_ALL_PODS_STOP,
-	TD_ENDING_ALL_PODS_REFUSED,
 	TD_ENDING_TIKV_VERSION,
 	TD_ENDING_VERSION_CONFLICT,
 	TD_ENDING_UNLISTED_AND_CLOSED,
@@ -507,8 +506,6 @@ struct td_core {
 	char blocked_changefeed[TD_NAME_MAX];
 	/* The pod of an election's winner that was unregistered at the last look, or "". */
 	char unregistered_winner[TD_NAME_MAX];
-	/* True if all pods were terminating in the last list of them. */
-	bool all_terminating;
 	/* What the last pass of single moves has left out, for as long as such moves are wanted. */
 	struct td_skipped_tables skipped;
 

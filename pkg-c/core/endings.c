@@ -304,32 +304,6 @@ static bool lacks_destination(const struct td_core *core)
 
 /* ---- work that cannot move ---- */
 
-static bool lacks_login_in_full_stop(const struct td_core *core)
-{
-	bool is_refused = core->refusal.since_ms && td_is_unauthorized(core->refusal.cause);
-
-	return is_refused && core->desired.all_terminating;
-}
-
-static void watch_full_stop(struct td_core *core)
-{
-	if (lacks_login_in_full_stop(core))
-		td_poll_every(core, TD_REQUEST_PODS, PODS_POLL_MS);
-}
-
-/* True if TiCDC keeps refusing the login while all pods stop. Any other refused drain waits,
- * because a running pod can get a corrected Secret and take over. A terminating pod gets none, and
- * TiDB Operator v1 stops TiDB first when it suspends a cluster. */
-static bool is_refused_in_full_stop(const struct td_core *core)
-{
-	int64_t since_ms = td_max_ms(core->refusal.since_ms, core->last.progress_ms);
-
-	if (!lacks_login_in_full_stop(core))
-		return false;
-	return core->all_terminating && td_core_is_fresh(core, TD_REQUEST_PODS) &&
-	       td_has_lasted(since_ms, core->refusal.last_ms, UNAUTHORIZED_MS);
-}
-
 static bool is_refused_for_tikv(const struct td_core *core)
 {
 	return core->refusal.cause == TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS &&
@@ -476,9 +450,6 @@ static const struct ending {
 	[TD_ENDING_ALL_PODS_STOP] =
 		{"all_pods_stop", UNTIL_EMPTY, is_stop_for_good,
 		 TD_STATE_NOWHERE_TO_GO, watch_replacement},
-	[TD_ENDING_ALL_PODS_REFUSED] =
-		{"all_pods_refused", UNTIL_MOVED, is_refused_in_full_stop,
-		 TD_STATE_UNDRAINABLE, watch_full_stop},
 	[TD_ENDING_TIKV_VERSION] =
 		{"tikv_version", UNTIL_MOVED, is_refused_for_tikv, TD_STATE_UNDRAINABLE, NULL},
 	[TD_ENDING_VERSION_CONFLICT] =

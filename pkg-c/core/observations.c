@@ -242,7 +242,6 @@ static void store_network(struct td_core *core, bool connected)
 
 static void store_pods(struct td_core *core, const struct td_response *response)
 {
-	core->all_terminating = response->all_terminating;
 	track_since(core, TD_REQUEST_PODS, &core->since.no_replacement_ms,
 		    response->all_terminating && core->desired.replacement_is_due);
 	track_since(core, TD_REQUEST_PODS, &core->since.pods_confirmed_ms,
@@ -426,12 +425,9 @@ static void record_no_leader(struct td_core *core, struct td_poll *poll)
 		core->since.no_coordinator_ms = core->clock.now_ms;
 }
 
-/* True if the capture's work cannot leave without this request. An owner resigns only after a list
- * of the captures, for which classic TiCDC after v8.5.8 wants the password. */
+/* True if the capture's work cannot leave without this request. */
 static bool is_in_the_way(const struct td_core *core, enum td_request_kind kind)
 {
-	if (core->state == TD_STATE_MOVING_OWNERSHIP)
-		return kind == TD_REQUEST_CAPTURES;
 	if (core->state == TD_STATE_ASKING)
 		return kind == TD_REQUEST_DRAIN || kind == TD_REQUEST_MOVE;
 	return kind == TD_REQUEST_DRAIN && core->state == TD_STATE_MOVING;

@@ -233,8 +233,6 @@ static_assert(CAPTURES_POLL_MS < OTHER_WRITER_MS, "the other daemon's election i
 /* all_pods_stop: a replacement that has not been created for this long is not expected. That
  * outlasts a change of the leader among the controllers that create pods. */
 #define OVERDUE_MS (30 * SECOND)
-/* all_pods_refused: how long TiCDC may refuse the login while no work leaves. */
-#define UNAUTHORIZED_MS (60 * SECOND)
 /* tikv_version: how long TiCDC may refuse the drain. Only an upgrade ends that, and an upgrade
  * needs the pod to stop. */
 #define INCOMPATIBLE_MS (60 * SECOND)

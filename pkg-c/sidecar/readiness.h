@@ -31,6 +31,9 @@ const char *td_readiness_fault(const struct td_readiness *readiness);
 /* Returns the same if the fault limits the pod's stop, and otherwise NULL. */
 const char *td_readiness_lasting_fault(const struct td_readiness *readiness);
 
+/* Returns why the checks of the login keep getting no verdict, as without TiDB or PD, or NULL. */
+const struct td_error *td_readiness_lasting_trial_error(const struct td_readiness *readiness);
+
 /* True if the fault keeps the sidecar from using TiCDC. */
 bool td_readiness_lacks_ticdc(const struct td_readiness *readiness);
 

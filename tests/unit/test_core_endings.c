@@ -61,11 +61,6 @@ static void arrange(struct script *s, enum td_ending ending)
 	case TD_ENDING_ALL_PODS_STOP:
 		s->goal.replacement_is_due = s->is_full_stop = s->others.has_only_terminating = true;
 		break;
-	case TD_ENDING_ALL_PODS_REFUSED:
-		s->goal.all_terminating = s->is_full_stop = true;
-		s->fails[TD_REQUEST_DRAIN] = "401";
-		s->cause = TD_ERROR_CAUSE_LOGIN_UNCHECKED;
-		break;
 	case TD_ENDING_TIKV_VERSION:
 		s->fails[TD_REQUEST_DRAIN] = "503";
 		s->cause = TD_ERROR_CAUSE_INCOMPATIBLE_VERSIONS;
@@ -314,44 +309,6 @@ static void conflicting_versions_need_no_metrics(void **state)
 	script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS);
 }
 
-static void a_refused_drain_waits_until_a_list_shows_that_all_pods_terminate(void **state)
-{
-	struct script s;
-
-	(void)state;
-	begin_with(&s, TD_ENDING_ALL_PODS_REFUSED);
-	s.is_full_stop = false;
-	script_pass(&s, END_LIMIT_MS);
-	assert_int_equal(s.core.ending, TD_ENDING_NONE);
-	s.is_full_stop = true;
-	script_until(&s, TD_STATE_UNDRAINABLE, 6000);
-}
-
-static void a_refused_drain_waits_for_a_minute_after_work_last_left(void **state)
-{
-	struct script s;
-
-	(void)state;
-	begin_with(&s, TD_ENDING_ALL_PODS_REFUSED);
-	script_pass(&s, 50000);
-	s.counts.dispatchers--;
-	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS), 60000, 66000);
-}
-
-static void an_owner_whose_list_is_refused_stops_with_all_pods(void **state)
-{
-	struct script s;
-
-	(void)state;
-	script_begin(&s, TD_FAMILY_CLASSIC);
-	arrange(&s, TD_ENDING_ALL_PODS_REFUSED);
-	s.fails[TD_REQUEST_CAPTURES] = s.fails[TD_REQUEST_RESIGN] = "401";
-	s.status.is_coordinator = true;
-	script_delete(&s);
-	assert_in_range(script_until(&s, TD_STATE_UNDRAINABLE, END_LIMIT_MS), 60000, 80000);
-	assert_int_equal(s.core.ending, TD_ENDING_ALL_PODS_REFUSED);
-}
-
 static void a_fault_of_the_sidecar_holds_a_stop_for_45_s(void **state)
 {
 	struct script s;
@@ -379,8 +336,8 @@ static void a_refused_resignation_does_not_end_a_drain(void **state)
 
 	(void)state;
 	script_begin(&s, TD_FAMILY_CLASSIC);
-	arrange(&s, TD_ENDING_ALL_PODS_REFUSED);
-	s.fails[TD_REQUEST_DRAIN] = NULL;
+	s.goal.all_terminating = s.is_full_stop = true;
+	s.cause = TD_ERROR_CAUSE_LOGIN_UNCHECKED;
 	s.fails[TD_REQUEST_RESIGN] = "401";
 	s.status.is_coordinator = true;
 	script_delete(&s);
@@ -735,9 +692,6 @@ int main(void)
 		cmocka_unit_test(a_deleted_namespace_needs_no_list_of_the_captures),
 		cmocka_unit_test(a_passing_conflict_does_not_end_a_drain_that_stood_still_before),
 		cmocka_unit_test(conflicting_versions_need_no_metrics),
-		cmocka_unit_test(a_refused_drain_waits_until_a_list_shows_that_all_pods_terminate),
-		cmocka_unit_test(a_refused_drain_waits_for_a_minute_after_work_last_left),
-		cmocka_unit_test(an_owner_whose_list_is_refused_stops_with_all_pods),
 		cmocka_unit_test(a_fault_of_the_sidecar_holds_a_stop_for_45_s),
 		cmocka_unit_test(a_fault_of_the_sidecar_ends_a_begun_drain_only_when_no_work_leaves),
 		cmocka_unit_test(a_refused_resignation_does_not_end_a_drain),

@@ -237,10 +237,13 @@ static int64_t lagged_ms[FEEDS_MAX]; /* the last moment at which each changefeed
 
 bool can_list_checkpoints(void)
 {
+	const struct pod *pod;
+
 	if (!cluster_has_coordinator() || is_coordinator_hung() || is_coordinator_starting() ||
 	    world.traits.hides_checkpoints)
 		return false;
-	return !has_trouble(world.capture_pods[world.ticdc.coordinator], TROUBLE_RESIGNING);
+	pod = world.capture_pods[world.ticdc.coordinator];
+	return !has_trouble(pod, TROUBLE_RESIGNING) && !has_trouble(pod, TROUBLE_NO_PD);
 }
 
 static int64_t lag_ms(int feed)
