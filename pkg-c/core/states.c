@@ -197,6 +197,9 @@ static void moving_ownership(struct td_core *core)
 	 * begins. If there are any, refresh the work counts more often. */
 	td_poll_every(core, TD_REQUEST_COUNTS,
 		      core->peers.has_terminating ? POLL_SLOW_MS : RETRY_MS);
+	/* Only a new list shows that a changefeed which seems to close has been resumed. */
+	if (!core->desired.pod_terminating && td_step_is_unfinished(core, TD_STEP_CLOSING))
+		td_poll_every(core, TD_REQUEST_CHECKPOINTS, CHECKPOINTS_POLL_MS);
 	if (!must_resign(core) || td_core_awaited_pod(core))
 		/* The next coordinator may run another TiCDC version, so detect the drain API
 		 * again. A restart that has lost its turn waits in that state, too. */

@@ -1,5 +1,5 @@
-/* Scripts in which a restart, a rollout or a removal meets a sink that works, and never keeps up. A pod whose hook can pause
- * is left to it. Any other waits, and says the command that lets it go on. */
+/* Scripts in which a restart, a rollout or a removal meets a sink that works, and never keeps up. A pod whose hook can
+ * pause is left to it. Any other waits, and says the command that lets it go on. */
 #include "scripts.h"
 
 #include "../changefeeds.h"
@@ -11,6 +11,7 @@
 #define ENDED "script: the pods were replaced in time"
 #define WENT_ON "script: the advice let the wait end"
 #define WAITED "script: no pod was left to its hook"
+#define DRAINED_SOON "script: the drain followed the resume"
 #define CURRENT_SIDECARS .first_version = {FIRST_VERSION, FIRST_VERSION}
 #define OLD_SIDECARS .first_version = {FIRST_VERSION + 1, FIRST_VERSION}
 #define RARE_FLUSH .flush_ms = SECONDS(60)
@@ -246,6 +247,36 @@ static void expect_waiting_request(void *)
 	sim_count(WAITED);
 }
 
+static void expect_drained_coordinator(void *)
+{
+	const struct record *request;
+
+	for (int i = 0; (request = record_at(i)); i++) {
+		if (request->is_report)
+			continue;
+		if (!has_phase(request->object, "Drained"))
+			sim_fail("the request has missed the resume: %s", text_at(request->object, "status.message"));
+		sim_count(DRAINED_SOON);
+	}
+}
+
+/* The resume follows within seconds after the replacement has joined. */
+static void request_drain_just_before_resume(void *)
+{
+	const struct capture *newest = &world.ticdc.captures[world.ticdc.capture_count - 1];
+	const struct pod *coordinator;
+
+	last_for(SECONDS(61));
+	if (world.ticdc.capture_count == wanted_pod_count() || !newest->listed) {
+		sim_after(TICK_MS, request_drain_just_before_resume, NULL);
+		return;
+	}
+	coordinator = world.capture_pods[world.ticdc.coordinator];
+	incidents_add((struct incident){
+		.kind = INCIDENT_PLAIN_REQUEST, .ordinal = coordinator->ordinal, .at_ms = sim_now_ms(), .span_ms = SECONDS(70)});
+	sim_after(SECONDS(60), expect_drained_coordinator, NULL);
+}
+
 #define BEGINS_WITH(step) .mode = MODE_NEW_PODS, .check = (step), .check_ms = BEGIN_MS
 #define ENDS(step) .shows = ENDED, BEGINS_WITH(step)
 #define GOES_ON(step) .shows = WENT_ON, BEGINS_WITH(step)
@@ -388,6 +419,16 @@ const struct life scripts_lagging_sinks[] = {
 		.replicas = 3,
 		.incidents = {{INCIDENT_QUICK_DDLS, 0, AT(130), .span_ms = SECONDS(215)},
 			      {INCIDENT_RESTART_REQUEST, THE_NEXT_POD, AT(140)}},
+	},
+	{
+		.name = "the request of a coordinator that has seen a pause also sees its resume",
+		.shows = DRAINED_SOON,
+		.traits = {.has_merged_sidecars = true, .has_no_slow_joins = true, .has_one_downstream = true},
+		.replicas = 3,
+		.incidents = {{INCIDENT_BACKLOG, THE_NEXT_POD, AT(60), .span_ms = SECONDS(60)},
+			      {INCIDENT_DELETION, THE_NEXT_POD, AT(110)}},
+		.check = request_drain_just_before_resume,
+		.check_ms = SECONDS(110),
 	},
 	{0},
 };
