@@ -54,7 +54,7 @@ static void await_end(void *)
 		sim_add("script: seconds until the pods were replaced", (uint64_t)(sim_now_ms() - began_ms) / SECOND);
 		sim_count(ENDED);
 	} else if (sim_now_ms() > began_ms + pods_to_replace * POD_LIMIT_MS) {
-		sim_fail("it takes over five minutes for each pod: %s", text_at(world.release.template, "status.message"));
+		sim_abort("it takes over five minutes for each pod: %s", text_at(world.release.template, "status.message"));
 	} else {
 		last_for(SECONDS(2));
 		sim_after(SECOND, await_end, NULL);
@@ -158,7 +158,7 @@ static void follow_advice(const char *message)
 
 	expect_no_eviction();
 	if (!command || strncmp(command, plugin, strlen(plugin)) != 0 || strstr(command + 1, "kubectl ")) {
-		sim_fail("the message does not name one command of the plugin: %s", message);
+		sim_abort("the message does not name one command of the plugin: %s", message);
 		return;
 	}
 	(void)command_start(controller_newest(), strchr(command + strlen(plugin), ' ') + 1);
@@ -179,7 +179,7 @@ static void expect_drained_pod(void *)
 	struct pod *pod = pod_named(text_at(request, "spec.podName"));
 
 	if (!has_phase(request, "Drained"))
-		sim_fail("the advice has not helped: %s", text_at(request, "status.message"));
+		sim_abort("the advice has not helped: %s", text_at(request, "status.message"));
 	(void)api_delete("drainrequests", "maintenance");
 	note_mishap(MISHAP_POD, 0);
 	pod_delete(pod);
@@ -205,7 +205,7 @@ static void await_rollout(void *)
 	if (has_rollout_ended())
 		resume_by_hand();
 	else if (sim_now_ms() > began_ms + wanted_pod_count() * POD_LIMIT_MS)
-		sim_fail("the advice has not helped: %s", text_at(world.release.template, "status.message"));
+		sim_abort("the advice has not helped: %s", text_at(world.release.template, "status.message"));
 	else
 		sim_after(SECOND, await_rollout, NULL);
 	last_for(SECONDS(2));
@@ -216,7 +216,7 @@ static void follow_advice_of_rollout(void *)
 	const char *message = text_at(world.release.template, "status.message");
 
 	if (!judge.claim.is_stalled)
-		sim_fail("the rollout waits for a person, and is not Stalled: %s", message);
+		sim_abort("the rollout waits for a person, and is not Stalled: %s", message);
 	follow_advice(message);
 	began_ms = sim_now_ms();
 	await_rollout(NULL);
