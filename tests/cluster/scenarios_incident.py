@@ -27,10 +27,9 @@ REPAIR = "Find and repair lost rows"
 class Secured(World):
     """TiCDC demands a client certificate and a password, and its certificate has only the pods' DNS names."""
 
-    def __init__(self, name):
-        values = {"ticdc.tls.secretName": "tls", "ticdc.basicAuth.secretName": "user",
-                  "pauseLaggingSeconds": 0}  # so that the stop puts rows at risk
-        super().__init__(name, changefeeds=3, tables=18, grace=120, values=values, start=False)
+    def __init__(self, name, values, **options):
+        values = {"ticdc.tls.secretName": "tls", "ticdc.basicAuth.secretName": "user", **values}
+        super().__init__(name, values=values, start=False, **options)
         self.peers = f"ticdc-peer.{name}.svc"
         self.pod_spec["volumes"] = [{"name": "tls", "secret": {"secretName": "tls"}}]
         self.ticdc.update(
@@ -159,7 +158,7 @@ def call_curl(world):
 @runs(on=("1.34",), seconds=120)
 @alarms.expect_risk()  # A pod stops beside a hung sink, and nothing pauses its changefeed.
 def scenario_incident_with_tls_and_a_password(name):
-    with Secured(name) as world:
+    with Secured(name, values={"pauseLaggingSeconds": 0}, changefeeds=3, tables=18, grace=120) as world:
         world.create_secrets()
         world.fault("auth_401", user=USER, password=PASSWORD)
         world.deploy()

@@ -45,7 +45,7 @@ def scenario_install_guide(name):
 
 
 def scenario_install_wrong(name):
-    """What is wrong stops the rollout at its first pod, in words; and a missing right that the next pod's end would need is one of them."""
+    """A sidecar names a missing permission that its pod's end would need, and notices when it comes."""
     with World(name, pods=1, start=False) as world:
         rules = world.get("roles", "ticdc-drain")["rules"]
         poorer = [{**rule, "verbs": [verb for verb in rule["verbs"] if verb != "create" or "drainrequests" not in rule["resources"]]} for rule in rules]
@@ -53,7 +53,7 @@ def scenario_install_wrong(name):
         world.deploy(settled=False)
         wait_for("an event says what the sidecar may not", lambda: any(
             "cannot create resource" in event["message"] for event in world.items("events", fieldSelector="reason=NotReady")), 90)
-        assert not world.ready()
         world.kubectl("patch", "role", "ticdc-drain", "--type=merge", "-p", json.dumps({"rules": rules}))
         world.wait_settled()
+        wait_for("the sidecar can drain", lambda: "\nticdc_drain_ready 1\n" in world.metrics("ticdc-0"), 90)
         return world.finish()

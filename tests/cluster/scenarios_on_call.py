@@ -130,7 +130,7 @@ def change_settings(world, commands):
 
 def exports_an_undrained_stop(world):
     """True if a sidecar has the series for which TicdcStoppedUndrained fires."""
-    return 'ticdc_drain_last_stop_timestamp_seconds{phase="Undrained",reason="TimedOut"}' in world.metrics("ticdc-0")
+    return 'ticdc_drain_last_stop_timestamp_seconds{phase="Undrained",reason="SwitchedOff"}' in world.metrics("ticdc-0")
 
 
 @runs(seconds=120)

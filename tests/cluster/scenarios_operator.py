@@ -12,31 +12,24 @@ from schedule import runs
 from world import PODS, World, wait_for
 
 
-def expect_not_ready(world, event):
-    """An event says why the pod is not Ready, and so does `explain`."""
+def expect_warning(world, event):
+    """An event says why the sidecar cannot drain its pod, and so does `explain`."""
     wait_for("an event says it", lambda: any(event in item["message"] for item in world.items("events", fieldSelector="reason=NotReady")), 90)
-    assert not world.ready()
     assert event in plugin(world, "explain", "ticdc-0")
 
 
 def scenario_operator_wrong_port(name):
-    """In the dry run, `check` names the right value. A pod that gets the sidecar all the same is not Ready."""
+    """In the dry run, `check` names the right value."""
     ports = [{"name": "ticdc", "containerPort": 8300}]
     with World(name, pods=1, rollout="Look", values={"ticdc.port": 8301}, ticdc={"ports": ports}, start=False) as world:
         world.deploy_bare()
         wait_for("`check` names the value", lambda: "ticdc.port=8300" in plugin(world, "check", check=False), 90)
-
-        world.upgrade_release("--set=sidecarTemplate.rollout=NewPods")
-        world.wait_injecting()
-        world.early_allowed = True
-        delete(world, world.pod("ticdc-0"))
-        expect_not_ready(world, "no TiCDC gives a valid status")
         return world.finish()
 
 
 @runs(seconds=120)
 def scenario_operator_undoes_a_wrong_port(name):
-    """A pod that was created meanwhile has the port as an argument. It becomes Ready, and no TiCDC restarts."""
+    """A pod that was created meanwhile has the port as an argument. Its sidecar recovers, and no TiCDC restarts."""
     with World(name, pods=2, rollout="AllPods", start=False) as world:
         world.wait_injecting()
         world.deploy_bare()
@@ -51,7 +44,9 @@ def scenario_operator_undoes_a_wrong_port(name):
         running = ticdc(world.pods())
 
         world.kubectl("rollback", "ticdc-drain", "1", program="helm")
-        world.wait_settled(timeout=150)  # the kubelet takes up to two minutes to update the settings file
+        # The kubelet takes up to two minutes to update the settings file.
+        wait_for("the sidecar can drain", lambda: "\nticdc_drain_ready 1\n" in world.metrics("ticdc-1"), 150)
+        world.wait_settled()
         world.kubectl("wait", "sidecartemplate/ticdc-drain", "--for=condition=Ready", "--timeout=110s")
         assert ticdc(world.pods()) == running
         pod = world.pod("ticdc-1")
@@ -73,7 +68,7 @@ def scenario_operator_wrong_selector_of_the_sidecar_alone(name):
     with World(name, pods=1, install_with="kustomize", start=False) as world:
         example = json.dumps(world.shipped_example())
         world.apply(json.loads(example.replace(f"--pod-selector={PODS}", "--pod-selector=app=nope")))
-        expect_not_ready(world, "podSelector app=nope")
+        expect_warning(world, "podSelector app=nope")
         return world.finish()
 
 

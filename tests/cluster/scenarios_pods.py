@@ -139,28 +139,20 @@ def scenario_pods_are_never_refused(name):
 
 
 def start_in_spite_of(name, trouble, values=(), break_it=lambda world: None):
-    """TiCDC starts, the pod is not Ready, and `check` says why."""
+    """TiCDC starts, and `check` says what is wrong."""
     with World(name, values=dict(values), start=False) as world:
         world.early_allowed = True
         world.wait_injecting()
         break_it(world)
         world.apply(world.bare_statefulset(world.count))
         wait_for("TiCDC runs in all pods and serves", lambda: world.ticdc_settled() and len(world.sim("GET", "/sim/state")["captures"]) == world.count, 120)
-        assert sidecars(world) == world.count and not world.ready()
+        assert sidecars(world) == world.count
         wait_for(f"somebody is told: {trouble}", lambda: trouble in plugin(world, "check", check=False), 180)
         return world.finish()
 
 
 def scenario_pods_image_is_missing(name):
     return start_in_spite_of(name, "ErrImageNeverPull", {"image.tag": "missing"})
-
-
-def scenario_pods_option_is_wrong(name):
-    return start_in_spite_of(name, "explain", {"ticdc.tls.secretName": "nobody-has-it"})
-
-
-def scenario_pods_account_is_missing(name):
-    return start_in_spite_of(name, "explain ticdc-", break_it=lambda world: world.kubectl("delete", "serviceaccount", "ticdc-drain"))
 
 
 def scenario_pods_release_is_half_removed(name):
