@@ -138,26 +138,34 @@ def scenario_pods_are_never_refused(name):
         return world.finish()
 
 
-def start_in_spite_of(name, trouble, values=(), break_it=lambda world: None):
-    """TiCDC starts, and `check` says what is wrong."""
-    with World(name, values=dict(values), start=False) as world:
-        world.early_allowed = True
-        world.wait_injecting()
-        break_it(world)
-        world.apply(world.bare_statefulset(world.count))
-        wait_for("TiCDC runs in all pods and serves", lambda: world.ticdc_settled() and len(world.sim("GET", "/sim/state")["captures"]) == world.count, 120)
-        assert sidecars(world) == world.count
-        wait_for(f"somebody is told: {trouble}", lambda: trouble in plugin(world, "check", check=False), 180)
-        return world.finish()
+def start_ticdc(world):
+    """Waits until TiCDC serves in all pods, whatever their sidecars do."""
+    world.early_allowed = True
+    world.apply(world.bare_statefulset(world.count))
+    wait_for("TiCDC runs in all pods and serves", lambda: world.ticdc_settled() and len(world.sim("GET", "/sim/state")["captures"]) == world.count, 120)
+    assert sidecars(world) == world.count
+
+
+def expect_check_to_say(world, trouble):
+    wait_for(f"somebody is told: {trouble}", lambda: trouble in plugin(world, "check", check=False), 180)
 
 
 def scenario_pods_image_is_missing(name):
-    return start_in_spite_of(name, "ErrImageNeverPull", {"image.tag": "missing"})
+    with World(name, values={"image.tag": "missing"}, start=False) as world:
+        world.wait_injecting()
+        start_ticdc(world)
+        assert not world.ready()
+        expect_check_to_say(world, "ErrImageNeverPull")
+        return world.finish()
 
 
 def scenario_pods_release_is_half_removed(name):
     """All of the release is deleted but its SidecarTemplate, as by a tool that prunes in an order of its own."""
-    def prune(world):
+    with World(name, start=False) as world:
+        world.wait_injecting()
         world.stop_controller()
         world.kubectl("delete", "deployment,configmap,role,rolebinding,serviceaccount,secret", "-l", "app.kubernetes.io/name=ticdc-drain")
-    return start_in_spite_of(name, "WRONG", break_it=prune)
+        start_ticdc(world)
+        world.wait_settled()
+        expect_check_to_say(world, "WRONG")
+        return world.finish()
