@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "pause/steps.h"
+#include "sidecar/controller_pods.h"
 
 #include <string.h>
 
@@ -62,6 +63,24 @@ static const struct td_kube_object *find_peer_after(const struct td_context *con
 
 /* ---- the search for an heir ---- */
 
+static void on_controllers(json_t *list, const struct td_error *, void *userdata)
+{
+	struct td_last_sidecar *last = userdata;
+
+	last->list = NULL;
+	last->heir =
+		td_controller_pods_serve(list, last->release) ? TD_HEIR_CONTROLLER : TD_HEIR_NONE;
+	last->changed(last->userdata);
+}
+
+static void look_for_controller(struct td_last_sidecar *last)
+{
+	if (last->release[0])
+		last->list = td_controller_pods_list(last->context, on_controllers, last);
+	else
+		last->heir = TD_HEIR_NONE;
+}
+
 static void on_metrics(const struct td_http_response *response, const struct td_error *err,
 		       void *userdata)
 {
@@ -71,7 +90,7 @@ static void on_metrics(const struct td_http_response *response, const struct td_
 	if (err->code == TD_OK && strstr(response->body, "\nticdc_drain_ready 0\n"))
 		ask_next_peer(last);
 	else
-		last->heir = TD_HEIR_FOUND;
+		last->heir = TD_HEIR_PEER;
 	if (!last->call)
 		last->changed(last->userdata);
 }
@@ -91,7 +110,7 @@ static void ask_next_peer(struct td_last_sidecar *last)
 						.body_max = PEER_METRICS_MAX};
 
 	if (!peer) {
-		last->heir = TD_HEIR_NONE;
+		look_for_controller(last);
 		return;
 	}
 	(void)td_strlcpy_utf8(last->peer, sizeof(last->peer), peer->name);
@@ -104,10 +123,12 @@ static void search_if_due(struct td_last_sidecar *last, int64_t now_ms)
 {
 	bool is_recent = last->searched_ms && now_ms - last->searched_ms < SEARCH_INTERVAL_MS;
 	/* The heir may have begun to terminate while it was asked. */
-	bool has_lost_heir = last->heir == TD_HEIR_FOUND && !find_peer_after(last->context, "");
+	bool has_lost_heir = last->heir == TD_HEIR_PEER && !find_peer_after(last->context, "");
 
-	if (last->call || (is_recent && !has_lost_heir))
+	if (last->call || last->list || (is_recent && !has_lost_heir))
 		return;
+	if (has_lost_heir)
+		last->heir = TD_HEIR_UNKNOWN;
 	last->searched_ms = now_ms;
 	last->peer[0] = '\0';
 	ask_next_peer(last);
@@ -133,7 +154,7 @@ static bool update_duty(struct td_last_sidecar *last, int64_t now_ms)
 	if (can_help)
 		search_if_due(last, now_ms);
 	td_resumer_set_last(last->resumer, can_help && last->heir == TD_HEIR_NONE);
-	return can_help && last->heir != TD_HEIR_FOUND;
+	return can_help && (last->heir == TD_HEIR_NONE || last->heir == TD_HEIR_UNKNOWN);
 }
 
 static void warn_of_open_pauses(struct td_last_sidecar *last)
@@ -170,9 +191,11 @@ void td_last_sidecar_reset(struct td_last_sidecar *last)
 {
 	if (last->call)
 		td_http_cancel(last->call);
+	(void)td_kube_cancel(last->list);
 	td_resumer_set_last(last->resumer, false);
 	*last = (struct td_last_sidecar){.context = last->context,
 					 .resumer = last->resumer,
+					 .release = last->release,
 					 .changed = last->changed,
 					 .userdata = last->userdata};
 }

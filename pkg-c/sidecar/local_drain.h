@@ -18,6 +18,8 @@ struct td_local_drain_options {
 	struct td_gate *gate;
 	struct td_resumer *resumer;
 	struct td_readiness *readiness;
+	/* The name of the Helm release. It is "" until the pod has been read, or without one. */
+	const char *release;
 	struct td_termination *termination;
 	struct td_core_snapshot *process;
 	/* Output: whether the pod uses the host network. It is set once the pod has been read. */

@@ -97,9 +97,12 @@ json_t *sidecar_ports_new(int port)
 
 json_t *controller_object_new(const char *name)
 {
-	return json_pack("{s:{s:s, s:{s:s}}, s:{s:i, s:[{s:s, s:o}]}}", "metadata", "name", name, "labels",
+	json_t *env =
+		json_pack("[{s:s, s:o}]", "name", "TICDC_DRAIN_TEMPLATE", "value", made_with_new(world.release.version));
+
+	return json_pack("{s:{s:s, s:{s:s}}, s:{s:i, s:[{s:s, s:o, s:o}]}}", "metadata", "name", name, "labels",
 			 "app.kubernetes.io/component", "preflight", "spec", "terminationGracePeriodSeconds", OWN_GRACE_S,
-			 "containers", "name", "ticdc-drain", "ports", sidecar_ports_new(METRICS_PORT));
+			 "containers", "name", "ticdc-drain", "env", env, "ports", sidecar_ports_new(METRICS_PORT));
 }
 
 /* ---- the status ---- */
