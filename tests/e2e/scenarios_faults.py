@@ -5,7 +5,7 @@ tests/world/scripts/faulty_sidecars.c checks the durations."""
 import os
 
 import alarms
-from certificates import make_authority
+from certificates import make_authority, sign
 from claims import Stop, cluster_of, followers, holds
 from harness import wait_for
 from rollout import condition
@@ -77,6 +77,18 @@ def trust_another_authority(cluster):
         sidecar["command"] += ["--ticdc-ca", os.path.join(folder, "ca.crt")]
         return ticdc, sidecar
     cluster.containers = with_other_authority
+
+
+def scenario_fault_of_a_client_certificate_keeps_its_name():
+    """With TLS 1.3, a reset often hides TiCDC's alert. The sidecar must not blame the port then."""
+    with cluster_of("N1", pods=2, tls=True, early_allowed=True, **SMALL) as cluster:
+        cluster.has_had_fault = True
+        make_authority(cluster.dir, "other")
+        sign(cluster.dir, "client", authority="other")
+        replace(cluster, "ticdc-1")
+        gives_way(cluster, "ticdc-1", "refuses the TLS handshake")
+        since_the_alert = cluster.log_of("ticdc-1").partition("refuses the TLS handshake")[2]
+        assert "no TiCDC gives a valid status" not in since_the_alert, since_the_alert
 
 
 def scenario_fault_of_a_missing_token():
