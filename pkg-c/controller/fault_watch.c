@@ -20,8 +20,8 @@
 #define TIMEOUT_MS 2000
 #define BODY_MAX 8192
 
-struct sidecar {
-	LIST_ENTRY(sidecar) link;
+struct watched_sidecar {
+	LIST_ENTRY(watched_sidecar) link;
 	struct td_queue *queue;
 	char pod[TD_NAME_MAX];
 	char uid[TD_UID_MAX];
@@ -34,10 +34,10 @@ struct sidecar {
 
 struct td_fault_watch {
 	struct td_queue *queue;
-	LIST_HEAD(sidecars, sidecar) sidecars;
+	LIST_HEAD(sidecars, watched_sidecar) sidecars;
 };
 
-static const struct td_kube_object *find_pod(const struct sidecar *sidecar)
+static const struct td_kube_object *find_pod(const struct watched_sidecar *sidecar)
 {
 	return td_pod_find(sidecar->queue->context->pods, sidecar->pod, sidecar->uid);
 }
@@ -50,7 +50,7 @@ static bool can_be_asked(const struct td_kube_object *object)
 	       !td_pod_is_terminating(object);
 }
 
-static void store_fault(struct sidecar *sidecar, const char *body)
+static void store_fault(struct watched_sidecar *sidecar, const char *body)
 {
 	size_t prefix_len = strlen(TD_READY_WITH_FAULT);
 	char fault[TD_MESSAGE_MAX] = "";
@@ -67,7 +67,7 @@ static void store_fault(struct sidecar *sidecar, const char *body)
 static void on_response(const struct td_http_response *response, const struct td_error *err,
 			void *userdata)
 {
-	struct sidecar *sidecar = userdata;
+	struct watched_sidecar *sidecar = userdata;
 
 	sidecar->call = NULL;
 	if (err->code == TD_OK && response->status == 200)
@@ -77,7 +77,7 @@ static void on_response(const struct td_http_response *response, const struct td
 
 static void ask(void *userdata)
 {
-	struct sidecar *sidecar = userdata;
+	struct watched_sidecar *sidecar = userdata;
 	const struct td_context *context = sidecar->queue->context;
 	const struct td_kube_object *pod = find_pod(sidecar);
 	char address[TD_ADDRESS_MAX];
@@ -99,9 +99,9 @@ static void ask(void *userdata)
 	sidecar->call = td_http_start(context->http, &request, NULL, on_response, sidecar);
 }
 
-static struct sidecar *find_sidecar(const struct td_fault_watch *watch, const char *pod_uid)
+static struct watched_sidecar *find_sidecar(const struct td_fault_watch *watch, const char *pod_uid)
 {
-	struct sidecar *sidecar;
+	struct watched_sidecar *sidecar;
 
 	LIST_FOREACH (sidecar, &watch->sidecars, link)
 		if (strcmp(sidecar->uid, pod_uid) == 0)
@@ -111,7 +111,7 @@ static struct sidecar *find_sidecar(const struct td_fault_watch *watch, const ch
 
 static void add_sidecar(struct td_fault_watch *watch, const struct td_kube_object *pod)
 {
-	struct sidecar *sidecar = td_alloc(sizeof(*sidecar));
+	struct watched_sidecar *sidecar = td_alloc(sizeof(*sidecar));
 
 	sidecar->queue = watch->queue;
 	(void)td_strlcpy_utf8(sidecar->pod, sizeof(sidecar->pod), pod->name);
@@ -122,7 +122,7 @@ static void add_sidecar(struct td_fault_watch *watch, const struct td_kube_objec
 	LIST_INSERT_HEAD(&watch->sidecars, sidecar, link);
 }
 
-static void remove_sidecar(struct sidecar *sidecar)
+static void remove_sidecar(struct watched_sidecar *sidecar)
 {
 	LIST_REMOVE(sidecar, link);
 	if (sidecar->call)
@@ -133,7 +133,7 @@ static void remove_sidecar(struct sidecar *sidecar)
 
 /* True if the result still describes the pod's sidecar. One that restarts begins its checks anew.
  */
-static bool is_current(const struct sidecar *sidecar)
+static bool is_current(const struct watched_sidecar *sidecar)
 {
 	const struct td_kube_object *pod = find_pod(sidecar);
 
@@ -145,7 +145,7 @@ void td_fault_watch_follow_pods(struct td_fault_watch *watch)
 {
 	const struct td_kube_object *pod;
 
-	for (struct sidecar *sidecar = LIST_FIRST(&watch->sidecars), *next; sidecar;
+	for (struct watched_sidecar *sidecar = LIST_FIRST(&watch->sidecars), *next; sidecar;
 	     sidecar = next) {
 		next = LIST_NEXT(sidecar, link);
 		if (!is_current(sidecar))
@@ -158,7 +158,7 @@ void td_fault_watch_follow_pods(struct td_fault_watch *watch)
 
 const char *td_fault_watch_find(const struct td_fault_watch *watch, const char *pod_uid)
 {
-	const struct sidecar *sidecar = find_sidecar(watch, pod_uid);
+	const struct watched_sidecar *sidecar = find_sidecar(watch, pod_uid);
 
 	return sidecar && sidecar->fault[0] ? sidecar->fault : NULL;
 }
