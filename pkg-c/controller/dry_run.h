@@ -39,6 +39,9 @@ void td_dry_run_note_version(struct td_dry_run *run, const char *unsafe_version)
 /* Returns the condition Drainable from the last dry runs, or NULL if none has ended. */
 const struct td_condition *td_dry_run_condition(const struct td_dry_run *run);
 
+/* Returns why the last dry runs could not use TiCDC, or NULL. */
+const char *td_dry_run_failure(const struct td_dry_run *run);
+
 /* Returns the family of TiCDC that the last successful dry run has found. */
 enum td_family td_dry_run_family(const struct td_dry_run *run);
 

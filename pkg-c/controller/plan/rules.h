@@ -34,9 +34,10 @@ bool td_proof_has_expired(const struct td_pod_snapshot *pod);
  * an eviction. */
 bool td_pod_looks_empty(const struct td_pod_snapshot *pod);
 
-/* True if the pod's hook would pause the changefeeds that lag, as far as the pod and the settings
- * show that. */
-bool td_hook_can_pause(const struct td_snapshot *snapshot, const struct td_pod_snapshot *pod);
+/* True if the pod's hook would pause the changefeeds that lag, and a daemon would be left to
+ * resume them. */
+bool td_hook_may_end_lag_wait(const struct td_snapshot *snapshot,
+			      const struct td_pod_snapshot *pod);
 
 /* True if the pod's drain has waited a minute for a sink that lags, and its hook can take over now.
  * The pod is then treated like any other whose drain is ruled out. */

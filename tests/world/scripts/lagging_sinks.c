@@ -193,6 +193,24 @@ static void follow_advice_of_request(void *)
 	sim_after(SECONDS(60), expect_drained_pod, NULL);
 }
 
+static void expect_wait_for_resumer(void *)
+{
+	const char *message = text_at(world.release.template, "status.message");
+
+	FOR_EACH_POD (pod)
+		if (pod->owner && pod->created_ms > 0)
+			sim_fail("%s was replaced beside the lag", pod->name);
+	if (!strstr(message, "the controller could not resume it"))
+		sim_fail("the status does not say why the removal waits: %s", message);
+	sim_count(WAITED);
+}
+
+static void remove_without_resumer(void *)
+{
+	release_apply(MODE_REMOVE, world.release.version);
+	sim_after(LONG_WAIT_MS, expect_wait_for_resumer, NULL);
+}
+
 static void request_drain(void *)
 {
 	create_request(json_object());
@@ -331,6 +349,22 @@ const struct life scripts_lagging_sinks[] = {
 		ENDS(remove_sidecars),
 		.traits = {STEADY_LAG, CURRENT_SIDECARS},
 		.replicas = 3,
+	},
+	{
+		.name = "a removal provokes no pause if only the controller has a wrong password",
+		.shows = WAITED,
+		BEGINS_WITH(remove_without_resumer),
+		.traits = {CURRENT_SIDECARS, .flaw_of_controller = FLAW_PASSWORD},
+		.replicas = 3,
+		.incidents = {{INCIDENT_BACKLOG, 0, AT(60), .span_ms = SECONDS(280)}},
+	},
+	{
+		.name = "a removal provokes no pause if only the controller has a wrong port",
+		.shows = WAITED,
+		BEGINS_WITH(remove_without_resumer),
+		.traits = {CURRENT_SIDECARS, .flaw_of_controller = FLAW_TICDC_PORT},
+		.replicas = 3,
+		.incidents = {{INCIDENT_BACKLOG, 0, AT(60), .span_ms = SECONDS(280)}},
 	},
 	{
 		.name = "a removal ends beside a backlog",
