@@ -191,7 +191,7 @@ def linked_tree(with_dependencies):
     unneeded = ["__pycache__"] if with_dependencies else ["__pycache__", "*.d"]
     with tempfile.TemporaryDirectory(prefix="mutant-", dir="build") as tree:
         shutil.copy2("Makefile", tree)
-        for folder in ("charts", "cmd", "pkg-c", "tests", BUILD):
+        for folder in ("charts", "cmd", "docs", "pkg-c", "tests", BUILD):
             shutil.copytree(folder, os.path.join(tree, folder), ignore=shutil.ignore_patterns(*unneeded), copy_function=link_or_copy)
         yield os.path.abspath(tree)
 

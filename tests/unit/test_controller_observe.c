@@ -110,6 +110,7 @@ static struct td_snapshot observe_caches(enum td_action action, const char *temp
 	observer.prechecks = td_prechecks_new(&queue, caches.templates, "");
 	observer.probe = td_ticdc_probe_new(&queue);
 	observer.load_probe = &load_probe;
+	observer.fault_watch = td_fault_watch_new(&queue);
 	clock = td_loop_clock(caches.peer.loop);
 	td_observe(&observer, &object, &stored, &clock);
 	assert_true(observer.snapshot.count > 0);

@@ -57,6 +57,7 @@ static void start(const char *report)
 		.prechecks = td_prechecks_new(&fixture.queue, fixture.caches.templates, ""),
 		.probe = td_ticdc_probe_new(&fixture.queue),
 		.load_probe = &fixture.load_probe,
+		.fault_watch = td_fault_watch_new(&fixture.queue),
 		.draining_watch = &fixture.draining_watch,
 		.changefeed_watch = &fixture.changefeed_watch,
 		.metrics_watch = &fixture.metrics_watch,
