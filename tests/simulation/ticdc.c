@@ -362,7 +362,9 @@ static void elect(struct ticdc *t)
 
 	if (c != NOBODY && !t->captures[c].runs && t->now_ms >= t->captures[c].resign_ms)
 		lose_coordinator(t);
-	if (t->coordinator != NOBODY)
+	if (t->lacks_etcd)
+		lose_coordinator(t);
+	if (t->coordinator != NOBODY || t->lacks_etcd)
 		return;
 	t->ready_ms = soon(t, 300, 2000);
 	for (c = 0; c < t->capture_count; c++) {

@@ -46,19 +46,29 @@ static void lose_lease(void *userdata)
 {
 	struct pod *pod = userdata;
 
-	container_kill(pod, &pod->ticdc);
+	world.ticdc.lacks_etcd = true;
+	if (world.ticdc.arch != CLASSIC)
+		container_kill(pod, &pod->ticdc);
+	else if (capture_runs(pod->capture))
+		world.ticdc.captures[pod->capture].delist_ms = sim_now_ms();
+}
+
+/* A life ends only with a healthy cluster, so a new one follows the outage. */
+static void bring_pd_back(void *)
+{
+	world.ticdc.lacks_etcd = false;
 }
 
 /* TiCDC looks its coordinator up in PD for each request. The new architecture exits when its lease there has expired,
- * and the classic one keeps trying. */
+ * and the classic one closes its tables and keeps trying. */
 static void lose_pd(void *)
 {
 	sim_trace("PD", "* ends");
 	FOR_EACH_REPLICA (pod) {
 		add_trouble(pod, TROUBLE_NO_PD, OUTAGE_MS);
-		if (world.ticdc.arch != CLASSIC)
-			sim_after(sim_range(SECONDS(10), SECONDS(14)), lose_lease, pod);
+		sim_after(sim_range(SECONDS(10), SECONDS(14)), lose_lease, pod);
 	}
+	sim_after(DELETION_MS + OUTAGE_MS - sim_now_ms(), bring_pd_back, NULL);
 }
 
 /* Kubernetes deletes all pods at once, and each then takes its own time to exit. */
