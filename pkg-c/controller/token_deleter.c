@@ -3,10 +3,12 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "controller/plan/rules.h"
 
 #include <string.h>
 
+/* `helm upgrade --wait` ends only if it sees the status Ready while the Secret still exists. A
+ * script that uninstalls at that moment needs longer than this to take the controller away. */
+#define HELM_WAIT_MS 200
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 60000
 
@@ -39,7 +41,7 @@ static void on_response(json_t *, const struct td_error *err, void *userdata)
 	if (!deleter->failures)
 		warn(deleter, err);
 	deleter->failures++;
-	deleter->retry_ms = now_ms + td_backoff_ms(deleter->failures, RETRY_FIRST_MS, RETRY_MAX_MS);
+	deleter->due_ms = now_ms + td_backoff_ms(deleter->failures, RETRY_FIRST_MS, RETRY_MAX_MS);
 }
 
 /* Starts anew for another SidecarTemplate, or another generation. */
@@ -62,28 +64,19 @@ static bool removal_has_finished(const struct td_status_report *report)
 	       td_situation_health(report->plan->situation) == TD_HEALTH_READY;
 }
 
-enum td_status_sync td_token_deleter_sync(struct td_token_deleter *deleter,
-					  const struct td_kube_object *template,
-					  const struct td_status_report *report,
-					  struct td_clock *clock)
+void td_token_deleter_run(struct td_token_deleter *deleter, const struct td_kube_object *template,
+			  const struct td_status_report *report, struct td_clock *clock)
 {
 	const struct td_kube_request request = {.verb = TD_KUBE_DELETE,
 						.resource = &secrets,
 						.name = td_sidecartemplate_of(template)->token};
-	enum td_status_sync meanwhile;
 
 	follow(deleter, template);
 	if (deleter->is_deleted || !request.name[0] || !removal_has_finished(report))
-		return TD_STATUS_WRITTEN;
-
-	meanwhile = deleter->failures ? TD_STATUS_WRITTEN : TD_STATUS_PENDING;
-	if (td_queue_is_busy(&deleter->call))
-		return meanwhile;
-	if (deleter->failures && !td_clock_reached_or_wake(clock, deleter->retry_ms))
-		return meanwhile;
-	/* A stale watch could hide a pod that has the sidecar. */
-	if (!td_watch_is_confirmed(report->snapshot))
-		return TD_STATUS_NEEDS_POD_LIST;
+		return;
+	if (!deleter->due_ms)
+		deleter->due_ms = clock->now_ms + HELM_WAIT_MS;
+	if (td_queue_is_busy(&deleter->call) || !td_clock_reached_or_wake(clock, deleter->due_ms))
+		return;
 	td_queue_send(deleter->queue, &deleter->call, &request, on_response, deleter);
-	return meanwhile;
 }

@@ -19,16 +19,14 @@ struct td_token_deleter {
 
 	bool is_deleted;
 	unsigned failures;
-	int64_t retry_ms;
+	/* The time of the next attempt, or 0 until the removal has finished. */
+	int64_t due_ms;
 	struct td_queue_call call;
 };
 
-/* Deletes the token if the report says that the removal has finished. Returns TD_STATUS_WRITTEN if
- * the report may be written, and otherwise what it must wait for. It waits only for the first
- * attempt, so that a user who uninstalls as soon as the status is Ready leaves no token. */
-enum td_status_sync td_token_deleter_sync(struct td_token_deleter *deleter,
-					  const struct td_kube_object *template,
-					  const struct td_status_report *report,
-					  struct td_clock *clock);
+/* Deletes the token if the report says that the removal has finished. Call it only while that
+ * report is the stored status, for which a list of the pods has confirmed the watch. */
+void td_token_deleter_run(struct td_token_deleter *deleter, const struct td_kube_object *template,
+			  const struct td_status_report *report, struct td_clock *clock);
 
 #endif

@@ -15,7 +15,7 @@ kubectl() {
     create*--dry-run=client*) printf %s "${6#--from-literal=settings.yaml=}" ;;
     create*) echo created ;;
     patch*) shift $(($# - 1)) && printf %s "$1" ;;
-    wait*) ;;
+    wait* | 'delete secret'*) ;;
     *) return 1 ;;
   esac
 }

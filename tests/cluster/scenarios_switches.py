@@ -139,7 +139,7 @@ def remove_by_helm(name, helm):
         world.upgrade_to_this_release()
         world.upgrade("sidecarTemplate.rollout=Remove")
         world.wait_ready()
-        assert not world.sidecars() and not world.get("secrets", "ticdc-drain-token")
+        assert not world.sidecars()
         sidecar_token.expect_refusal(world, token)
         world.paste(guide.with_function(REMOVAL))
         assert not world.items("secrets")

@@ -18,9 +18,6 @@ struct test {
 	struct td_token_deleter deleter;
 	struct td_snapshot snapshot;
 	struct td_plan plan;
-	enum td_status_sync result;
-	/* True if the status could have been written before the first deletion. */
-	bool status_came_first;
 };
 
 static void on_request(struct peer *peer, const struct peer_request *request)
@@ -46,9 +43,7 @@ static void reconcile(struct td_clock *clock, void *userdata)
 	struct test *test = userdata;
 	const struct td_status_report report = {.snapshot = &test->snapshot, .plan = &test->plan};
 
-	test->result = td_token_deleter_sync(&test->deleter, &test->object, &report, clock);
-	if (test->result == TD_STATUS_WRITTEN && !test->deletions)
-		test->status_came_first = true;
+	td_token_deleter_run(&test->deleter, &test->object, &report, clock);
 }
 
 /* The removal has finished, unless the test changes that before it runs. */
@@ -67,7 +62,7 @@ static void start(struct test *test, int response)
 					    .namespace_ = "ns"};
 	td_queue_init(&test->queue, &test->context, reconcile, test);
 	test->deleter.queue = &test->queue;
-	test->snapshot = (struct td_snapshot){.mode = TD_ROLLOUT_REMOVE, .checks.watch_matches = true};
+	test->snapshot = (struct td_snapshot){.mode = TD_ROLLOUT_REMOVE};
 	test->plan.situation = TD_SITUATION_COMPLETE;
 }
 
@@ -83,7 +78,7 @@ static void stop(struct test *test)
 	peer_stop(&test->peer);
 }
 
-static void a_finished_removal_deletes_the_token_once_and_before_its_status(void **)
+static void a_finished_removal_deletes_the_token_once_when_helm_has_seen_its_status(void **)
 {
 	static const int responses[] = {200, 404};
 
@@ -91,11 +86,12 @@ static void a_finished_removal_deletes_the_token_once_and_before_its_status(void
 		struct test test = {0};
 
 		start(&test, responses[i]);
-		run(&test, 1000);
+		run(&test, 100);
+		assert_int_equal(test.deletions, 0);
+		peer_run_for(&test.peer, 200);
+		assert_int_equal(test.deletions, 1);
 		run(&test, 120000);
 		assert_int_equal(test.deletions, 1);
-		assert_false(test.status_came_first);
-		assert_int_equal(test.result, TD_STATUS_WRITTEN);
 		assert_int_equal(test.warnings, 0);
 
 		test.cached.template.generation += 2;
@@ -110,14 +106,11 @@ static void the_token_stays_while_a_sidecar_may_need_it(void **)
 	static const struct {
 		enum td_rollout_mode mode;
 		enum td_situation situation;
-		bool watch_matches;
-		enum td_status_sync result;
 	} cases[] = {
-		{TD_ROLLOUT_ALL_PODS, TD_SITUATION_COMPLETE, true, TD_STATUS_WRITTEN},
-		{TD_ROLLOUT_LOOK, TD_SITUATION_LOOKING, true, TD_STATUS_WRITTEN},
-		{TD_ROLLOUT_REMOVE, TD_SITUATION_POD_TERMINATING, true, TD_STATUS_WRITTEN},
-		{TD_ROLLOUT_REMOVE, TD_SITUATION_NOT_REMOVED, true, TD_STATUS_WRITTEN},
-		{TD_ROLLOUT_REMOVE, TD_SITUATION_COMPLETE, false, TD_STATUS_NEEDS_POD_LIST},
+		{TD_ROLLOUT_ALL_PODS, TD_SITUATION_COMPLETE},
+		{TD_ROLLOUT_LOOK, TD_SITUATION_LOOKING},
+		{TD_ROLLOUT_REMOVE, TD_SITUATION_POD_TERMINATING},
+		{TD_ROLLOUT_REMOVE, TD_SITUATION_NOT_REMOVED},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -125,16 +118,14 @@ static void the_token_stays_while_a_sidecar_may_need_it(void **)
 
 		start(&test, 200);
 		test.snapshot.mode = cases[i].mode;
-		test.snapshot.checks.watch_matches = cases[i].watch_matches;
 		test.plan.situation = cases[i].situation;
 		run(&test, 1000);
 		assert_int_equal(test.deletions, 0);
-		assert_int_equal(test.result, cases[i].result);
 		stop(&test);
 	}
 }
 
-static void a_refused_deletion_warns_once_holds_no_status_and_is_repeated(void **)
+static void a_refused_deletion_warns_once_and_is_repeated(void **)
 {
 	struct test test = {0};
 
@@ -142,7 +133,6 @@ static void a_refused_deletion_warns_once_holds_no_status_and_is_repeated(void *
 	run(&test, 10000);
 	assert_in_range(test.deletions, 2, 5);
 	assert_int_equal(test.warnings, 1);
-	assert_int_equal(test.result, TD_STATUS_WRITTEN);
 
 	test.response = 200;
 	run(&test, 60000);
@@ -153,9 +143,9 @@ static void a_refused_deletion_warns_once_holds_no_status_and_is_repeated(void *
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_finished_removal_deletes_the_token_once_and_before_its_status),
+		cmocka_unit_test(a_finished_removal_deletes_the_token_once_when_helm_has_seen_its_status),
 		cmocka_unit_test(the_token_stays_while_a_sidecar_may_need_it),
-		cmocka_unit_test(a_refused_deletion_warns_once_holds_no_status_and_is_repeated),
+		cmocka_unit_test(a_refused_deletion_warns_once_and_is_repeated),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
