@@ -3,6 +3,7 @@
 Compared with no hook:
 
     healthy                Four changefeeds replicate 120 tables. The curl loop plays too.
+    sinks-open-slowly      The same, but each sink takes 3 to 4 s to open. TiCDC opens some of them in turn.
     first-pod-hangs-2s     The writes of that pod have hung for so long. Also with middle or last, and with 60s.
     changefeed-hangs       One of four changefeeds hangs.
     changefeed-backlog     Its sink is too slow.
@@ -155,6 +156,8 @@ def _ddl_cases() -> dict[str, Case]:
 HEALTHY = "healthy"
 CASES = {
     HEALTHY: Case(MANY_TABLES, awaits_return=True, sides=(NO_HOOK, CURL_LOOP, TICDC_DRAIN)),
+    "sinks-open-slowly": Case(MANY_TABLES, slowness=Slowness(opening_s=(3, 4)),
+                              sides=(NO_HOOK, CURL_LOOP, TICDC_DRAIN)),
     **_classic_cases(),
     **_pause_cases(),
     **_ddl_cases(),

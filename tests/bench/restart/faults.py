@@ -3,12 +3,15 @@
 import collections
 import dataclasses
 import math
+import random
 import re
 
 from marks import Mark
 
 _CREATE_TABLE = re.compile(rb"CREATE TABLE [^(]*\bt\d+\b", re.IGNORECASE)  # TiCDC's own tables have other names
 _SYNC_POINT = re.compile(rb"INSERT IGNORE INTO tidb_cdc\.syncpoint.*?\b(\d{18,})\b", re.IGNORECASE)
+# A MySQL sink sends this once, while it opens (queryMaxAllowedPacket in TiCDC's pkg/sink/mysql/helper.go).
+_OPENING = b"select @@global.max_allowed_packet"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -17,8 +20,11 @@ class Slowness:
 
     create_table_s: float = 0
     sync_point_s: float = 0  # if set, the changefeeds have sync points, and each pod is deleted when the next begins
+    opening_s: tuple[float, float] = (0, 0)  # each sink that opens draws its time from this range
 
     def hold_s(self, statement: bytes) -> float:
+        if _OPENING in statement:
+            return random.uniform(*self.opening_s)
         if find_sync_points(statement):
             return self.sync_point_s
         return self.create_table_s if _CREATE_TABLE.search(statement) else 0

@@ -5,8 +5,10 @@
   over seven minutes, the run is undecided.
 - The delays. The worst delay covers the changefeeds that were healthy at the first stop, from 10 s before it. It is
   that of the old tables, and the single rows of new tables are reported apart.
-- The restart. The next pod is deleted when the new pod is Ready, which without a sidecar is as soon as TiCDC's API
-  responds. The coordinator stops first, second and last in turn, and each round begins with another side.
+- The restart. The next pod is deleted when the new pod passes a readiness probe, which comes once a second on every
+  side. Without a sidecar, it passes if TiCDC's API responds. As in the chart, a sidecar that starts keeps the probe
+  waiting for its response. The coordinator stops first, second and last in turn, and each round begins with another
+  side.
 - The end. A healthy run of classic TiCDC ends 10 s after the restart. In the new architecture, it ends 10 s after each
   pod has a third of each changefeed's tables again, on every side. If that return takes over five minutes, the run is
   undecided. The other cases do not wait for it.

@@ -6,7 +6,9 @@ right before SIGTERM, so a pod's work is not judged by its sidecar's word.
 
 import dataclasses
 import pathlib
+import random
 import shutil
+import time
 from typing import Any
 
 from capture import MAINTAINER_GAUGES, TABLE_GAUGES, Capture, request, total
@@ -15,16 +17,18 @@ from drains import METRICS_HOOK
 from harness import FINAL, NAMESPACE
 from replication import BenchTicdc
 from rollout import Rollout
-from waiting import BadResponse, check_interrupt, until
+from waiting import BadResponse, check_interrupt, sleep, until
 
 GRACE_S = 600
 _RESERVE_S = 30
 # The chart's defaults, in the place of those of the end-to-end tests.
 _DEFAULTS = (f"--shutdown-reserve-seconds={_RESERVE_S}", "--log-level=info")
+_PROBE_HOLD = {"name": "TICDC_DRAIN_PROBE_HOLD_SECONDS", "value": "10"}
 _CURL_LOOP = ("sh", str(pathlib.Path(__file__).resolve().parents[1] / "curl_loop.sh"), str(GRACE_S - _RESERVE_S))
 # The sidecar and kube-sim both recognize the chart's exit timer by this comment's last word.
 _EXIT_TIMER = ("sh", "-c", '"$@" # obeys exit-within=', "hook")
 _READINESS_S = 360
+_PROBE_PERIOD_S = 1  # the chart's, and the least that Kubernetes allows
 _REPORT_S = 60
 
 Json = dict[str, Any]
@@ -67,6 +71,7 @@ class Pods(Rollout):
         container["command"] = self._ticdc.command("$(POD_IP):8300", "$(POD_UID)")
         hook = container["lifecycle"]["preStop"]["exec"]["command"]
         hook[:0] = ["sh", "-c", METRICS_HOOK, str(self._ticdc.folder), *_EXIT_TIMER]
+        sidecar["env"] = [*sidecar["env"], _PROBE_HOLD]
         return container, sidecar
 
     def pod_spec(self) -> Json:
@@ -138,8 +143,12 @@ class Pods(Rollout):
         self.kube_sim("POST", f"/sim/pods/{NAMESPACE}/{pod}/ticdc/kill")
 
     def wait_until_ready(self, pod: str, old_uid: str | None = None) -> None:
-        """With old_uid, only the successor of that pod counts."""
+        """Probes the pod as a kubelet does. With old_uid, only the successor of that pod counts."""
+        # A fixed phase would round each start in the same direction, and so favour one side.
+        phase_s = random.uniform(0, _PROBE_PERIOD_S)
+
         def is_ready() -> bool:
+            sleep((phase_s - time.monotonic()) % _PROBE_PERIOD_S)
             now = self.pod(pod)
             return bool(now) and now["metadata"]["uid"] != old_uid and self.is_ready(pod)
         until(f"{pod} is Ready", is_ready, GRACE_S + self._case.replacement_s + _READINESS_S)

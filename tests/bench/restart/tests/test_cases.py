@@ -87,6 +87,12 @@ def test_a_sync_point_is_known_by_its_upstream_timestamp():
     expect("the sync points", find_sync_points(statement), {471595000000000000})
 
 
+def test_a_sink_that_opens_slowly_is_held_once_and_its_connections_are_not():
+    hold_s = CASES["sinks-open-slowly"].slowness.hold_s
+    assert 3 <= hold_s(b"select @@global.max_allowed_packet;") <= 4
+    expect("the hold of a new connection", hold_s(b"SELECT @@max_allowed_packet"), 0)
+
+
 def test_a_slow_downstream_holds_new_tables_and_sync_points_only():
     holds = {b"CREATE TABLE IF NOT EXISTS `db`.`t120` (id INT)": 0.3,
              b"insert ignore into tidb_cdc.syncpoint_v1 VALUES ('a', 471595000000000000, 1)": 3,
