@@ -71,7 +71,7 @@ class Pods(Rollout):
         container["command"] = self._ticdc.command("$(POD_IP):8300", "$(POD_UID)")
         hook = container["lifecycle"]["preStop"]["exec"]["command"]
         hook[:0] = ["sh", "-c", METRICS_HOOK, str(self._ticdc.folder), *_EXIT_TIMER]
-        sidecar["env"] = [*sidecar["env"], _PROBE_HOLD]
+        sidecar["env"].append(_PROBE_HOLD)
         return container, sidecar
 
     def pod_spec(self) -> Json:
