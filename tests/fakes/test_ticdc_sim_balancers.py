@@ -3,9 +3,11 @@
     python3 tests/fakes/test_ticdc_sim_balancers.py [-v] [Class.test]
 """
 
+import dataclasses
 import unittest
 
 import test_ticdc_sim
+from ticdc_sim import pauses
 
 NEW = "127.0.0.9:8300"
 
@@ -128,6 +130,21 @@ class BesideAHang(unittest.TestCase):
 
     def test_after_a_drain_the_maintainers_return_while_no_table_moves(self):
         self.assertEqual(self.unsafe_restarts_after_a_replacement(drained=True), [])
+
+
+class OpeningSinks(unittest.TestCase):
+    def test_a_table_that_comes_before_its_sink_has_opened_waits_10_seconds(self):
+        sim = Sim(changefeeds=1)
+        sim.cluster.durations = dataclasses.replace(sim.cluster.durations, opening_ms=7000)
+        sim.start(NEW)
+        sim.until(lambda: sim.events("order_dropped"))
+        capture = sim.cluster.by_address(NEW)
+        self.assertEqual(pauses.with_manager(sim.cluster, capture), [])
+        sim.sleep(9)
+        self.assertEqual(len(pauses.with_manager(sim.cluster, capture)), 1)
+        self.assertEqual(sim.truth(NEW)["dispatchers"], 0)
+        sim.sleep(2)
+        self.assertEqual(sim.truth(NEW)["dispatchers"], 1)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,8 @@
 #define LATER_DELIST_MS 10000
 #define GAUGE_MS 5000	/* the event broker counts its entries */
 #define BALANCE_MS 5000 /* tables of the old new architecture even out */
+#define ORDER_MS 500	/* from the beginning of a table's move to the order for its destination */
+#define RESEND_MS 10000 /* minSendMessageInterval */
 
 #ifdef LARGE_BUILD
 int chosen_feeds = 4, chosen_tables = TABLES_MAX;
@@ -198,6 +200,48 @@ static void start_maintainer(struct ticdc *t, struct piece *maintainer, struct f
 	}
 }
 
+static int64_t opened_ms(const struct ticdc *t, int capture)
+{
+	return t->captures[capture].list_ms + t->captures[capture].opening_ms;
+}
+
+bool ticdc_is_opening(const struct ticdc *t, int capture)
+{
+	return t->arch != CLASSIC && t->captures[capture].opening_ms && t->now_ms < opened_ms(t, capture);
+}
+
+/* Returns the earliest time at which the destination can start the piece. Until a capture has opened its sinks, it drops
+ * the orders for tables (RecvMessages in heartbeat_collector.go), and a maintainer there cannot start. */
+static int64_t accepted_ms(const struct ticdc *t, int index)
+{
+	const struct piece *piece = &t->pieces[index];
+	int64_t order_ms = piece->sent_ms + (piece->at == NOBODY ? 0 : ORDER_MS);
+
+	if (t->arch == CLASSIC || !t->captures[piece->to].opening_ms || !is_up(t, piece->to))
+		return 0;
+	if (is_maintainer(index))
+		return opened_ms(t, piece->to);
+	if (order_ms >= opened_ms(t, piece->to))
+		return 0;
+	while (order_ms < opened_ms(t, piece->to))
+		order_ms += RESEND_MS;
+	return order_ms;
+}
+
+static void await_open_sink(struct ticdc *t, int index)
+{
+	struct piece *piece = &t->pieces[index];
+
+	if (accepted_ms(t, index) <= t->now_ms)
+		return;
+	piece->move_ms = accepted_ms(t, index);
+	if (is_maintainer(index))
+		return;
+	piece->has_closed = piece->at != NOBODY;
+	t->dropped_orders++;
+	t->dropped_single_orders += piece->is_single;
+}
+
 static void end_moves(struct ticdc *t)
 {
 	for (int i = 0; i < PIECES; i++) {
@@ -210,6 +254,8 @@ static void end_moves(struct ticdc *t)
 			piece->has_closed = true;
 		if (piece->is_held && piece->move_ms <= t->now_ms)
 			piece->move_ms = t->now_ms + TICK_MS;
+		if (piece->move_ms <= t->now_ms)
+			await_open_sink(t, i);
 		if (piece->move_ms > t->now_ms)
 			continue;
 		if (t->arch == CLASSIC && t->captures[to].listed && !t->captures[to].runs)

@@ -18,6 +18,7 @@ static void draw_traits(struct traits *traits)
 	traits->refuses_image_updates = sim_chance(100);
 	traits->cuts_grace_periods = sim_chance(100);
 	traits->has_staged_ticdc = sim_chance(100);
+	traits->opening_ms = traits_draw_opening_ms();
 	traits->min_ready_s = sim_chance(150) ? 45 : 0;
 }
 
@@ -78,6 +79,13 @@ int64_t traits_phase_ms(int timer, int64_t period_ms)
 	return TICK_MS * rng_range(&rng, 0, period_ms / TICK_MS - 1);
 }
 
+int64_t traits_draw_opening_ms(void)
+{
+	struct rng rng = {.state = ~sim_seed()};
+
+	return rng_chance(&rng, 200) ? rng_range(&rng, 500, SECONDS(14)) : 0;
+}
+
 #define TRACE_TRAIT(name) (world.traits.name ? sim_trace("world", "%s", #name) : (void)0)
 
 void traits_trace(void)
@@ -108,6 +116,7 @@ void traits_trace(void)
 	TRACE_TRAIT(alter_ms);
 	TRACE_TRAIT(has_creeping_checkpoints);
 	TRACE_TRAIT(has_tls);
+	TRACE_TRAIT(opening_ms);
 	TRACE_TRAIT(flush_ms);
 	TRACE_TRAIT(sink_lag_ms);
 	TRACE_TRAIT(has_kafka);

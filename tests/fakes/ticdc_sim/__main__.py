@@ -46,6 +46,7 @@ def _arguments():
     cluster.add_argument("--ttl-ms", type=int, default=Durations.ttl_ms)
     cluster.add_argument("--stop-ms", type=int, default=Durations.stop_ms)
     cluster.add_argument("--register-ms", type=int, default=Durations.register_ms, help="from a capture's first response to its registration")
+    cluster.add_argument("--opening-ms", type=int, default=0, help="from a later capture's registration until it has opened its sinks")
     cluster.add_argument("--bootstrap-ms", type=int, default=Durations.bootstrap_ms, help="of a new coordinator")
     cluster.add_argument("--balance-ms", type=int, default=Durations.balance_ms, help="family C: between two timed looks of the balance")
     capture = commands.add_parser("capture", help="the cdc container of one pod")
@@ -65,7 +66,8 @@ def _run_cluster(args):
     from .scans import Scans
 
     durations = Durations(move_ms=args.move_ms, ttl_ms=args.ttl_ms, stop_ms=args.stop_ms, bootstrap_ms=args.bootstrap_ms,
-                          register_ms=args.register_ms, balance_ms=args.balance_ms, maintainer_move_ms=args.maintainer_move_ms)
+                          register_ms=args.register_ms, balance_ms=args.balance_ms, maintainer_move_ms=args.maintainer_move_ms,
+                          opening_ms=args.opening_ms)
     family = dataclasses.replace(FAMILIES[args.family], version=args.version or FAMILIES[args.family].version)
     cluster = Cluster(family, durations, args.expect or args.captures or 3, args.seed)
     keyspaces = (args.keyspaces or "default").split(",")

@@ -24,6 +24,7 @@ class Capture:
         self.deadlocked = False  # it is not up, but renews its lease
         self.is_upgraded = False  # family C: it stands for a process of the new architecture, see election.py
         self.responds_ms = 0.0  # its port is open from the start, but requests wait until then
+        self.opened_ms = float("-inf")  # it has no dispatcher manager before then: see operators.py
         self.id = new_id(rng)
         self.pid = rng.randrange(2, 60000)
         self.start_time = unix_ms() / 1000

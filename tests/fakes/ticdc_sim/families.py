@@ -52,6 +52,7 @@ class Durations:
     stop_ms: int = 300
     silence_ms: int = 300  # of a new process: its port is open, and nothing responds
     register_ms: int = 200
+    opening_ms: int = 0  # from its registration until it has opened its sinks, unless it is among the first
     elect_ms: int = 150
     bootstrap_ms: int = 1000
     balance_ms: int = 60000  # C: debug.scheduler.check-balance-interval

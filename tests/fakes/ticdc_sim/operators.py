@@ -12,6 +12,9 @@ when the destination has scanned the table (scans.py), and the redo log, if any,
 A held table also waits for the end of its hold (holds.py).
 Until then it holds the checkpoint at the origin's last report.
 See claim_a_native_move_stops_the_table_before_it_arrives.
+
+A capture that has just joined has no dispatcher manager until it has opened its sinks. It drops the order for a table meanwhile
+(RecvMessages in heartbeat_collector.go), and the maintainer repeats that order after 10 s. A maintainer there waits for the sinks.
 """
 
 import copy
@@ -21,6 +24,7 @@ from . import closing, new_tables
 from .redo import REDO_MODE
 
 _REPORT_MS = 10000  # a capture reports the checkpoints of single tables this often (dispatchermanager/task.go)
+_RESEND_MS = 10000  # minSendMessageInterval in maintainer/operator/helper.go
 
 
 def _last_report_ms(cluster, changefeed, capture_id):
@@ -97,6 +101,10 @@ class SpanOperator:
             return True
         if now < self._create_ms or not destination.obeys():
             return False
+        if now < destination.opened_ms:
+            self._create_ms = now + _RESEND_MS
+            self.cluster.judge.event("order_dropped", capture_id=destination.id)
+            return False
         if self._scanned_ms is None:
             destination.add_dispatcher(self.span.key)
             self._scanned_ms = self.cluster.scans.book(self.span.table_id, now, self.span.part)
@@ -172,6 +180,6 @@ class MaintainerOperator:
             return False
         destination.add_maintainer(self.changefeed)
         self.changefeed.created_ms = now
-        self.changefeed.bootstrap_ms = self._bootstrap_ms
+        self.changefeed.bootstrap_ms = max(self._bootstrap_ms, destination.opened_ms)
         self._created = True
         return False

@@ -92,11 +92,12 @@ def with_manager(cluster, capture):
 
     claim_a_pause_responds_when_the_changefeed_has_closed"""
     with_dispatchers = {key[0] for key in capture.dispatchers | capture.triggers}
+    has_opened = cluster.placed and cluster.now() >= capture.opened_ms
 
     def has_manager(changefeed):
         if capture is changefeed.pause.stray_maintainer or capture in changefeed.pause.stray_managers:
             return True
-        return changefeed.id in with_dispatchers or (changefeed.running() and cluster.placed)
+        return changefeed.id in with_dispatchers or (changefeed.running() and has_opened)
     return [changefeed for changefeed in cluster.changefeeds.values() if has_manager(changefeed)]
 
 

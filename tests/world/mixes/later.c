@@ -190,6 +190,7 @@ static void set_up(bool has_hook)
 				       .latency_ms = 20,
 				       .grace_s = 600,
 				       .silent_start_ms = SECONDS(2),
+				       .opening_ms = traits_draw_opening_ms(),
 				       .pod_start_delay_ms = life->start_delay_ms,
 				       .rolling_pause_ms = kind->stops == ROLLING_WITH_GAPS ? SECONDS(20) : 0};
 	if (kind->sickness == HEALTHY && kind->stops != REQUEST && !kind->has_passwords)

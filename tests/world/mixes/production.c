@@ -43,6 +43,7 @@
 enum condition {
 	HEALTHY,
 	SLOW_API,
+	SLOWLY_OPENING_SINKS,
 	STORAGE_SINK,
 	SPLIT_TABLES,
 	SINK_LAG,
@@ -81,6 +82,7 @@ static const struct kind {
 	{"a hang, no token", 10, 20, .condition = HANG_WITHOUT_TOKEN, .has_known_excess = true},
 	{"a hang, a full quota", 10, 20, .condition = HANG_WITH_FULL_QUOTA, .has_known_excess = true},
 	{"a hang, a short grace period", 10, 20, .condition = HANG_WITH_SHORT_GRACE},
+	{"slowly opening sinks", 10, 20, SLOWLY_OPENING_SINKS, .must_drain = true},
 };
 
 #define KIND_COUNT (sizeof(kinds) / sizeof(kinds[0]))
@@ -235,6 +237,9 @@ static void draw_condition(void)
 		break;
 	case SLOW_API:
 		traits->table_request_ms = sim_range(100, 400);
+		break;
+	case SLOWLY_OPENING_SINKS:
+		traits->opening_ms = sim_range(SECOND, SECONDS(14));
 		break;
 	case STORAGE_SINK:
 		traits->flush_ms = SECONDS(5);
