@@ -34,12 +34,11 @@ constexpr int64_t FIRST_LOOK_MS = 200;
 struct td_rebalance {
 	const struct td_context *context;
 	char capture[TD_ID_MAX];
+	const struct td_opening_sinks *sinks;
 	int64_t began_ms;
 	struct td_timer *look_timer;
 	struct td_survey survey;
 	struct td_reader changefeeds;
-	/* The local capture's metrics. */
-	struct td_reader metrics;
 	struct td_lag_watch watch;
 	/* The local capture's address and place in the last look. */
 	char address[TD_ADDRESS_MAX];
@@ -136,27 +135,15 @@ static bool is_healthy(const struct td_known_changefeed *changefeed, int64_t now
 	return has_just_advanced && td_sink_judge(changefeed) == TD_SINK_KEEPS_UP;
 }
 
-/* A table that arrives before its changefeed's dispatcher manager stands still for 10 s
- * (minSendMessageInterval). TiCDC's own balancer does not look, so the wait ends with its period.
- */
-static bool awaits_manager(const struct td_rebalance *rebalance, const char *changefeed)
-{
-	const struct td_reading *metrics = rebalance->metrics.last;
-	const struct td_capture_load *load = metrics ? metrics->load : NULL;
-
-	if (has_lasted(rebalance, BALANCE_PERIOD_MS))
-		return false;
-	return !load ||
-	       !td_strv_contains(load->manager_changefeeds, load->manager_count, changefeed);
-}
-
 static bool is_due(const struct td_rebalance *rebalance, const char *name)
 {
 	const struct td_known_changefeed *changefeed = td_known_find(&rebalance->watch.known, name);
 
 	if (!changefeed || due_ms_of(rebalance, name) > now(rebalance))
 		return false;
-	return is_healthy(changefeed, now(rebalance)) && !awaits_manager(rebalance, name);
+	if (td_opening_sinks_include(rebalance->sinks, name))
+		return false;
+	return is_healthy(changefeed, now(rebalance));
 }
 
 /* A maintainer that moves refuses requests for a moment, so a failure is no warning. */
@@ -242,12 +229,19 @@ static bool has_listed_all(const struct td_rebalance *rebalance)
 	return known->listed_ms != 0;
 }
 
-/* A changefeed that lags may never get its moves, so this lasts no longer than TiCDC's own balancer
- * would take. */
+/* A changefeed that lags may never get its moves. So once the sinks have opened, the first requests
+ * get no longer than TiCDC's own balancer would take. */
+static bool is_too_late_to_begin(const struct td_rebalance *rebalance)
+{
+	int64_t opened_ms = td_max_ms(rebalance->began_ms, rebalance->sinks->until_ms);
+
+	return has_lasted(rebalance, TD_OPENING_SINKS_MS) ||
+	       now(rebalance) - opened_ms >= BALANCE_PERIOD_MS;
+}
+
 bool td_rebalance_is_beginning(const struct td_rebalance *rebalance)
 {
-	if (!rebalance->executor || has_lasted(rebalance, BALANCE_PERIOD_MS) ||
-	    !may_move(rebalance))
+	if (!rebalance->executor || is_too_late_to_begin(rebalance) || !may_move(rebalance))
 		return false;
 	return !has_listed_all(rebalance) || !td_executor_has_requested_all(rebalance->executor);
 }
@@ -272,33 +266,6 @@ static void on_changefeeds(const struct td_reading *list, void *userdata)
 			fetch_due_changefeeds(rebalance);
 	}
 	schedule_look(rebalance);
-}
-
-static void on_metrics(const struct td_reading *, void *userdata)
-{
-	struct td_rebalance *rebalance = userdata;
-
-	if (may_move(rebalance))
-		fetch_due_changefeeds(rebalance);
-}
-
-static bool awaits_any_manager(const struct td_rebalance *rebalance)
-{
-	const struct td_known_changefeeds *known = &rebalance->watch.known;
-
-	for (size_t i = 0; i < known->count; i++)
-		if (awaits_manager(rebalance, known->at[i].name))
-			return true;
-	return false;
-}
-
-static void read_changefeeds(struct td_rebalance *rebalance)
-{
-	const struct td_demand metrics = {.part = TD_VIEW_METRICS, .capture = rebalance->capture};
-
-	td_view_demand(&rebalance->changefeeds, &(struct td_demand){.part = TD_VIEW_CHANGEFEEDS});
-	if (awaits_any_manager(rebalance) && !td_reader_waits(&rebalance->metrics))
-		td_view_demand(&rebalance->metrics, &metrics);
 }
 
 /* True if the capture has responded, takes work, and has a version that is drained. */
@@ -375,7 +342,8 @@ static void on_captures(struct td_survey *survey, void *userdata)
 	if (is_at_rest && has_limited_connections(rebalance))
 		share_connections(rebalance, survey);
 	if (is_at_rest && locate_capture(rebalance, survey->captures, survey->count))
-		read_changefeeds(rebalance);
+		td_view_demand(&rebalance->changefeeds,
+			       &(struct td_demand){.part = TD_VIEW_CHANGEFEEDS});
 	else
 		schedule_look(rebalance);
 }
@@ -396,7 +364,6 @@ static void end(struct td_rebalance *rebalance)
 	rebalance->executor = td_executor_free(rebalance->executor);
 	td_survey_done(&rebalance->survey);
 	td_reader_done(&rebalance->changefeeds);
-	td_reader_done(&rebalance->metrics);
 	td_lag_watch_done(&rebalance->watch);
 	td_buf_done(&rebalance->tables);
 	json_object_clear(rebalance->due_ms);
@@ -440,19 +407,19 @@ static struct td_executor *executor_new(struct td_rebalance *rebalance)
 		.userdata = rebalance});
 }
 
-struct td_rebalance *td_rebalance_start(const struct td_context *context, const char *capture)
+struct td_rebalance *td_rebalance_start(const struct td_context *context, const char *capture,
+					const struct td_opening_sinks *sinks)
 {
 	struct td_rebalance *rebalance = td_alloc(sizeof(*rebalance));
 
 	rebalance->context = context;
 	(void)td_strlcpy_utf8(rebalance->capture, sizeof(rebalance->capture), capture);
+	rebalance->sinks = sinks;
 	rebalance->began_ms = now(rebalance);
 	rebalance->survey =
 		(struct td_survey){.context = context, .done = on_captures, .userdata = rebalance};
 	rebalance->changefeeds = (struct td_reader){
 		.context = context, .done = on_changefeeds, .userdata = rebalance};
-	rebalance->metrics =
-		(struct td_reader){.context = context, .done = on_metrics, .userdata = rebalance};
 	td_lag_watch_init(&rebalance->watch, context, NULL, NULL);
 	rebalance->executor = executor_new(rebalance);
 	td_buf_init(&rebalance->tables, BALANCE_BATCH * sizeof(struct td_table));

@@ -14,6 +14,7 @@
 #define TD_MOVES_REBALANCE_H
 
 #include "api/context.h"
+#include "health/opening_sinks.h"
 
 struct td_rebalance;
 
@@ -21,10 +22,13 @@ struct td_rebalance;
 bool td_rebalance_is_needed(const struct td_context *context);
 
 /* Begins the rebalance for the local capture of the new architecture, which has just joined its
- * cluster. It ends by itself. The result lives as long as the process. */
-struct td_rebalance *td_rebalance_start(const struct td_context *context, const char *capture);
+ * cluster. A changefeed gets no move while `sinks` includes it. The rebalance ends by itself. The
+ * result lives as long as the process, and so must `sinks`. */
+struct td_rebalance *td_rebalance_start(const struct td_context *context, const char *capture,
+					const struct td_opening_sinks *sinks);
 
-/* True until each changefeed's moves have been requested once, and for at most 5 s. */
+/* True until each changefeed's moves have been requested once. That lasts for at most 5 s after
+ * the sinks have opened, and 10 s in all. */
 bool td_rebalance_is_beginning(const struct td_rebalance *rebalance);
 
 #endif

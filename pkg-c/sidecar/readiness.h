@@ -1,11 +1,12 @@
 /* The sidecar's readiness checks. They verify that the pod could be drained (hooks, permissions,
- * access to TiCDC), and that the changefeeds have caught up since the pod was replaced. After a
- * drain, they also wait for the rebalance to begin.
+ * access to TiCDC), and that the changefeeds have caught up since the pod was replaced. The next
+ * pod's tables come here as soon as this pod is Ready, so they also wait for TiCDC to open its
+ * sinks. After a drain, they wait for the rebalance to begin.
  *
  * The checks run when the pod starts. The pod becomes Ready without them if they find a fault
  * (daemon/fault.h), or if the drains are off. Once Ready, the pod stays so, because it would
  * otherwise lose its traffic. After a restart of the sidecar's container all checks run again,
- * except for the wait for the changefeeds. */
+ * except for those waits. */
 #ifndef TD_SIDECAR_READINESS_H
 #define TD_SIDECAR_READINESS_H
 

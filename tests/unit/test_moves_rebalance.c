@@ -27,10 +27,13 @@ static struct ticdc *start_after_drain(void)
 
 static const struct td_rebalance *rebalance_for(struct ticdc *ticdc, int64_t span_ms)
 {
+	const struct td_context *context = &ticdc->cluster.context;
+	static struct td_opening_sinks sinks;
 	struct td_rebalance *rebalance;
 
 	ticdc_run(ticdc, STEP_MS);
-	rebalance = td_rebalance_start(&ticdc->cluster.context, "capture-0");
+	td_opening_sinks_start(&sinks, context, "capture-0", td_loop_now_ms(context->loop));
+	rebalance = td_rebalance_start(context, "capture-0", &sinks);
 	KEEP_UNTIL_EXIT(rebalance);
 	ticdc_run(ticdc, span_ms);
 	return rebalance;
@@ -149,7 +152,7 @@ static void a_storage_sink_is_spared(void **)
 	stop(ticdc);
 }
 
-static void a_changefeed_waits_for_its_dispatcher_manager_as_long_as_ticdc_would(void **)
+static void a_changefeed_waits_up_to_ten_seconds_for_its_dispatcher_manager(void **)
 {
 	struct ticdc *ticdc = start_after_drain();
 	struct feed *late = ticdc_add_feed(ticdc, 0, 4);
@@ -157,14 +160,29 @@ static void a_changefeed_waits_for_its_dispatcher_manager_as_long_as_ticdc_would
 
 	late->lacks_local_manager = true;
 	unseen->lacks_local_manager = true;
-	rebalance_for(ticdc, 2000);
+	rebalance_for(ticdc, 8000);
 	assert_int_equal(late->requests, 0);
 	late->lacks_local_manager = false;
 	ticdc_run(ticdc, 1000);
 	assert_int_equal(late->requests, SHARE);
 	assert_int_equal(unseen->requests, 0);
-	ticdc_run(ticdc, 3000);
+	ticdc_run(ticdc, 2000);
 	assert_int_equal(unseen->requests, SHARE);
+	stop(ticdc);
+}
+
+static void readiness_waits_for_the_requests_that_follow_a_slow_sink(void **)
+{
+	struct ticdc *ticdc = start_after_drain();
+	struct feed *late = ticdc_add_feed(ticdc, 0, 4);
+	const struct td_rebalance *rebalance;
+
+	late->lacks_local_manager = true;
+	rebalance = rebalance_for(ticdc, 7000);
+	late->lacks_local_manager = false;
+	while (td_rebalance_is_beginning(rebalance))
+		ticdc_run(ticdc, STEP_MS);
+	assert_int_equal(late->requests, SHARE);
 	stop(ticdc);
 }
 
@@ -190,7 +208,7 @@ static void readiness_waits_for_the_first_requests_but_not_for_a_sick_changefeed
 
 	ticdc = start_after_drain();
 	ticdc_add_feed(ticdc, 0, 4)->hangs = true;
-	assert_in_range(time_beginning(ticdc), 4000, 5000 + STEP_MS);
+	assert_in_range(time_beginning(ticdc), 4000, 5000 + 2 * STEP_MS);
 	stop(ticdc);
 }
 
@@ -269,7 +287,8 @@ int main(void)
 		cmocka_unit_test(with_a_password_the_first_move_goes_alone),
 		cmocka_unit_test(a_silent_maintainer_holds_up_only_its_own_changefeed),
 		cmocka_unit_test(a_storage_sink_is_spared),
-		cmocka_unit_test(a_changefeed_waits_for_its_dispatcher_manager_as_long_as_ticdc_would),
+		cmocka_unit_test(a_changefeed_waits_up_to_ten_seconds_for_its_dispatcher_manager),
+		cmocka_unit_test(readiness_waits_for_the_requests_that_follow_a_slow_sink),
 		cmocka_unit_test(readiness_waits_for_the_first_requests_but_not_for_a_sick_changefeed),
 		cmocka_unit_test(with_tls_the_whole_share_is_fetched),
 		cmocka_unit_test(with_tls_the_moves_stay_within_their_connections),

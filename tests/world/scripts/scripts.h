@@ -59,5 +59,6 @@ extern const struct life scripts_hand_offs[];
 extern const struct life scripts_ways[];
 extern const struct life scripts_lagging_sinks[];
 extern const struct life scripts_faulty_sidecars[];
+extern const struct life scripts_opening_sinks[];
 
 #endif
