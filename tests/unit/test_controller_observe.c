@@ -86,7 +86,13 @@ static void a_pod_whose_drain_waits_for_ddls_does_not_hold_the_slot(void **state
 /* Returns what a new controller sees in these caches, before it has asked TiCDC, and after this action on ticdc-0. */
 static struct td_snapshot observe_caches(enum td_action action, const char *template, struct caches caches)
 {
-	static const struct td_config config = {.pod_selector = (char *)"app=cdc", .ticdc_ca = (char *)""};
+	static char none[] = "";
+	static const struct td_config config = {.pod_selector = (char *)"app=cdc",
+						.ticdc_ca = none,
+						.ticdc_cert = none,
+						.ticdc_key = none,
+						.ticdc_user_file = none,
+						.ticdc_password_file = none};
 	struct td_queue queue = {.context = &caches.context};
 	const struct td_draining_watch watch = {0};
 	const struct td_changefeed_watch changefeed_watch = {0};
@@ -111,6 +117,7 @@ static struct td_snapshot observe_caches(enum td_action action, const char *temp
 	observer.probe = td_ticdc_probe_new(&queue);
 	observer.load_probe = &load_probe;
 	observer.fault_watch = td_fault_watch_new(&queue);
+	observer.dry_run = td_dry_run_new(&queue);
 	clock = td_loop_clock(caches.peer.loop);
 	td_observe(&observer, &object, &stored, &clock);
 	assert_true(observer.snapshot.count > 0);
