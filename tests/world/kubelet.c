@@ -191,7 +191,7 @@ static bool run_hook(struct pod *pod, struct container *container)
 	bool is_ticdc = container == &pod->ticdc;
 
 	if (!pod_has_sidecar(pod))
-		return sim_now_ms() % SECOND == 0 && cluster_drain(pod);
+		return (sim_now_ms() - container->hooked_ms) % SECOND == 0 && cluster_drain(pod);
 	if (!hook->exchange) {
 		if (sim_now_ms() < hook->retry_ms)
 			return false;
