@@ -214,8 +214,12 @@ void td_hand_off_run(struct td_core *core)
 {
 	if (td_steps_keep_pod(core))
 		core->hand_off.waited_ms = core->clock.now_ms;
-	if (resigns_first(core))
+	if (resigns_first(core)) {
 		td_resignation_request(core, RESIGN_MS);
+		/* The moves begin as soon as the status shows that the capture has resigned. */
+		td_poll_every(core, TD_REQUEST_STATUS,
+			      td_resignation_poll_ms(core, STATUS_POLL_MS));
+	}
 	/* The guard withholds only the first round, and a pause may also begin after it. */
 	if (td_steps_keep_pod(core))
 		return;

@@ -51,14 +51,24 @@ bool td_proof_by_duration(const struct td_core *core)
 	return has_been_empty_for(core, BY_DURATION_MS);
 }
 
+/* True if nothing can give tables to this classic capture. TiCDC's placing and balance avoid a
+ * marked capture, but the drain of another capture does not. */
+static bool is_only_marked_capture(const struct td_core *core)
+{
+	const struct td_peers *peers = &core->peers;
+	bool may_meet_drain = peers->has_marked || peers->has_contender || peers->has_terminating;
+
+	return td_core_is_marked(core) && !may_meet_drain;
+}
+
 /* True if the capture's metrics have shown no work for long enough to be trusted. `is_first` is
  * true for the first read that shows no work. */
 static bool is_settled(const struct td_core *core, bool is_first)
 {
 	/* In TiCDC's classic architecture, a capture that had no work stays Alive after its drain.
-	 * So confirm that the capture is empty with a second read of its metrics. */
+	 * So a capture that can still get tables needs a second read of its metrics. */
 	if (core->family == TD_FAMILY_CLASSIC)
-		return !is_first;
+		return !is_first || is_only_marked_capture(core);
 	if (!core->shares_data || td_proof_by_duration(core))
 		return true;
 	/* With TiCDC's enable_data_sharing, a moved table keeps reading change events from its old

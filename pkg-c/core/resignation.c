@@ -8,6 +8,10 @@
 #include "core/steps.h"
 #include "core/timing.h"
 
+/* A healthy TiCDC has its next coordinator within this time. Until then, requests for the
+ * coordinator can fail, although the former one no longer calls itself so. */
+static constexpr int64_t USUAL_ELECTION_MS = SECOND;
+
 void td_resignation_record_request(struct td_core *core)
 {
 	core->resignation.requests++;
@@ -66,6 +70,13 @@ void td_resignation_prepare(struct td_core *core)
 {
 	if (core->family == TD_FAMILY_UNKNOWN)
 		td_poll_once_after(core, TD_REQUEST_SINKS, core->entered_event);
+}
+
+int64_t td_resignation_poll_ms(const struct td_core *core, int64_t usual_ms)
+{
+	int64_t requested_ms = core->polls[TD_REQUEST_RESIGN].sent_ms;
+
+	return td_elapsed(core, requested_ms, USUAL_ELECTION_MS) ? usual_ms : POLL_FAST_MS;
 }
 
 bool td_core_is_resigning(const struct td_core *core)

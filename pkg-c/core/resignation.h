@@ -21,6 +21,10 @@ void td_resignation_request_list(struct td_core *core);
  * resignation need not wait for that. */
 void td_resignation_prepare(struct td_core *core);
 
+/* Returns the interval of a read that awaits the election: a short one just after this drain has
+ * requested a resignation, and otherwise usual_ms. */
+int64_t td_resignation_poll_ms(const struct td_core *core, int64_t usual_ms);
+
 /* True if a resignation that this drain has requested may still be under way. */
 bool td_core_is_resigning(const struct td_core *core);
 

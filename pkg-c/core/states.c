@@ -57,8 +57,10 @@ static bool knows_family(const struct td_core *core)
 
 static void detect_family(struct td_core *core)
 {
+	int64_t retry_ms = td_resignation_poll_ms(core, RETRY_MS);
+
 	if (!knows_family(core))
-		td_poll_now_and_every(core, TD_REQUEST_FAMILY, RETRY_MS);
+		td_poll_now_and_every(core, TD_REQUEST_FAMILY, retry_ms);
 }
 
 /* True if the family is known, or if its detection has failed for too long. */
@@ -142,6 +144,8 @@ static void await_turn(struct td_core *core)
 
 static void identifying(struct td_core *core)
 {
+	int64_t list_ms = core->peers.available ? RETRY_MS : POLL_SLOW_MS;
+
 	td_poll_now_and_every(core, TD_REQUEST_STATUS, POLL_SLOW_MS);
 	if (!core->status.id[0])
 		return;
@@ -149,8 +153,7 @@ static void identifying(struct td_core *core)
 		await_turn(core);
 		return;
 	}
-	td_poll_now_and_every(core, TD_REQUEST_CAPTURES,
-			      core->peers.available ? RETRY_MS : POLL_SLOW_MS);
+	td_poll_now_and_every(core, TD_REQUEST_CAPTURES, td_resignation_poll_ms(core, list_ms));
 	td_poll_now_and_every(core, TD_REQUEST_COUNTS, RETRY_MS);
 	td_poll_now_and_every(core, TD_REQUEST_SHARING, RETRY_MS);
 	if (td_core_wants_drain(core) &&
@@ -191,7 +194,7 @@ static void resign_or_move(struct td_core *core)
 
 static void moving_ownership(struct td_core *core)
 {
-	td_poll_every(core, TD_REQUEST_STATUS, POLL_MEDIUM_MS);
+	td_poll_every(core, TD_REQUEST_STATUS, td_resignation_poll_ms(core, POLL_MEDIUM_MS));
 	td_poll_every(core, TD_REQUEST_CAPTURES, RETRY_MS);
 	/* Other terminating pods may move their work to the local capture before its own drain
 	 * begins. If there are any, refresh the work counts more often. */
@@ -372,11 +375,19 @@ static bool is_last_table_near(const struct td_core *core)
 	return has_few && !td_elapsed(core, core->last.progress_ms, USUAL_DRAIN_MS);
 }
 
+/* True if TiCDC has begun to respond "0 remaining" since the metrics were last requested. */
+static bool has_unchecked_zero(const struct td_core *core)
+{
+	return core->polls[TD_REQUEST_COUNTS].sent_ms < core->proof.first_zero_ms;
+}
+
 /* Polls TiCDC while work is moving. Polling is faster near the end of the drain, so that the pod
  * can stop as soon as its capture is empty. */
 static void poll_progress(struct td_core *core)
 {
-	bool is_last_batch = core->remaining <= BATCH_SIZE &&
+	/* A classic TiCDC counts tables, and each changefeed moves a batch of its own. */
+	int64_t batch_size = core->family == TD_FAMILY_CLASSIC ? LAST_TABLES : BATCH_SIZE;
+	bool is_last_batch = core->remaining <= batch_size &&
 			     !td_elapsed(core, core->last.progress_ms, BATCH_PAUSE_MS);
 	bool may_finish =
 		is_last_batch || !td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS + BATCH_MS);
@@ -392,6 +403,8 @@ static void poll_progress(struct td_core *core)
 	/* The checkpoints must pass the time at which the last tables were seen to leave. */
 	if (will_await_checkpoints && is_last_table_near(core))
 		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
+	if (is_urgent && has_unchecked_zero(core))
+		td_poll_every(core, TD_REQUEST_COUNTS, 0);
 	if (is_last_batch && core->remaining <= 1)
 		td_poll_now_and_every(core, TD_REQUEST_COUNTS, POLL_MEDIUM_MS);
 	else if (td_elapsed(core, core->entered_ms, USUAL_DRAIN_MS))

@@ -320,17 +320,51 @@ static void tables_that_follow_the_first_zero_are_seen(void **state)
 }
 
 /* A table may have been on its way to the capture when its drain began. */
-static void a_draining_classic_process_is_read_twice_too(void **state)
+static void a_marked_classic_process_is_read_twice_beside_another_drain(void **state)
+{
+	struct script s;
+	bool *const signs[] = {&s.core.peers.has_marked, &s.core.peers.has_contender, &s.core.peers.has_terminating};
+
+	(void)state;
+	for (size_t sign = 0; sign < sizeof(signs) / sizeof(signs[0]); sign++) {
+		begin_empty(&s, TD_FAMILY_CLASSIC, 0);
+		*signs[sign] = true;
+		s.others = s.core.peers;
+		script_until(&s, TD_STATE_PROVING, 2000);
+		s.counts.dispatchers = 1;
+		for (int i = 0; i < 200; i++) {
+			script_pass(&s, 10);
+			assert_false(script_is_empty(&s));
+		}
+	}
+}
+
+static void the_only_marked_classic_process_needs_one_read_and_a_zero(void **state)
 {
 	struct script s;
 
 	(void)state;
 	begin_empty(&s, TD_FAMILY_CLASSIC, 0);
 	script_until(&s, TD_STATE_PROVING, 2000);
-	s.counts.dispatchers = 1;
-	for (int i = 0; i < 200; i++) {
-		script_pass(&s, 10);
-		assert_false(script_is_empty(&s));
+	script_until(&s, TD_STATE_EMPTY, 50);
+	assert_true(s.asked_ms[TD_REQUEST_DRAIN] > s.asked_ms[TD_REQUEST_COUNTS]);
+}
+
+/* Four changefeeds each move their last five tables. */
+static void the_end_of_a_classic_last_batch_is_seen_at_once(void **state)
+{
+	struct script s;
+
+	(void)state;
+	for (int64_t batch_ms = 0; batch_ms < 500; batch_ms += 100) {
+		script_begin(&s, TD_FAMILY_CLASSIC);
+		s.left = s.counts.dispatchers = 60;
+		script_drain(&s);
+		script_pass(&s, 2000);
+		s.left = s.counts.dispatchers = 20;
+		script_pass(&s, 1000 + batch_ms);
+		script_leave_nothing(&s);
+		script_until(&s, TD_STATE_EMPTY, POLL_FAST_MS + 50);
 	}
 }
 
@@ -489,7 +523,9 @@ int main(void)
 		cmocka_unit_test(an_old_proof_opens_nothing_for_a_hook_that_comes_later),
 		cmocka_unit_test(metrics_that_take_eleven_seconds_are_read_all_the_same),
 		cmocka_unit_test(tables_that_follow_the_first_zero_are_seen),
-		cmocka_unit_test(a_draining_classic_process_is_read_twice_too),
+		cmocka_unit_test(a_marked_classic_process_is_read_twice_beside_another_drain),
+		cmocka_unit_test(the_only_marked_classic_process_needs_one_read_and_a_zero),
+		cmocka_unit_test(the_end_of_a_classic_last_batch_is_seen_at_once),
 		cmocka_unit_test(a_zero_after_an_error_waits_for_tables_that_are_being_placed),
 		cmocka_unit_test(a_late_read_with_work_voids_the_proof),
 	};

@@ -60,5 +60,6 @@ extern const struct life scripts_ways[];
 extern const struct life scripts_lagging_sinks[];
 extern const struct life scripts_faulty_sidecars[];
 extern const struct life scripts_opening_sinks[];
+extern const struct life scripts_classic_restarts[];
 
 #endif
