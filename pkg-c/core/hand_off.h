@@ -3,7 +3,14 @@
  *
  * A maintainer's restart loses rows only beside a table that cannot close. So the hand-off comes
  * after the waits and pauses of steps.h, moves only the changefeeds that needs.h finds fit, and
- * does not end beside a table that it has asked to close in vain. */
+ * does not end beside a table that it has asked to close in vain.
+ *
+ * No version shortens these waits. TiCDC's #7031 mends only the stale watermark:
+ *  - The waits for the sinks, for the pause, for unfinished moves and for a table that does not
+ *    close guard against a maintainer's restart amid a move. That loses rows in each version.
+ *  - The waits that guard only against the stale watermark are no part of a hand-off: those for the
+ *    followers, for a maintainer that has moved, and for the checkpoints after the last move.
+ *  - The wait for TiKV guards against both, because a hold hides whether the sink works. */
 #ifndef TD_CORE_HAND_OFF_H
 #define TD_CORE_HAND_OFF_H
 
