@@ -95,6 +95,8 @@ struct td_first_moves {
 	 * of the sidecar's requests it has accepted since. */
 	uint32_t begun_at_rest;
 	uint32_t accepted;
+	/* True if it has accepted any while the next read of the metrics was under way. */
+	bool has_move_amid_read;
 };
 
 /* The changefeed's wave (wave.h). moves/wave_plan.h records it. */
@@ -317,6 +319,9 @@ struct td_known_changefeeds {
 		bool is_usable;
 		/* True if all captures have responded. */
 		bool has_all_captures;
+		/* True if it has found the maintainer of each running changefeed, and none on a
+		 * capture that has just started. */
+		bool has_settled_maintainers;
 	} inventory;
 	/* When the last usable inventory ended, or 0. */
 	int64_t inventoried_ms;

@@ -124,6 +124,8 @@ struct td_last_events {
 	int64_t progress_ms;
 	/* TiCDC accepted the move of a single table. */
 	int64_t moved_ms;
+	/* A pass of the tables that leave first was quick enough to earn batches. */
+	int64_t earned_ms;
 	/* The capture's metrics showed another number of tables than before. */
 	int64_t tables_changed_ms;
 	/* Another pod began to terminate. */

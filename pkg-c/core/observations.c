@@ -227,6 +227,8 @@ static void store_moves(struct td_core *core, const struct td_response *response
 	track_since(core, TD_REQUEST_MOVE, &core->since.unmovable_ms, response->unmovable);
 	if (response->moved)
 		core->last.moved_ms = core->clock.now_ms;
+	if (response->has_earned_batches)
+		core->last.earned_ms = core->clock.now_ms;
 	td_hand_off_observe_pass(core, response);
 }
 

@@ -18,6 +18,9 @@ constexpr int64_t QUICK_SPAN_MS = 3 * SECOND;
 constexpr int64_t QUICK_MOVE_MS = 2200;
 /* Quick moves bring no batches if the tables leave within this time anyway. */
 constexpr int64_t NEARLY_OVER_MS = 10 * SECOND;
+/* The pace of the tables that have left first stands in for so long, until the drain has its own.
+ */
+constexpr int64_t EARNED_MS = 8 * SECOND;
 /* The start of the measurement moves forward in steps of this length. */
 constexpr int64_t SPAN_STEP_MS = 30 * SECOND;
 /* The time of the proof, after the last move has ended. */
@@ -27,6 +30,8 @@ constexpr int64_t LAST_MOVES_MAX_MS = 13 * SECOND;
 
 static_assert(USUAL_DRAIN_MS < SPAN_MIN_MS, "an ordinary drain is never too slow");
 static_assert(QUICK_SPAN_MS < SPAN_MIN_MS, "quick moves bring batches sooner");
+static_assert(USUAL_DRAIN_MS + QUICK_SPAN_MS + QUICK_MOVE_MS < EARNED_MS,
+	      "the batches have no gap");
 static_assert(SPAN_MIN_MS <= SPAN_STEP_MS, "a known pace stays known when its start moves");
 
 int64_t td_core_no_progress_ms(const struct td_core *core)
@@ -144,10 +149,18 @@ static bool has_quick_moves(const struct td_core *core)
 	return last.moving_ms - first.moving_ms <= (first.work - last.work) * QUICK_MOVE_MS;
 }
 
+/* True if the tables that have left first were quick, and TiCDC needs several rounds for the rest.
+ */
+static bool has_earned_batches(const struct td_core *core)
+{
+	return !td_elapsed(core, core->last.earned_ms, EARNED_MS) &&
+	       core->counts.dispatchers > BATCH_SIZE;
+}
+
 /* True if batches can gain something. Once they have begun, they go on to the end. */
 static bool is_long(const struct td_core *core)
 {
-	return core->pace.is_quick ||
+	return core->pace.is_quick || has_earned_batches(core) ||
 	       leaving_ms(core, core->pace.first, core->counts.dispatchers) > NEARLY_OVER_MS;
 }
 
@@ -200,5 +213,5 @@ bool td_pace_wants_batches(const struct td_core *core)
 		return false;
 	if (!core->desired.allows_batches)
 		return false;
-	return td_core_is_too_slow(core) || core->pace.is_quick;
+	return td_core_is_too_slow(core) || core->pace.is_quick || has_earned_batches(core);
 }

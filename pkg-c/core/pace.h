@@ -1,6 +1,7 @@
 /* Measures how fast tables leave the capture, and decides whether the drain gets batches. A long
- * drain gets them while its moves are quick. Slow moves wait for TiKV's scans, and more of them can
- * raise the lag, so those get batches only to meet the deadline. */
+ * drain gets them while its moves are quick, and from its start if the tables that left first were.
+ * Slow moves wait for TiKV's scans, and more of them can raise the lag, so those get batches only
+ * to meet the deadline. */
 #ifndef TD_CORE_PACE_H
 #define TD_CORE_PACE_H
 

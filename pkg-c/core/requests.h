@@ -226,6 +226,8 @@ struct td_response {
 	/* For TD_REQUEST_MOVE: the sidecar has gone through all tables left on the capture. False
 	 * if it stopped early, at its limit of moves. */
 	bool covers_all;
+	/* For TD_REQUEST_MOVE: the tables that leave first do so faster than in TiCDC's drain. */
+	bool has_earned_batches;
 	/* For TD_REQUEST_MOVE: why the sidecar has requested no move for a hand-off. */
 	enum td_hand_off_obstacle obstacle;
 	/* The result of TD_REQUEST_PEERS: whether any other capture is alive. */

@@ -105,7 +105,7 @@ static void schedule_pass(struct td_core *core)
 	else if (core->family == TD_FAMILY_CLASSIC)
 		td_poll_every(core, TD_REQUEST_MOVE, td_marks_move_interval_ms(core));
 	else
-		td_poll_every(core, TD_REQUEST_MOVE, PASS_MS);
+		td_poll_now_and_every(core, TD_REQUEST_MOVE, PASS_MS);
 }
 
 void td_single_moves_schedule(struct td_core *core)

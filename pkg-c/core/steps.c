@@ -156,16 +156,50 @@ static bool awaits_other_drain(const struct td_core *core)
 	       !td_core_is_marked(core);
 }
 
-/* True while tables could follow a maintainer that TiCDC has moved. No read shows a move that has
- * ended before the drain, so beside a new capture, one is presumed. */
+static bool has_inventory(const struct td_core *core)
+{
+	return core->known && core->known->inventory.began_ms >= core->desired.since_ms;
+}
+
+/* True if a maintainer may have moved to a new capture just before the drain. No read shows when a
+ * maintainer has arrived, so that is presumed, unless an inventory shows that none has. */
+static bool may_have_missed_move(const struct td_core *core)
+{
+	if (!core->peers.has_newcomer || core->family != TD_FAMILY_NATIVE)
+		return false;
+	if (td_elapsed(core, core->desired.since_ms, UNSEEN_MOVE_MS))
+		return false;
+	if (has_inventory(core) && core->known->inventory.has_settled_maintainers)
+		return false;
+	return td_core_may_withhold_drain(core) && !td_core_looks_empty(core);
+}
+
+/* True while tables could follow a maintainer that TiCDC has moved. */
 static bool awaits_maintainers(const struct td_core *core)
 {
-	bool may_have_moved = core->peers.has_newcomer && core->family == TD_FAMILY_NATIVE &&
-			      !td_elapsed(core, core->desired.since_ms, UNSEEN_MOVE_MS);
+	return may_have_missed_move(core) || td_core_needs(core, TD_NEEDS_WAIT_FOR_MAINTAINER);
+}
 
-	if (may_have_moved && td_core_may_withhold_drain(core) && !td_core_looks_empty(core))
-		return true;
-	return td_core_needs(core, TD_NEEDS_WAIT_FOR_MAINTAINER);
+static void find_maintainers(struct td_core *core)
+{
+	if (may_have_missed_move(core) && !has_inventory(core))
+		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_SLOW_MS);
+}
+
+/* ---- the election ---- */
+
+/* True if the only terminating pod waits for checkpoints that are as young as healthy ones. No
+ * pause is then near, and an election moves nothing, so it can take place meanwhile. */
+static bool is_wait_for_sinks_routine(const struct td_core *core)
+{
+	const struct td_desired *desired = &core->desired;
+
+	if (!desired->pod_terminating || desired->peers_terminating)
+		return false;
+	if (td_elapsed(core, desired->since_ms, PASSING_MS))
+		return false;
+	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK) &&
+	       core->health.worst_lag.lag_ms < PASSING_MS;
 }
 
 /* ---- the table ---- */
@@ -193,6 +227,8 @@ struct drain_step {
 	/* Schedules the reads that a due request needs for this step, or is NULL. */
 	void (*pursue)(struct td_core *core);
 	enum td_changefeed_need need;
+	/* While this test is true, an election does not wait for the step. It may be NULL. */
+	bool (*overlaps_election)(const struct td_core *core);
 };
 
 /* clang-format off */
@@ -216,9 +252,11 @@ static const struct drain_step steps[] = {
 	[TD_STEP_RESUMES]      = {.is_unfinished = td_pauses_await_resumes, .holds = ALL_CHANGES,
 				  .reason = TD_WAIT_REASON_PAUSE},
 	[TD_STEP_SINKS]        = {.need = TD_NEEDS_WAIT_FOR_SINK, .holds = BEGINNING,
-				  .reason = TD_WAIT_REASON_PAUSE},
+				  .reason = TD_WAIT_REASON_PAUSE,
+				  .overlaps_election = is_wait_for_sinks_routine},
 	/* A terminating pod chooses the changefeeds to pause, and then waits for their pauses. */
-	[TD_STEP_CHOICE]       = {.is_unfinished = td_pauses_await_choice, .holds = ALL_CHANGES},
+	[TD_STEP_CHOICE]       = {.is_unfinished = td_pauses_await_choice, .holds = ALL_CHANGES,
+				  .overlaps_election = is_wait_for_sinks_routine},
 	[TD_STEP_PAUSES]       = {.is_unfinished = td_pauses_await_stops, .holds = ALL_CHANGES,
 				  .reason = TD_WAIT_REASON_PAUSE},
 	/* The next coordinator would lose the checkpoint of a pause that closes. It would also
@@ -239,7 +277,8 @@ static const struct drain_step steps[] = {
 				  .pursue = list_captures},
 	/* A protection is still lacking after the steps above, so nothing moves. */
 	[TD_STEP_WAY]          = {.is_unfinished = td_way_is_plain, .holds = BEGINNING},
-	[TD_STEP_MAINTAINERS]  = {.is_unfinished = awaits_maintainers, .holds = DRAIN_REQUEST},
+	[TD_STEP_MAINTAINERS]  = {.is_unfinished = awaits_maintainers, .holds = DRAIN_REQUEST,
+				  .pursue = find_maintainers},
 	/* The sidecar's own moves must have ended, too, so the gap comes after them. */
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},
@@ -266,11 +305,21 @@ static unsigned actions_of(const struct td_core *core, enum td_request_kind kind
 	return kind == TD_REQUEST_MOVE && is_handing_off ? beginning : 0;
 }
 
+/* True if any of the actions would have to wait for the step. */
+static bool holds(const struct td_core *core, enum td_step step, unsigned actions)
+{
+	const struct drain_step *row = &steps[step];
+
+	if (!(row->holds & actions))
+		return false;
+	return !(actions & ELECTION) || !row->overlaps_election || !row->overlaps_election(core);
+}
+
 /* Returns the first unfinished step for which any of the actions waits, or else TD_STEP_COUNT. */
 static enum td_step first_unfinished(const struct td_core *core, unsigned actions)
 {
 	for (enum td_step step = 0; step < TD_STEP_COUNT; step++)
-		if ((steps[step].holds & actions) && td_step_is_unfinished(core, step))
+		if (holds(core, step, actions) && td_step_is_unfinished(core, step))
 			return step;
 	return TD_STEP_COUNT;
 }
@@ -281,7 +330,7 @@ static void pursue_steps(struct td_core *core, enum td_request_kind kind)
 	enum td_step first = first_unfinished(core, actions);
 
 	for (enum td_step step = 0; step <= first && step < TD_STEP_COUNT; step++)
-		if ((steps[step].holds & actions) && steps[step].pursue)
+		if (holds(core, step, actions) && steps[step].pursue)
 			steps[step].pursue(core);
 	/* No request will follow to show whether earlier failures last. */
 	if ((actions & BEGINNING) && td_core_is_guarded(core))

@@ -62,9 +62,10 @@ static size_t take_first(const char *changefeed, size_t queued, size_t split, vo
 static bool on_first_move(const struct td_move *move, const struct td_error *, void *userdata)
 {
 	struct td_driver *driver = userdata;
+	bool is_amid_read = td_reader_waits(&driver->readers[TD_REQUEST_COUNTS]);
 
 	if (move->state == TD_MOVE_ACCEPTED)
-		td_first_plan_add_move(&driver->first_plan, move->changefeed);
+		td_first_plan_add_move(&driver->first_plan, move->changefeed, is_amid_read);
 	return true;
 }
 

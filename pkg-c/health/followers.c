@@ -9,6 +9,8 @@ void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 	/* A maintainer also adds the tables of a capture that has gone, which needs no DDL. */
 	bool has_added =
 		changefeed->has_maintainer_here && counts->added > changefeed->operators.added;
+	/* A read that lacks an accepted move would make that move look like another party's. */
+	bool is_at_rest = !counts->unfinished && !changefeed->first.has_move_amid_read;
 
 	if (has_added && counts->ddls > changefeed->operators.ddls)
 		changefeed->created_ms = now_ms;
@@ -20,7 +22,8 @@ void td_followers_observe_maintainer(struct td_known_changefeed *changefeed,
 	changefeed->operators.unfinished = counts->unfinished;
 	changefeed->operators.begun = counts->begun;
 	changefeed->operators.added = counts->added;
-	if (counts->unfinished)
+	changefeed->first.has_move_amid_read = false;
+	if (!is_at_rest)
 		return;
 	changefeed->first.begun_at_rest = counts->begun;
 	changefeed->first.accepted = 0;

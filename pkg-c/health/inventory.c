@@ -53,6 +53,7 @@ static void on_arrived(const struct td_probed_capture *probed, void *userdata)
 	const struct td_capture_load *load = probed->load;
 	struct td_inventory_capture capture = {.load = load};
 
+	capture.is_newcomer = pod && td_pod_is_newcomer(pod, inventory->began_wall_ms);
 	(void)td_strlcpy_utf8(capture.pod, sizeof(capture.pod),
 			      pod ? pod->name : probed->capture.address);
 	add_resolved_times(inventory, load);

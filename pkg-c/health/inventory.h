@@ -20,6 +20,8 @@ struct td_inventory_capture {
 	/* The capture's pod, or its address if no pod is known to have it. */
 	char pod[TD_ADDRESS_MAX];
 	const struct td_capture_load *load;
+	/* True if that pod's TiCDC has just started. */
+	bool is_newcomer;
 };
 
 /* To initialize the struct, set the first three members, and zero the rest. */

@@ -156,6 +156,34 @@ static void follow_ddls(struct td_known_changefeed *changefeed,
 	changefeed->executed_ddls = count;
 }
 
+/* True if TiCDC's balancer has not just moved the maintainer. A moved one is on a capture that has
+ * just started, or on none while it is under way. */
+static bool has_settled_maintainer(const struct td_inventory *inventory, const char *changefeed)
+{
+	bool is_found = false;
+
+	for (size_t i = 0; i < inventory->count; i++) {
+		if (!td_load_has(inventory->captures[i].load, TD_WORK_MAINTAINERS, changefeed))
+			continue;
+		if (inventory->captures[i].is_newcomer)
+			return false;
+		is_found = true;
+	}
+	return is_found;
+}
+
+static bool has_settled_maintainers(const struct td_known_changefeeds *known,
+				    const struct td_inventory *inventory)
+{
+	for (size_t i = 0; i < known->count; i++) {
+		const struct td_known_changefeed *changefeed = &known->at[i];
+
+		if (!changefeed->is_stopped && !has_settled_maintainer(inventory, changefeed->name))
+			return false;
+	}
+	return inventory->has_list && known->inventory.has_all_captures;
+}
+
 static void note_end(struct td_known_changefeeds *known, const struct td_inventory *inventory)
 {
 	bool has_captures = inventory->err.code == TD_OK;
@@ -179,6 +207,7 @@ bool td_known_add_inventory(struct td_known_changefeeds *known,
 
 	note_end(known, inventory);
 	add_records(known, inventory);
+	known->inventory.has_settled_maintainers = has_settled_maintainers(known, inventory);
 	for (size_t i = 0; i < known->count; i++) {
 		struct td_known_changefeed *changefeed = &known->at[i];
 		const struct td_changefeed_facts facts = td_known_facts(known, changefeed);

@@ -37,6 +37,7 @@ static size_t find_room(struct td_first_plan *plan, struct td_move_limit *limit,
 {
 	size_t unfinished = 0;
 	size_t own_pace = 0;
+	size_t earned;
 
 	for (size_t i = 0; i < plan->known->count; i++) {
 		const struct td_known_changefeed *changefeed = &plan->known->at[i];
@@ -47,8 +48,9 @@ static size_t find_room(struct td_first_plan *plan, struct td_move_limit *limit,
 		own_pace += smaller(changefeed->first.unsent + moves, TD_OWN_PACE);
 	}
 	count_finished(plan, limit, unfinished, now_ms);
-	own_pace += excess(td_move_limit_at(limit, now_ms), own_pace);
-	return excess(own_pace, unfinished);
+	earned = td_move_limit_at(limit, now_ms);
+	plan->outruns_ticdc = !td_move_limit_is_lowest(limit, now_ms) && earned > own_pace;
+	return excess(earned > own_pace ? earned : own_pace, unfinished);
 }
 
 /* Returns how many moves it takes to bring each changefeed down to this level. */
@@ -125,7 +127,7 @@ size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, si
 	return quota;
 }
 
-void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed)
+void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed, bool is_amid_read)
 {
 	struct td_known_changefeed *found = td_known_find(plan->known, changefeed);
 
@@ -134,6 +136,7 @@ void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed)
 		return;
 	found->first.has_begun = true;
 	found->first.accepted++;
+	found->first.has_move_amid_read |= is_amid_read;
 	found->first.unsent = (uint32_t)excess(found->first.unsent, 1);
 	plan->known->drain.history.has_begun = true;
 }

@@ -23,6 +23,9 @@ struct td_first_plan {
 	size_t finished;
 	/* The present pass leaves at most this many tables of each changefeed without a request. */
 	size_t level;
+	/* True if the moves have been so quick that the limit of that pass is above TiCDC's pace.
+	 */
+	bool outruns_ticdc;
 };
 
 /* Adds the changefeeds that get moves in this pass to `names`. The limit learns of the moves
@@ -38,7 +41,7 @@ bool td_first_plan_is_at_rest(const struct td_first_plan *plan, const char *chan
 size_t td_first_plan_take(struct td_first_plan *plan, const char *changefeed, size_t unsent,
 			  size_t split);
 
-/* Records that TiCDC has accepted a move. */
-void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed);
+/* Records that TiCDC has accepted a move, and whether the capture's metrics were being read. */
+void td_first_plan_add_move(struct td_first_plan *plan, const char *changefeed, bool is_amid_read);
 
 #endif

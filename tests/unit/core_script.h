@@ -26,7 +26,7 @@ struct script {
 	struct td_work_counts counts;
 	struct td_metric_gaps gaps;
 	struct td_changefeed_states states;
-	bool has_wave_tables;
+	bool has_wave_tables, has_earned_batches;
 	const char *stuck_changefeed, *blocked_changefeed, *hopeless_changefeeds;
 	struct td_capture_health health;
 	struct found found;
@@ -92,6 +92,7 @@ static inline void script_ask(struct script *s, const struct td_request *questio
 		.gaps = s->gaps,
 		.states = s->states,
 		.has_wave_tables = s->has_wave_tables,
+		.has_earned_batches = s->has_earned_batches,
 		.changefeed = kind == TD_REQUEST_SINKS ? s->blocked_changefeed : s->stuck_changefeed,
 		.hopeless_changefeeds = s->hopeless_changefeeds,
 		.health = s->health,

@@ -165,6 +165,40 @@ static void unfinished_pauses_hold_only_the_coordinator(void **state)
 	assert_int_equal(s.asked[TD_REQUEST_RESIGN], 1);
 }
 
+/* Deletes the coordinator's pod beside a changefeed that has yet to pass the deletion. */
+static bool resigns_during_the_wait(struct script *s, int64_t lag_ms)
+{
+	s->status.is_coordinator = true;
+	s->found.by[TD_RULE_BEHIND] = ORDERS;
+	s->health.worst_lag.lag_ms = lag_ms;
+	script_delete(s);
+	script_pass(s, 1000);
+	return s->asked[TD_REQUEST_RESIGN];
+}
+
+static void the_election_overlaps_only_a_routine_wait_for_the_sinks(void **)
+{
+	struct script s;
+
+	begin(&s, TD_FAMILY_NATIVE);
+	assert_true(resigns_during_the_wait(&s, 2000));
+	s.status.is_coordinator = false;
+	script_pass(&s, 2000);
+	assert_int_equal(s.core.state, TD_STATE_ASKING);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+
+	begin(&s, TD_FAMILY_NATIVE);
+	assert_false(resigns_during_the_wait(&s, 4000));
+
+	begin(&s, TD_FAMILY_NATIVE);
+	s.goal.peers_terminating = 1;
+	assert_false(resigns_during_the_wait(&s, 2000));
+
+	begin(&s, TD_FAMILY_NATIVE);
+	s.goal.pauses.open.has_any = true;
+	assert_false(resigns_during_the_wait(&s, 2000));
+}
+
 static void an_empty_pod_waits_for_its_pauses(void **state)
 {
 	struct script s;
@@ -206,6 +240,7 @@ int main(void)
 		cmocka_unit_test(no_drain_begins_before_the_pauses),
 		cmocka_unit_test(a_classic_drain_waits_for_no_pause),
 		cmocka_unit_test(unfinished_pauses_hold_only_the_coordinator),
+		cmocka_unit_test(the_election_overlaps_only_a_routine_wait_for_the_sinks),
 		cmocka_unit_test(an_empty_pod_waits_for_its_pauses),
 		cmocka_unit_test(an_ending_waits_for_the_pauses),
 	};

@@ -122,6 +122,50 @@ static void beside_a_new_capture_a_maintainer_may_have_left_before_the_first_rea
 	assert_in_range(script_until(&s, TD_STATE_MOVING, 10000), 5000, 5600);
 }
 
+static void an_inventory_of_this_drain_can_show_that_no_maintainer_has_left(void **)
+{
+	struct script s;
+
+	begin(&s, 0);
+	s.others.has_newcomer = true;
+	s.records.known.inventory = (struct td_last_inventory){.began_ms = s.now_ms - 1, .has_settled_maintainers = true};
+	script_delete(&s);
+	script_pass(&s, 500);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	assert_true(s.asked[TD_REQUEST_INVENTORY]);
+	s.records.known.inventory.began_ms = s.asked_ms[TD_REQUEST_INVENTORY];
+	script_until(&s, TD_STATE_MOVING, 200);
+}
+
+static void begin_large_drain(struct script *s, bool has_earned_batches)
+{
+	begin(s, 100);
+	s->counts.dispatchers = 300;
+	s->left = 300;
+	s->goal.allows_batches = true;
+	s->has_earned_batches = has_earned_batches;
+	script_delete(s);
+	script_pass(s, 1000);
+	s->has_earned_batches = false;
+	set_followers(s, 0);
+	script_until(s, TD_STATE_MOVING, 1000);
+	script_pass(s, 100);
+}
+
+static void batches_go_on_at_once_after_quick_moves_and_end_without_progress(void **)
+{
+	struct script s;
+
+	begin_large_drain(&s, false);
+	assert_int_equal(td_core_wanted_moves(&s.core), 0);
+
+	begin_large_drain(&s, true);
+	assert_int_equal(td_core_wanted_moves(&s.core), TD_MOVES_BATCH);
+	assert_true(s.asked_ms[TD_REQUEST_MOVE] >= s.core.entered_ms);
+	script_pass(&s, 8000);
+	assert_int_equal(td_core_wanted_moves(&s.core), 0);
+}
+
 static void moves_that_get_nowhere_end_in_a_plain_stop_after_ten_seconds(void **state)
 {
 	struct script s;
@@ -377,6 +421,8 @@ int main(void)
 		cmocka_unit_test(a_read_amid_a_slow_pass_is_rare_and_does_not_end_it),
 		cmocka_unit_test(nothing_moves_just_after_a_maintainer_has_left),
 		cmocka_unit_test(beside_a_new_capture_a_maintainer_may_have_left_before_the_first_read),
+		cmocka_unit_test(an_inventory_of_this_drain_can_show_that_no_maintainer_has_left),
+		cmocka_unit_test(batches_go_on_at_once_after_quick_moves_and_end_without_progress),
 		cmocka_unit_test(moves_that_get_nowhere_end_in_a_plain_stop_after_ten_seconds),
 		cmocka_unit_test(a_refused_login_is_awaited_and_calls_for_help),
 		cmocka_unit_test(a_failing_drain_request_uses_up_no_tries),

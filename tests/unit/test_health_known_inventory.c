@@ -100,6 +100,33 @@ static void a_jump_is_remembered_until_a_complete_read_shows_none(void **state)
 	assert_int_equal(verdict().checkpoint_tso, td_tso_before(BEHIND_MS));
 }
 
+enum place { ON_OLD_CAPTURE, ON_NEW_CAPTURE, UNDER_WAY };
+
+static bool is_settled(enum place place, bool has_silent_capture)
+{
+	const struct td_capture_load idle = {0};
+	const struct td_capture_load busy = {.changefeeds[TD_WORK_MAINTAINERS] = (const char *[]){ORDERS},
+					     .changefeed_counts[TD_WORK_MAINTAINERS] = 1};
+	struct td_inventory_capture captures[] = {{.load = place == ON_OLD_CAPTURE ? &busy : &idle},
+						  {.load = place == ON_NEW_CAPTURE ? &busy : &idle, .is_newcomer = true}};
+	struct td_inventory inventory = {.began_wall_ms = NOW_MS, .has_list = true, .captures = captures, .count = 2};
+
+	if (has_silent_capture)
+		strcpy(inventory.silent_pod, "ticdc-2");
+	(void)td_known_add_inventory(&test.known, &inventory, true);
+	return test.known.inventory.has_settled_maintainers;
+}
+
+static void only_a_maintainer_on_an_old_capture_is_settled(void **)
+{
+	assert_true(is_settled(ON_OLD_CAPTURE, false));
+	assert_false(is_settled(ON_OLD_CAPTURE, true));
+	assert_false(is_settled(ON_NEW_CAPTURE, false));
+	assert_false(is_settled(UNDER_WAY, false));
+	orders()->is_stopped = true;
+	assert_true(is_settled(UNDER_WAY, false));
+}
+
 static void the_end_of_a_jump_gives_the_pause_another_turn(void **state)
 {
 	(void)state;
@@ -241,6 +268,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_jump_is_remembered_until_a_complete_read_shows_none),
+		TEST(only_a_maintainer_on_an_old_capture_is_settled),
 		TEST(the_end_of_a_jump_gives_the_pause_another_turn),
 		TEST(a_reported_jump_counts_until_a_complete_read_shows_none),
 		TEST(a_reported_jump_is_a_risk_of_this_stop_only_if_it_prevents_a_pause),

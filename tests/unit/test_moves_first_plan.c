@@ -70,7 +70,7 @@ static void expect_pass(uint32_t large, uint32_t small)
 
 		moved[feed] = (uint32_t)td_first_plan_take(&test.plan, names[feed], test.tables[feed].all, 0);
 		for (uint32_t move = 0; move < moved[feed]; move++)
-			td_first_plan_add_move(&test.plan, names[feed]);
+			td_first_plan_add_move(&test.plan, names[feed], false);
 		test.tables[feed].all -= moved[feed];
 		test.operators[feed].unfinished += moved[feed];
 		test.operators[feed].begun += moved[feed];
@@ -92,8 +92,10 @@ static void quick_moves_earn_more_and_all_changefeeds_end_together(void **state)
 	begin(150, 4);
 	expect_pass(14, 0);
 	expect_pass(0, 0);
+	assert_false(test.plan.outruns_ticdc);
 	finish_moves_after(1000);
 	expect_pass(56, 0);
+	assert_true(test.plan.outruns_ticdc);
 	finish_moves_after(1000);
 	expect_pass(80, 4);
 }
@@ -112,6 +114,7 @@ static void slow_moves_keep_the_pace_of_ticdc(void **state)
 	begin(100, 100);
 	for (int i = 0; i < 3; i++) {
 		expect_pass(10, 10);
+		assert_false(test.plan.outruns_ticdc);
 		finish_moves_after(5000);
 	}
 }
@@ -146,10 +149,26 @@ static void a_read_between_a_list_and_its_moves_brings_no_further_pass(void **st
 	td_strv_done(&chosen);
 	assert_int_equal(td_first_plan_take(&test.plan, names[0], 2, 0), 2);
 	observe();
-	td_first_plan_add_move(&test.plan, names[0]);
-	td_first_plan_add_move(&test.plan, names[0]);
+	td_first_plan_add_move(&test.plan, names[0], false);
+	td_first_plan_add_move(&test.plan, names[0], false);
 	test.operators[0].unfinished = test.operators[0].begun = 2;
 	expect_pass(0, 0);
+}
+
+static void a_read_that_lacks_an_accepted_move_does_not_make_it_foreign(void **)
+{
+	begin(1, 0);
+	observe();
+	td_first_plan_add_move(&test.plan, names[0], true);
+	observe();
+	test.operators[0].unfinished = test.operators[0].begun = 1;
+	observe();
+	assert_true(test.health.has_first_moves);
+	assert_false(test.health.has_foreign_moves);
+
+	finish_moves_after(1000);
+	observe();
+	assert_int_equal(td_known_find(&test.known, names[0])->first.accepted, 0);
 }
 
 static void a_lagging_changefeed_keeps_its_tables(void **state)
@@ -220,6 +239,7 @@ int main(void)
 		cmocka_unit_test(the_batch_size_limits_quick_moves),
 		cmocka_unit_test(a_changefeed_with_a_redo_log_leaves_whole_in_the_last_pass),
 		cmocka_unit_test(a_read_between_a_list_and_its_moves_brings_no_further_pass),
+		cmocka_unit_test(a_read_that_lacks_an_accepted_move_does_not_make_it_foreign),
 		cmocka_unit_test(a_lagging_changefeed_keeps_its_tables),
 		cmocka_unit_test(only_the_sidecars_closed_moves_are_harmless),
 		cmocka_unit_test(an_added_table_is_new_only_beside_a_new_ddl),

@@ -1,5 +1,6 @@
 /* How many moves may be unfinished. */
 #include "moves/limit.h"
+#include "moves/limiter.h"
 
 #include "base_test.h"
 
@@ -55,6 +56,27 @@ static void moves_that_do_not_end_lower_the_limit(void **)
 	assert_int_equal(td_move_limit_at(&limit, now_ms + 4000), 1);
 }
 
+/* Returns the first limit of a batch that begins so long after 40 tables have quickly left first. */
+static size_t limit_after_first_moves(unsigned kinds, int64_t gap_ms)
+{
+	static struct td_limiter limiter;
+
+	begin(100, false);
+	now_ms += 4000;
+	td_move_limit_add_counted(&limit, 40, now_ms);
+	limiter.limit = limit;
+	td_limiter_allow(&limiter, TD_MOVES_FIRST, now_ms);
+	td_limiter_allow(&limiter, kinds, now_ms + gap_ms);
+	return td_move_limit_at(&limiter.limit, now_ms + gap_ms);
+}
+
+static void a_batch_keeps_what_the_first_moves_have_just_earned(void **)
+{
+	assert_int_equal(limit_after_first_moves(TD_MOVES_BATCH, 1000), 40);
+	assert_int_equal(limit_after_first_moves(TD_MOVES_BATCH, 4000), TD_TRIAL_MOVES);
+	assert_int_equal(limit_after_first_moves(TD_MOVES_BATCH | TD_MOVES_URGENT, 1000), TD_OWN_PACE);
+}
+
 static void a_failure_or_an_instant_response_earns_nothing(void **)
 {
 	begin(100, false);
@@ -87,6 +109,7 @@ int main(void)
 		cmocka_unit_test(quick_moves_raise_the_limit_up_to_the_setting),
 		cmocka_unit_test(slow_moves_leave_one_which_shows_when_moves_are_quick_again),
 		cmocka_unit_test(moves_that_do_not_end_lower_the_limit),
+		cmocka_unit_test(a_batch_keeps_what_the_first_moves_have_just_earned),
 		cmocka_unit_test(a_failure_or_an_instant_response_earns_nothing),
 		cmocka_unit_test(an_urgent_drain_accepts_slow_moves_until_its_own_slow_them_further),
 		cmocka_unit_test(counted_moves_earn_their_rate_from_the_first_second_on),

@@ -161,6 +161,8 @@ static void judge_batch(const struct pod *pod, int feed, int number)
 	bool is_redo = is_redo_piece(&world.ticdc.feeds[feed], number);
 
 	sim_count(is_redo ? "moves: a redo dispatcher was moved in a batch" : "moves: a table was moved in a batch");
+	if (is_recent(world.ticdc.target_ms, SECOND))
+		sim_count("moves: a batch began with its drain");
 	if (!world.traits.scan_ms)
 		return;
 	if (may_have_batches(pod, feed))

@@ -126,6 +126,7 @@ int main(int argc, char **argv)
 {
 	static const char *const required_counts[] = {
 		"moves: a table was moved in a batch",
+		"moves: a batch began with its drain",
 		"moves: a redo dispatcher was moved in a batch",
 		"moves: a table was moved in a wave",
 		"moves: a forgotten table was moved",
