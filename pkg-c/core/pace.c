@@ -18,8 +18,7 @@ constexpr int64_t QUICK_SPAN_MS = 3 * SECOND;
 constexpr int64_t QUICK_MOVE_MS = 2200;
 /* Quick moves bring no batches if the tables leave within this time anyway. */
 constexpr int64_t NEARLY_OVER_MS = 10 * SECOND;
-/* The pace of the tables that have left first stands in for so long, until the drain has its own.
- */
+/* The pace of the tables that have left first counts for so long, until the drain has its own. */
 constexpr int64_t EARNED_MS = 8 * SECOND;
 /* The start of the measurement moves forward in steps of this length. */
 constexpr int64_t SPAN_STEP_MS = 30 * SECOND;
@@ -149,8 +148,7 @@ static bool has_quick_moves(const struct td_core *core)
 	return last.moving_ms - first.moving_ms <= (first.work - last.work) * QUICK_MOVE_MS;
 }
 
-/* True if the tables that have left first were quick, and TiCDC needs several rounds for the rest.
- */
+/* True if the tables that have left first were quick, and more than one batch is left. */
 static bool has_earned_batches(const struct td_core *core)
 {
 	return !td_elapsed(core, core->last.earned_ms, EARNED_MS) &&

@@ -189,7 +189,8 @@ static void find_maintainers(struct td_core *core)
 /* ---- the election ---- */
 
 /* True if the only terminating pod waits for checkpoints that are as young as healthy ones. No
- * pause is then near, and an election moves nothing, so it can take place meanwhile. */
+ * pause is then near. An election moves nothing and restarts no maintainer, so it can take place
+ * meanwhile, also while the last pod's replacement still fetches its tables. */
 static bool is_wait_for_sinks_routine(const struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
@@ -283,7 +284,8 @@ static const struct drain_step steps[] = {
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},
 	[TD_STEP_GAP]          = {.need = TD_NEEDS_WAIT_FOR_GAP, .holds = BEGINNING,
-				  .reason = TD_WAIT_REASON_GUARD},
+				  .reason = TD_WAIT_REASON_GUARD,
+				  .overlaps_election = is_wait_for_sinks_routine},
 	/* The steps above can take long, and a version that forbids a drain may join meanwhile. */
 	[TD_STEP_CAPTURES]     = {.is_unfinished = awaits_captures, .holds = DRAIN_REQUEST,
 				  .pursue = list_captures},

@@ -188,6 +188,10 @@ static void the_election_overlaps_only_a_routine_wait_for_the_sinks(void **)
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
 
 	begin(&s, TD_FAMILY_NATIVE);
+	s.found.by[TD_RULE_MOVES] = ORDERS;
+	assert_true(resigns_during_the_wait(&s, 2000));
+
+	begin(&s, TD_FAMILY_NATIVE);
 	assert_false(resigns_during_the_wait(&s, 4000));
 
 	begin(&s, TD_FAMILY_NATIVE);
