@@ -200,46 +200,97 @@ static void start_maintainer(struct ticdc *t, struct piece *maintainer, struct f
 	}
 }
 
-static int64_t opened_ms(const struct ticdc *t, int capture)
+/* ---- a new capture opens its sinks ---- */
+
+/* Counts the changefeeds before this index that are in the shard. */
+static int count_in_shard(const struct ticdc *t, int shard, int end)
 {
-	return t->captures[capture].list_ms + t->captures[capture].opening_ms;
+	int count = 0;
+
+	for (int feed = 0; feed < end; feed++)
+		count += t->feeds[feed].shard == shard;
+	return count;
 }
 
-bool ticdc_is_opening(const struct ticdc *t, int capture)
+/* Returns when the capture has opened so many sinks of one shard. The fullest shard takes all of opening_ms. */
+static int64_t shard_reaches_ms(const struct ticdc *t, int capture, int count)
 {
-	return t->arch != CLASSIC && t->captures[capture].opening_ms && t->now_ms < opened_ms(t, capture);
+	int fullest = 1;
+
+	for (int shard = 0; shard < SHARDS; shard++)
+		if (count_in_shard(t, shard, FEEDS) > fullest)
+			fullest = count_in_shard(t, shard, FEEDS);
+	return t->captures[capture].list_ms + t->captures[capture].opening_ms * count / fullest;
 }
 
-/* Returns the earliest time at which the destination can start the piece. Until a capture has opened its sinks, it drops
- * the orders for tables (RecvMessages in heartbeat_collector.go), and a maintainer there cannot start. */
-static int64_t accepted_ms(const struct ticdc *t, int index)
-{
-	const struct piece *piece = &t->pieces[index];
-	int64_t order_ms = piece->sent_ms + (piece->at == NOBODY ? 0 : ORDER_MS);
+struct opening {
+	int64_t begin_ms, end_ms; /* of one changefeed's sink */
+	int64_t shard_end_ms;
+};
 
-	if (t->arch == CLASSIC || !t->captures[piece->to].opening_ms || !is_up(t, piece->to))
-		return 0;
-	if (is_maintainer(index))
-		return opened_ms(t, piece->to);
-	if (order_ms >= opened_ms(t, piece->to))
-		return 0;
-	while (order_ms < opened_ms(t, piece->to))
+static struct opening opening_of(const struct ticdc *t, int capture, int feed)
+{
+	int shard = t->feeds[feed].shard;
+	int place = count_in_shard(t, shard, feed);
+
+	return (struct opening){.begin_ms = shard_reaches_ms(t, capture, place),
+				.end_ms = shard_reaches_ms(t, capture, place + 1),
+				.shard_end_ms = shard_reaches_ms(t, capture, count_in_shard(t, shard, FEEDS))};
+}
+
+bool ticdc_is_opening(const struct ticdc *t, int capture, int feed)
+{
+	const struct capture *own = &t->captures[capture];
+
+	if (t->arch == CLASSIC || !own->opening_ms || t->now_ms >= own->list_ms + own->opening_ms)
+		return false;
+	return t->now_ms < opening_of(t, capture, feed).end_ms;
+}
+
+/* A maintainer that comes meanwhile has closed elsewhere, and waits for its bootstrap. That request replaces one that is
+ * still queued, and otherwise joins the end of the shard's queue (pendingMessageQueue in helper.go). */
+static void await_bootstrap(const struct ticdc *t, struct piece *maintainer, struct opening opening)
+{
+	int64_t request_ms = maintainer->sent_ms + ORDER_MS;
+	int64_t served_ms = request_ms < opening.begin_ms ? opening.end_ms : opening.shard_end_ms;
+
+	maintainer->precedes_heartbeats = request_ms < opening.end_ms && served_ms == opening.end_ms;
+	if (served_ms <= t->now_ms)
+		return;
+	maintainer->move_ms = served_ms;
+	maintainer->has_closed = maintainer->at != NOBODY;
+}
+
+/* Until a sink has opened, the capture drops the orders for its tables (RecvMessages in heartbeat_collector.go). */
+static void await_order(struct ticdc *t, struct piece *table, struct opening opening)
+{
+	int64_t order_ms = table->sent_ms + (table->at == NOBODY ? 0 : ORDER_MS);
+
+	if (order_ms >= opening.end_ms)
+		return;
+	while (order_ms < opening.end_ms)
 		order_ms += RESEND_MS;
-	return order_ms;
+	if (order_ms <= t->now_ms)
+		return;
+	table->move_ms = order_ms;
+	table->has_closed = table->at != NOBODY;
+	t->dropped_orders++;
+	t->dropped_single_orders += table->is_single;
 }
 
 static void await_open_sink(struct ticdc *t, int index)
 {
 	struct piece *piece = &t->pieces[index];
+	struct opening opening;
 
-	if (accepted_ms(t, index) <= t->now_ms)
+	piece->precedes_heartbeats = false;
+	if (t->arch == CLASSIC || !t->captures[piece->to].opening_ms || !is_up(t, piece->to))
 		return;
-	piece->move_ms = accepted_ms(t, index);
+	opening = opening_of(t, piece->to, index / (1 + TABLES));
 	if (is_maintainer(index))
-		return;
-	piece->has_closed = piece->at != NOBODY;
-	t->dropped_orders++;
-	t->dropped_single_orders += piece->is_single;
+		await_bootstrap(t, piece, opening);
+	else
+		await_order(t, piece, opening);
 }
 
 static void end_moves(struct ticdc *t)

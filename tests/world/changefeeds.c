@@ -74,7 +74,7 @@ bool has_manager_on(int feed, int capture)
 	for (int number = 0; number <= TABLES; number++)
 		if (piece_of(feed, number)->at == capture)
 			return true;
-	if (ticdc_is_opening(&world.ticdc, capture))
+	if (ticdc_is_opening(&world.ticdc, capture, feed))
 		return false;
 	return changefeeds[feed].has_stray_manager[capture] || (has_running_maintainer(feed) && !is_paused(feed));
 }

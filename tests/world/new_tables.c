@@ -62,6 +62,8 @@ static bool has_just_followed(const struct piece *maintainer, const struct piece
 
 	if (!has_arrived || table->from == NOBODY || maintainer->from == NOBODY || table->at != maintainer->at)
 		return false;
+	if (maintainer->precedes_heartbeats)
+		return false;
 	return table->sent_ms >= maintainer->move_ms && sim_now_ms() - maintainer->move_ms < WINDOW_MS;
 }
 

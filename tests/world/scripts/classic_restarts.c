@@ -8,8 +8,8 @@
 #define SAMPLE_MS 10
 
 /* A move ends with TiKV's next report, which comes once a second. */
-#define HEALTHY_CLASSIC \
-	.arch = CLASSIC, .scan_ms = SECOND, .latency_ms = 5, .kubelet_delay_ms = 1, .has_no_slow_joins = true, \
+#define HEALTHY_CLASSIC                                                                                                     \
+	.arch = CLASSIC, .scan_ms = SECOND, .latency_ms = 5, .kubelet_delay_ms = 1, .has_no_slow_joins = true,              \
 	.silent_start_ms = 400, .pod_start_delay_ms = SECONDS(8), .has_merged_sidecars = true
 #define NO_SIDECARS .first_pods = {{true}, {true}, {true}}, .new_pods_lack_sidecars = true
 
