@@ -69,8 +69,8 @@ static void wait_as_request(struct script *s, const struct found *found, int64_t
 
 static void a_pause_ends_only_the_wait_for_a_sink_that_works(void **)
 {
-	static const enum td_rule obstacles[] = {TD_RULE_STILL,	     TD_RULE_JUMP,	  TD_RULE_DDL,
-						 TD_RULE_NEW_TABLES, TD_RULE_NEW_KEYSPACE};
+	static const enum td_rule obstacles[] = {TD_RULE_STILL, TD_RULE_JUMP, TD_RULE_DDL, TD_RULE_NEW_TABLES,
+						 TD_RULE_NEW_KEYSPACE};
 	struct script s;
 
 	wait_as_request(&s, &backlog, 9000);

@@ -67,7 +67,7 @@ void judge_pauses_step(void); /* every SLOW_TICK_MS */
 
 void judge_pause_ends(void);
 void judge_sidecar_release(const struct pod *pod); /* when the sidecar's own hook returns in a pod that stops */
-void judge_stored_loss(int feed); /* when TiCDC makes a lost checkpoint permanent */
+void judge_stored_loss(int feed);		   /* when TiCDC makes a lost checkpoint permanent */
 bool are_pauses_pending(void);
 
 /* ---- jumps.c ---- */

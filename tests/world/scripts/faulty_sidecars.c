@@ -90,7 +90,9 @@ const struct life scripts_faulty_sidecars[] = {
 		.traits = {ALONE(FLAW_PASSWORD), .holds_on_timeout = true},
 		.replicas = 2,
 		.stop_limit_s = 60,
-		.incidents = {{INCIDENT_DAEMON_KILLED, 0, AT(20)}, DELETION, {INCIDENT_DAEMON_KILLED, THE_NEXT_POD, AT(135)}},
+		.incidents = {{INCIDENT_DAEMON_KILLED, 0, AT(20)},
+			      DELETION,
+			      {INCIDENT_DAEMON_KILLED, THE_NEXT_POD, AT(135)}},
 	},
 	{
 		.name = "fault: a wrong password does not hold a classic rolling restart",
@@ -260,7 +262,8 @@ const struct life scripts_faulty_sidecars[] = {
 	{
 		.name = "fault: a removal ends although the controller cannot check a helper's drain",
 		.shows = "judge: an empty pod was evicted",
-		.traits = {INSTALLED, .first_pods = {[1] = {.flaw = FLAW_TICDC_PORT}}, .flaw_of_controller = FLAW_TICDC_PORT},
+		.traits = {INSTALLED, .first_pods = {[1] = {.flaw = FLAW_TICDC_PORT}},
+			   .flaw_of_controller = FLAW_TICDC_PORT},
 		.replicas = 2,
 		.mode = MODE_REMOVE,
 	},

@@ -290,8 +290,10 @@ static void request_drain_just_before_resume(void *)
 		return;
 	}
 	coordinator = world.capture_pods[world.ticdc.coordinator];
-	incidents_add((struct incident){
-		.kind = INCIDENT_PLAIN_REQUEST, .ordinal = coordinator->ordinal, .at_ms = sim_now_ms(), .span_ms = SECONDS(70)});
+	incidents_add((struct incident){.kind = INCIDENT_PLAIN_REQUEST,
+					.ordinal = coordinator->ordinal,
+					.at_ms = sim_now_ms(),
+					.span_ms = SECONDS(70)});
 	sim_after(SECONDS(60), expect_drained_coordinator, NULL);
 }
 
