@@ -1,4 +1,4 @@
-"""Sidecars that cannot use TiCDC or Kubernetes, for real passwords, certificates and files. They must get out of the way.
+"""Sidecars that cannot use TiCDC or Kubernetes must get out of the way. The passwords and certificates are real.
 
 tests/world/scripts/faulty_sidecars.c checks the durations."""
 
@@ -24,7 +24,8 @@ def replace(cluster, pod):
 
 def gives_way(cluster, pod, words):
     wait_for("the pod is Ready", lambda: cluster.is_ready(pod))
-    assert words in cluster.ask_sidecar(pod, "/readyz") and not cluster.can_drain(pod), cluster.ask_sidecar(pod, "/readyz")
+    readiness = cluster.ask_sidecar(pod, "/readyz")
+    assert words in readiness and not cluster.can_drain(pod), readiness
 
 
 def has_warning(cluster, kind, words):
@@ -48,7 +49,8 @@ def scenario_fault_of_a_forgotten_password():
         gives_way(cluster, "ticdc-1", "ticdc.basicAuth.secretName")
         wait_for("the pod has a Warning", lambda: has_warning(cluster, "Pod", "the pod becomes Ready, although"))
         with untouched(cluster):
-            wait_for("the status names the sidecar", lambda: "ticdc-1 cannot drain it" in cluster.template()["status"]["message"])
+            wait_for("the status names the sidecar",
+                     lambda: "ticdc-1 cannot drain it" in cluster.template()["status"]["message"])
         is_removed(cluster)
 
 
@@ -137,7 +139,8 @@ def scenario_fault_of_a_refused_token_moves_nothing_beside_a_hang():
     """Such a sidecar cannot pause the changefeed."""
     with cluster_of("N1", early_allowed=True, **SMALL) as cluster:
         stop, sick = (Stop(cluster, pod) for pod in followers(cluster))
-        changefeed = next(name for name, places in cluster.sim("GET", "/sim/work").items() if places["maintainer"] == stop.id)
+        work = cluster.sim("GET", "/sim/work")
+        changefeed = next(name for name, places in work.items() if places["maintainer"] == stop.id)
         cluster.fault("connection_hangs", capture=sick.id, changefeeds=[changefeed], ago_ms=45000)
         cluster.kube_sim("POST", "/sim/fault", {"userAgent": "ticdc-drain", "action": "status", "status": 401})
         stop.delete()
