@@ -132,6 +132,13 @@ static int64_t end_of_hangs_ms(int feed)
 	return end_ms;
 }
 
+static bool is_coordinator_terminating(void)
+{
+	int coordinator = world.ticdc.coordinator;
+
+	return coordinator != NOBODY && pod_is_terminating(world.capture_pods[coordinator]);
+}
+
 /* A COMMIT ignores its cancellation (execDMLWithMaxRetries), and a second pause does not hasten it. */
 static void begin_closing(int feed)
 {
@@ -140,7 +147,7 @@ static void begin_closing(int feed)
 	changefeed->healthy_close_ms = sim_now_ms() + sim_range(200, SECONDS(2));
 	if (!is_paused(feed))
 		changefeed->hung_close_ms = sim_now_ms() + sim_range(SECOND, sim_chance(600) ? SECONDS(10) : HUNG_COMMIT_MS);
-	if (has_hung_table(feed))
+	if (has_hung_table(feed) && is_coordinator_terminating())
 		world.hung_close_ms = later(world.hung_close_ms, changefeed->hung_close_ms - sim_now_ms());
 	changefeed->finished_ms = NEVER;
 	world.ticdc.feeds[feed].is_paused = true;

@@ -69,7 +69,7 @@ void limits_judge(const struct outcome *outcome)
 	if (outcome->with.stray_managers)
 		limits.added_stall_s += TD_PAUSE_CLOSING_MS / SECOND;
 	/* The coordinator's pod waits until its pause has closed, for which a hung table draws up to two minutes. */
-	if (cell_matches(outcome->cell, "new,*,delete-coordinator,sink-hung,*"))
+	if (cell_matches(outcome->cell, "new,*,sink-hung,*"))
 		limits.added_stall_s += (int)(outcome->with.hung_close_ms / SECOND);
 	if (added_s > limits.added_stall_s)
 		sim_fail("ticdc-drain adds a stall of %d s, and the limit is %d s", added_s, limits.added_stall_s);
