@@ -19,12 +19,13 @@ struct td_http_call {
 
 static void finish(void *userdata)
 {
+	static const struct td_error success = {.code = TD_OK};
 	static const struct td_error timeout = {
 		.code = TD_ERR_TIMEOUT, .cause = TD_ERROR_CAUSE_SILENCE, .text = "timed out"};
 	struct td_http_call *call = userdata;
 	const struct td_http_response response = {.status = call->status, .content_type = "", .body = call->body};
 
-	call->done(&response, call->body[0] ? &(struct td_error){.code = TD_OK} : &timeout, call->userdata);
+	call->done(&response, call->body[0] ? &success : &timeout, call->userdata);
 	td_http_cancel(call);
 }
 
