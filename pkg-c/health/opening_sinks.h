@@ -6,8 +6,8 @@
  * and stands still until the maintainer repeats the order (minSendMessageInterval).
  *
  * A maintainer can return during the wait, and its tables then follow it. That risks no rows if its
- * dispatcher of DDLs starts with the manager, before the first heartbeat. It does unless another
- * sink is queued behind its own, because TiCDC opens them in turn within each of eight shards.
+ * dispatcher of DDLs starts with the manager, before the first heartbeat. That dispatcher is later
+ * if another sink is queued behind its own: TiCDC opens them in turn within each of eight shards.
  *
  * A changefeed that is paused, has failed or waits for a retry has no maintainer, and is not
  * awaited. A read that fails proves nothing, so the wait goes on. */
