@@ -1,7 +1,7 @@
 /* Scripts in which sidecars cannot use TiCDC or Kubernetes, or are switched off. judges/faulty_sidecars.c has the bounds. */
 #include "scripts.h"
 
-#define ALL(kind) .first_pods = {{.flaw = kind}, {.flaw = kind}, {.flaw = kind}}, .flaw_of_new_pods = kind
+#define ALL(kind) .first_pods = {{.flaw = (kind)}, {.flaw = (kind)}, {.flaw = (kind)}}, .flaw_of_new_pods = (kind)
 #define ALONE(kind) ALL(kind), .has_merged_sidecars = true
 #define INSTALLED .first_version = {FIRST_VERSION, FIRST_VERSION}
 #define NO_ACCESS "gate: opened for lack of access to TiCDC"
