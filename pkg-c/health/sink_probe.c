@@ -96,6 +96,10 @@ static void on_sink(bool is_kafka, const struct td_error *err, void *userdata)
 
 static void find_still(struct td_sink_probe *probe, const struct td_known_changefeeds *listed)
 {
+	/* A round can begin before the family is known. With TLS, the handshakes of needless reads
+	 * would delay the pause. */
+	if (listed->drain.has_load && !listed->is_classic)
+		return;
 	for (size_t i = 0; i < listed->count; i++) {
 		const struct td_known_changefeed *changefeed = &listed->at[i];
 		const char *name = changefeed->name;

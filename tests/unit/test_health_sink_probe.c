@@ -115,6 +115,20 @@ static void only_a_running_kafka_changefeed_that_lags_is_blocked(void **state)
 	}
 }
 
+static void no_sink_is_read_in_the_new_architecture(void **state)
+{
+	for (int is_classic = 0; is_classic <= 1; is_classic++) {
+		struct test test;
+
+		start_test(&test, *state, KAFKA);
+		set_list(&test, "normal", 11000, 0);
+		test.listed.drain.has_load = true;
+		test.listed.is_classic = is_classic;
+		assert_string_equal(run_round(&test), is_classic ? "default/orders" : "");
+		stop_test(&test);
+	}
+}
+
 static void a_changefeed_that_advances_is_not_blocked_whatever_its_lag(void **state)
 {
 	struct test test;
@@ -175,6 +189,7 @@ int main(void)
 		peer_test(only_a_running_kafka_changefeed_that_lags_is_blocked),
 		peer_test(a_changefeed_that_advances_is_not_blocked_whatever_its_lag),
 		peer_test(what_ticdc_does_not_tell_holds_a_resignation_up_only_briefly),
+		peer_test(no_sink_is_read_in_the_new_architecture),
 		peer_test(no_error_quotes_the_sink),
 	};
 
