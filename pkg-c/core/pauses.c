@@ -81,8 +81,10 @@ int64_t td_pauses_batch_end_ms(const struct td_core *core)
 
 bool td_pauses_may_follow_own_election(const struct td_core *core)
 {
-	return td_elapsed(core, core->desired.since_ms, TD_PAUSE_SEEN_MS) &&
-	       !td_elapsed(core, core->pauses.resigning_ms, TD_PAUSE_QUIET_MS);
+	bool may_have_resigned = core->resignation.requests ||
+				 td_elapsed(core, core->desired.since_ms, TD_PAUSE_SEEN_MS);
+
+	return may_have_resigned && !td_elapsed(core, core->pauses.resigning_ms, TD_PAUSE_QUIET_MS);
 }
 
 /* True if a list since the termination comes from a TiCDC of the new architecture. */

@@ -58,6 +58,8 @@ static bool is_only_marked_capture(const struct td_core *core)
 	const struct td_peers *peers = &core->peers;
 	bool may_meet_drain = peers->has_marked || peers->has_contender || peers->has_terminating;
 
+	if (core->desired.peers_terminating || td_core_is_failing(core, TD_REQUEST_CAPTURES))
+		return false;
 	return td_core_is_marked(core) && !may_meet_drain;
 }
 

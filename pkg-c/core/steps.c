@@ -189,8 +189,8 @@ static void find_maintainers(struct td_core *core)
 /* ---- the election ---- */
 
 /* True if the only terminating pod waits for checkpoints that are as young as healthy ones. No
- * pause is then near. An election moves nothing and restarts no maintainer, so it can take place
- * meanwhile, also while the last pod's replacement still fetches its tables. */
+ * pause is then near. An election moves nothing, so it can take place meanwhile. But only an
+ * inventory of all captures shows a pause that closes elsewhere, which the election must await. */
 static bool is_wait_for_sinks_routine(const struct td_core *core)
 {
 	const struct td_desired *desired = &core->desired;
@@ -198,6 +198,8 @@ static bool is_wait_for_sinks_routine(const struct td_core *core)
 	if (!desired->pod_terminating || desired->peers_terminating)
 		return false;
 	if (td_elapsed(core, desired->since_ms, PASSING_MS))
+		return false;
+	if (!has_inventory(core) || !core->known->inventory.has_all_captures)
 		return false;
 	return td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK) &&
 	       core->health.worst_lag.lag_ms < PASSING_MS;
@@ -284,8 +286,7 @@ static const struct drain_step steps[] = {
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},
 	[TD_STEP_GAP]          = {.need = TD_NEEDS_WAIT_FOR_GAP, .holds = BEGINNING,
-				  .reason = TD_WAIT_REASON_GUARD,
-				  .overlaps_election = is_wait_for_sinks_routine},
+				  .reason = TD_WAIT_REASON_GUARD},
 	/* The steps above can take long, and a version that forbids a drain may join meanwhile. */
 	[TD_STEP_CAPTURES]     = {.is_unfinished = awaits_captures, .holds = DRAIN_REQUEST,
 				  .pursue = list_captures},

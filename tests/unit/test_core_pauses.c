@@ -166,14 +166,38 @@ static void unfinished_pauses_hold_only_the_coordinator(void **state)
 }
 
 /* Deletes the coordinator's pod beside a changefeed that has yet to pass the deletion. */
-static bool resigns_during_the_wait(struct script *s, int64_t lag_ms)
+static void delete_coordinator(struct script *s, int64_t lag_ms)
 {
 	s->status.is_coordinator = true;
 	s->found.by[TD_RULE_BEHIND] = ORDERS;
 	s->health.worst_lag.lag_ms = lag_ms;
 	script_delete(s);
-	script_pass(s, 1000);
+	script_pass(s, 500);
+}
+
+static bool resigns_after_inventory(struct script *s, bool has_all_captures)
+{
+	s->records.known.inventory = (struct td_last_inventory){.began_ms = s->now_ms, .has_all_captures = has_all_captures};
+	script_pass(s, 500);
 	return s->asked[TD_REQUEST_RESIGN];
+}
+
+static bool resigns_during_the_wait(struct script *s, int64_t lag_ms)
+{
+	delete_coordinator(s, lag_ms);
+	return resigns_after_inventory(s, true);
+}
+
+/* Another capture may have the maintainer of a user's pause that is still closing. */
+static void an_early_election_needs_an_inventory_of_all_captures(void **)
+{
+	struct script s;
+
+	begin(&s, TD_FAMILY_NATIVE);
+	delete_coordinator(&s, 2000);
+	assert_false(s.asked[TD_REQUEST_RESIGN]);
+	assert_false(resigns_after_inventory(&s, false));
+	assert_true(resigns_after_inventory(&s, true));
 }
 
 static void the_election_overlaps_only_a_routine_wait_for_the_sinks(void **)
@@ -187,9 +211,10 @@ static void the_election_overlaps_only_a_routine_wait_for_the_sinks(void **)
 	assert_int_equal(s.core.state, TD_STATE_ASKING);
 	assert_false(s.asked[TD_REQUEST_DRAIN]);
 
+	/* A resignation can end TiCDC, and so restart a maintainer amid its moves. */
 	begin(&s, TD_FAMILY_NATIVE);
 	s.found.by[TD_RULE_MOVES] = ORDERS;
-	assert_true(resigns_during_the_wait(&s, 2000));
+	assert_false(resigns_during_the_wait(&s, 2000));
 
 	begin(&s, TD_FAMILY_NATIVE);
 	assert_false(resigns_during_the_wait(&s, 4000));
@@ -244,6 +269,7 @@ int main(void)
 		cmocka_unit_test(no_drain_begins_before_the_pauses),
 		cmocka_unit_test(a_classic_drain_waits_for_no_pause),
 		cmocka_unit_test(unfinished_pauses_hold_only_the_coordinator),
+		cmocka_unit_test(an_early_election_needs_an_inventory_of_all_captures),
 		cmocka_unit_test(the_election_overlaps_only_a_routine_wait_for_the_sinks),
 		cmocka_unit_test(an_empty_pod_waits_for_its_pauses),
 		cmocka_unit_test(an_ending_waits_for_the_pauses),

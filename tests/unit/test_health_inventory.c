@@ -14,7 +14,8 @@ static const struct td_capture_load loads[] = {
 	{.changefeeds[TD_WORK_DISPATCHERS] = orders,
 	 .changefeed_counts[TD_WORK_DISPATCHERS] = 1,
 	 .dispatchers = &tables[1]}};
-static struct td_inventory_capture captures[] = {{"ticdc-0", &loads[0]}, {"ticdc-1", &loads[1]}};
+static struct td_inventory_capture captures[] = {{.pod = "ticdc-0", .load = &loads[0]},
+						 {.pod = "ticdc-1", .load = &loads[1]}};
 
 /* A lag of NO_TABLES stands for a checkpoint of 0, or for none. */
 static struct td_pause_hazards find_hazards(struct td_inventory inventory, int64_t listed_lag_ms,
