@@ -134,13 +134,6 @@ static int64_t end_of_hangs_ms(int feed)
 	return end_ms;
 }
 
-static bool is_coordinator_terminating(void)
-{
-	int coordinator = world.ticdc.coordinator;
-
-	return coordinator != NOBODY && pod_is_terminating(world.capture_pods[coordinator]);
-}
-
 /* A COMMIT ignores its cancellation (execDMLWithMaxRetries), and a second pause does not hasten it. */
 static void begin_closing(int feed)
 {
@@ -149,8 +142,6 @@ static void begin_closing(int feed)
 	changefeed->healthy_close_ms = sim_now_ms() + sim_range(200, SECONDS(2));
 	if (!is_paused(feed))
 		changefeed->hung_close_ms = sim_now_ms() + sim_range(SECOND, sim_chance(600) ? SECONDS(10) : HUNG_COMMIT_MS);
-	if (has_hung_table(feed) && is_coordinator_terminating())
-		world.hung_close_ms = later(world.hung_close_ms, changefeed->hung_close_ms - sim_now_ms());
 	changefeed->finished_ms = NEVER;
 	world.ticdc.feeds[feed].is_paused = true;
 }
@@ -293,12 +284,21 @@ static void place_remover(int feed)
 	sim_trace("TiCDC", "* capture-%d goes on closing %s", maintainer->at, changefeed_names[feed]);
 }
 
+static bool is_coordinator_terminating(void)
+{
+	int coordinator = world.ticdc.coordinator;
+
+	return coordinator != NOBODY && pod_is_terminating(world.capture_pods[coordinator]);
+}
+
 static void go_on_closing(int feed)
 {
 	struct changefeed *changefeed = &changefeeds[feed];
 	bool have_hangs_ended = sim_now_ms() >= changefeed->hung_close_ms && !pause_faults.hangs_outlast_pauses;
 	bool is_unfinished = sim_now_ms() < changefeed->healthy_close_ms;
 
+	if (has_hung_table(feed) && is_coordinator_terminating())
+		world.hung_close_ms = later(world.hung_close_ms, changefeed->hung_close_ms - sim_now_ms());
 	piece_of(feed, 0)->cannot_close = is_unfinished;
 	for (int number = 1; number <= TABLES && have_hangs_ended; number++)
 		piece_of(feed, number)->cannot_close = false;
