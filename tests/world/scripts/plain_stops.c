@@ -197,6 +197,14 @@ const struct life scripts_plain_stops[] = {
 		.mode = MODE_REMOVE,
 	},
 	{
+		.name = "a removal waits for Ready pods whose TiCDC has yet to join",
+		.shows = LEFT_TO_HOOK,
+		.forbids = STALLED,
+		.traits = {ALL_SPLIT, CURRENT_SIDECARS, NO_WARNING, .silent_start_ms = SECONDS(50)},
+		.replicas = 2,
+		.mode = MODE_REMOVE,
+	},
+	{
 		.name = "a request restarts a pod beside a storage sink",
 		.shows = LEFT_TO_HOOK,
 		.traits = {STORAGE_SINK, CURRENT_SIDECARS, NO_WARNING},
