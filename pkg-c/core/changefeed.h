@@ -203,6 +203,9 @@ struct td_known_changefeed {
 	/* The age of the last usable resolved time, and when its read began. */
 	int64_t resolved_lag_ms;
 	int64_t resolved_read_ms;
+	/* Its maintainer's checkpoint in the last read, or 0. TiCDC's list shows the same value up
+	 * to 1.2 s later (buildHeartbeat in maintainer_manager_maintainers.go). */
+	int64_t maintainer_wall_ms;
 	struct td_jump jump;
 	struct td_unclosed_moves unclosed;
 	/* True if the last read has compared the checkpoints of all its tables. */

@@ -130,14 +130,28 @@ bool td_core_pause_would_end_wait(const struct td_core *core)
 
 /* ---- the reads that end the waits for changefeeds ---- */
 
-/* Returns the interval of the lists while the checkpoints must pass a moment. The quick lists are
- * kept for the time in which healthy changefeeds do so. */
-static int64_t checkpoint_poll_ms(const struct td_core *core, int64_t moment_ms)
+/* True if the cluster is small, and the last inventory was over before the next would begin. */
+static bool are_inventories_cheap(const struct td_core *core)
+{
+	const struct td_last_inventory *last = &core->known->inventory;
+	size_t captures = core->peers.available + 1;
+
+	if (core->peers.has_unresponsive || td_pauses_have_batch(core))
+		return false;
+	return core->known->count * captures <= QUICK_INVENTORY_SIZE_MAX &&
+	       last->ended_ms - last->began_ms < POLL_FAST_MS;
+}
+
+/* Schedules the reads while the checkpoints must pass a moment. The quick reads are kept for the
+ * time in which healthy changefeeds do so. Their maintainers show that sooner than the list. */
+static void watch_passing(struct td_core *core, int64_t moment_ms)
 {
 	bool is_due = td_elapsed(core, moment_ms, TD_SECOND_LIST_MS) &&
 		      !td_elapsed(core, moment_ms, PASSING_MS);
 
-	return is_due ? POLL_FAST_MS : POLL_MEDIUM_MS;
+	td_poll_every(core, TD_REQUEST_CHECKPOINTS, is_due ? POLL_FAST_MS : POLL_MEDIUM_MS);
+	if (is_due && core->desired.pod_terminating && are_inventories_cheap(core))
+		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_FAST_MS);
 }
 
 /* A healthy changefeed needs a second or two. Only the resolved times show whether a lag is the
@@ -152,7 +166,7 @@ void td_guard_watch_sinks(struct td_core *core)
 	if (!td_core_needs(core, TD_NEEDS_WAIT_FOR_SINK))
 		return;
 	if (!has_lag) {
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS, checkpoint_poll_ms(core, since_ms));
+		watch_passing(core, since_ms);
 		return;
 	}
 	td_poll_every(core, TD_REQUEST_CHECKPOINTS,
@@ -199,8 +213,7 @@ static void watch_holds(struct td_core *core)
 	else if (!core->guard.resolved_ms)
 		core->guard.resolved_ms = core->clock.now_ms;
 	if (td_core_needs(core, TD_NEEDS_LOOK_BEFORE_STOP) && may_have_passed_last_move)
-		td_poll_every(core, TD_REQUEST_CHECKPOINTS,
-			      checkpoint_poll_ms(core, core->health.emptied_ms));
+		watch_passing(core, core->health.emptied_ms);
 	if (needs_last_inventory(core))
 		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_SLOW_MS);
 	if (td_core_waits_for_tikv(core)) {

@@ -438,7 +438,7 @@ bool td_changefeed_has_passed_last_move(struct td_changefeed_facts facts)
 	/* Without a common clock, only an advance after the last possible jump is evidence. */
 	if (drain->is_clock_behind)
 		return listed->advanced_after_ms >= drain->emptied_ms + LAST_JUMP_MS;
-	return listed->value_wall_ms > drain->emptied_wall_ms;
+	return td_sink_reached_wall_ms(facts.changefeed) > drain->emptied_wall_ms;
 }
 
 /* True if a hold that is too young to lag may have met the drain. */
@@ -655,11 +655,12 @@ static bool have_followers_had_time(const struct td_core *core)
 	return td_has_lasted(core->tables_first.since_ms, core->clock.now_ms, TD_TABLES_FIRST_MS);
 }
 
-/* If the lists have not decided in their time, one more inventory ends the look. */
+/* If the lists have not decided in their time, one more inventory ends the look. An earlier one
+ * that has waited so long for a silent capture does not. */
 static bool is_just_emptied(const struct td_core *core)
 {
 	int64_t emptied_ms = core->health.emptied_ms;
-	int64_t inventory_ms = core->polls[TD_REQUEST_INVENTORY].received_ms;
+	int64_t inventory_ms = core->polls[TD_REQUEST_INVENTORY].fresh_ms;
 
 	if (td_elapsed(core, emptied_ms, LAST_LOOK_MS) || td_state_is_terminal(core->state))
 		return false;

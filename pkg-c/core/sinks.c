@@ -121,6 +121,11 @@ enum td_sink_verdict td_sink_judge(const struct td_known_changefeed *changefeed)
 	return judge_checkpoint(changefeed, &changefeed->listed);
 }
 
+int64_t td_sink_reached_wall_ms(const struct td_known_changefeed *changefeed)
+{
+	return td_max_ms(changefeed->listed.value_wall_ms, changefeed->maintainer_wall_ms);
+}
+
 /* If TiKV lags or a clock is wrong, the checkpoint cannot be compared with the moment. An advance
  * since then shows as much, unless it only nears a resolved time that TiKV holds. */
 bool td_sink_has_passed_moment(struct td_changefeed_facts facts)
@@ -128,11 +133,13 @@ bool td_sink_has_passed_moment(struct td_changefeed_facts facts)
 	const struct td_known_changefeed *changefeed = facts.changefeed;
 	int64_t checkpoint_wall_ms =
 		(changefeed->is_stopped ? changefeed->own : changefeed->listed).value_wall_ms;
+	int64_t reached_wall_ms =
+		changefeed->is_stopped ? checkpoint_wall_ms : td_sink_reached_wall_ms(changefeed);
 	bool is_clock_behind = facts.drain->is_clock_behind;
 	bool follows_tikv = td_checkpoint_lag_ms(&changefeed->listed) > TD_LAG_MS &&
 			    changefeed->hold.motion == TD_RESOLVED_ADVANCES;
 
-	if (!is_clock_behind && checkpoint_wall_ms >= facts.drain->moment_wall_ms)
+	if (!is_clock_behind && reached_wall_ms >= facts.drain->moment_wall_ms)
 		return true;
 	if ((!follows_tikv && !is_clock_behind) || !changefeed->at_moment_wall_ms)
 		return false;

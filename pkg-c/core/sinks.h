@@ -49,8 +49,11 @@ static inline int64_t td_listed_lag_ms(const struct td_known_changefeed *changef
 /* Returns the sink's lag in the last list. The changefeed must be in that list. */
 int64_t td_sink_lag_ms(struct td_changefeed_facts facts);
 
-/* True if the last list shows that the changefeed has replicated past the drain's moment. If it is
- * listed as stopped, its tables here must show that. */
+/* Returns the later of the checkpoints in the last list and in the maintainer's metrics. */
+int64_t td_sink_reached_wall_ms(const struct td_known_changefeed *changefeed);
+
+/* True if the last list or the maintainer shows that the changefeed has replicated past the drain's
+ * moment. If it is listed as stopped, its tables here must show that. */
 bool td_sink_has_passed_moment(struct td_changefeed_facts facts);
 
 #endif

@@ -186,6 +186,15 @@ static void find_maintainers(struct td_core *core)
 		td_poll_every(core, TD_REQUEST_INVENTORY, POLL_SLOW_MS);
 }
 
+/* The moves that refill the last replacement end while the checkpoints pass the deletion. */
+static void watch_refill(struct td_core *core)
+{
+	bool is_early = !td_elapsed(core, core->desired.since_ms, PASSING_MS);
+
+	if (is_early && core->peers.has_newcomer && td_core_subject(core, TD_RULE_MOVES))
+		td_poll_every(core, TD_REQUEST_COUNTS, POLL_FAST_MS);
+}
+
 /* ---- the election ---- */
 
 /* True if the only terminating pod waits for checkpoints that are as young as healthy ones. No
@@ -286,7 +295,7 @@ static const struct drain_step steps[] = {
 	[TD_STEP_TABLES_FIRST] = {.is_unfinished = td_tables_first_is_unfinished,
 				  .holds = DRAIN_REQUEST},
 	[TD_STEP_GAP]          = {.need = TD_NEEDS_WAIT_FOR_GAP, .holds = BEGINNING,
-				  .reason = TD_WAIT_REASON_GUARD},
+				  .reason = TD_WAIT_REASON_GUARD, .pursue = watch_refill},
 	/* The steps above can take long, and a version that forbids a drain may join meanwhile. */
 	[TD_STEP_CAPTURES]     = {.is_unfinished = awaits_captures, .holds = DRAIN_REQUEST,
 				  .pursue = list_captures},

@@ -274,6 +274,9 @@ static_assert(TD_ELECTION_MS < SILENT_AND_STUCK_MS, "a hung coordinator is repla
 #define BATCH_SIZE 10
 /* So many tables of a few changefeeds can be the last batch of a drain. */
 #define LAST_TABLES (4 * BATCH_SIZE)
+/* A capture's metrics grow with each changefeed. Those of all captures are read at the fastest rate
+ * only up to this product of changefeeds and captures. */
+#define QUICK_INVENTORY_SIZE_MAX 40
 /* The backoff between resign requests grows to at most this multiple of its first pause. */
 #define RESIGN_BACKOFF_FACTOR_MAX 64
 

@@ -232,6 +232,9 @@ struct td_capture_load {
 	 * the coordinator. */
 	const struct td_changefeed_time *resolved_times;
 	size_t resolved_count;
+	/* The checkpoint of each maintainer here, which covers all tables of its changefeed. */
+	const struct td_changefeed_time *maintainer_times;
+	size_t maintainer_time_count;
 	/* When each "intervention" that this process has served as the coordinator ended: a resume,
 	 * or a pause of a changefeed that was paused already. TiCDC records its last 100 requests,
 	 * from v8.5.7 on. */

@@ -281,6 +281,24 @@ int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, cons
 	return json_integer_value(json_object_get(inventory->resolved, changefeed));
 }
 
+/* A maintainer that moves can be in two captures, and the earlier checkpoint then counts. One in
+ * the future proves nothing, because it is either no time or from another clock. */
+int64_t td_inventory_maintainer_wall_ms(const struct td_inventory *inventory,
+					const char *changefeed)
+{
+	int64_t earliest_ms = INT64_MAX;
+
+	for (size_t i = 0; i < inventory->count; i++) {
+		const struct td_capture_load *load = inventory->captures[i].load;
+		const struct td_changefeed_time *times = load->maintainer_times;
+
+		for (size_t j = 0; j < load->maintainer_time_count; j++)
+			if (strcmp(times[j].changefeed, changefeed) == 0)
+				earliest_ms = td_min_ms(earliest_ms, times[j].wall_ms);
+	}
+	return earliest_ms <= inventory->began_wall_ms ? earliest_ms : 0;
+}
+
 /* A former coordinator keeps its last values, so the latest time counts. */
 int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
 					  const char *changefeed)

@@ -91,6 +91,10 @@ struct td_move_reading td_inventory_read_moves(const struct td_inventory *invent
 /* Returns 0 if no capture has shown a resolved time of the changefeed. */
 int64_t td_inventory_resolved_wall_ms(const struct td_inventory *inventory, const char *changefeed);
 
+/* Returns the checkpoint of the changefeed's maintainer, or 0 if no capture has shown one. */
+int64_t td_inventory_maintainer_wall_ms(const struct td_inventory *inventory,
+					const char *changefeed);
+
 /* Returns 0 if no capture has shown an intervention in the changefeed. */
 int64_t td_inventory_intervention_wall_ms(const struct td_inventory *inventory,
 					  const char *changefeed);

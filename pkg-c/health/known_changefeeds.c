@@ -318,6 +318,9 @@ static void observe_listed(const struct td_known_changefeeds *known,
 					 .now_ms = known->listed_ms,
 					 .wall_ms = known->listed_wall_ms};
 
+	/* A resume can begin at an earlier checkpoint than the last maintainer has reached. */
+	if (!before || changefeed->is_stopped || sample.checkpoint_wall_ms < before->value_wall_ms)
+		changefeed->maintainer_wall_ms = 0;
 	changefeed->listed = td_checkpoint_follow(before, sample, entry->lacks_sink);
 	if (!before && known->filled_wall_ms)
 		changefeed->listed.absent_wall_ms = known->filled_wall_ms;

@@ -130,6 +130,7 @@ static void follow_maintainer(const struct td_known_changefeeds *known,
 	const char *name = changefeed->name;
 
 	changefeed->has_any_maintainer = false;
+	changefeed->maintainer_wall_ms = td_inventory_maintainer_wall_ms(inventory, name);
 	for (size_t i = 0; i < inventory->count; i++) {
 		const struct td_capture_load *load = inventory->captures[i].load;
 

@@ -67,6 +67,8 @@ const struct td_capture_load *td_copy_load(struct td_copies *copies,
 	copy->operators = COPY_ARRAY(copies, load->operators, load->operator_count);
 	copy->slowest_tables = COPY_ARRAY(copies, load->slowest_tables, load->slowest_table_count);
 	copy->resolved_times = COPY_ARRAY(copies, load->resolved_times, load->resolved_count);
+	copy->maintainer_times =
+		COPY_ARRAY(copies, load->maintainer_times, load->maintainer_time_count);
 	copy->interventions = COPY_ARRAY(copies, load->interventions, load->intervention_count);
 	return copy;
 }

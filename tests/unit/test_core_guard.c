@@ -37,6 +37,50 @@ static void add_terminating_pod(struct script *s, unsigned precedence)
 	s->others.first_to_stop = (struct td_first_to_stop){precedence, "ticdc-1"};
 }
 
+static unsigned count_inventories_of_wait(struct script *s)
+{
+	s->goal.lag_limit_ms = 30000;
+	s->goal.deadline_ms = s->now_ms + 600000;
+	script_delete(s);
+	script_pass(s, 8000);
+	return s->asked[TD_REQUEST_INVENTORY];
+}
+
+static void the_maintainers_are_read_only_briefly_and_while_that_is_cheap(void **)
+{
+	struct script s;
+
+	begin(&s, &behind);
+	assert_in_range(count_inventories_of_wait(&s), 9, 10);
+
+	begin(&s, &behind);
+	s.others.available = 40;
+	assert_int_equal(count_inventories_of_wait(&s), 0);
+
+	begin(&s, &behind);
+	s.records.known.inventory = (struct td_last_inventory){.began_ms = s.now_ms - 250, .ended_ms = s.now_ms};
+	assert_int_equal(count_inventories_of_wait(&s), 0);
+
+	begin(&s, &behind);
+	s.others.has_unresponsive = true;
+	assert_int_equal(count_inventories_of_wait(&s), 0);
+}
+
+static void the_end_of_a_refill_is_seen_at_once(void **)
+{
+	struct script s;
+
+	begin(&s, &moving);
+	s.others.has_newcomer = true;
+	s.records.known.inventory = (struct td_last_inventory){.began_ms = s.now_ms, .has_settled_maintainers = true};
+	script_delete(&s);
+	script_pass(&s, 2500);
+	assert_false(s.asked[TD_REQUEST_DRAIN]);
+	s.found = healthy;
+	script_pass(&s, 300);
+	assert_true(s.asked[TD_REQUEST_DRAIN]);
+}
+
 static void no_drain_or_hand_off_begins_until_the_risk_has_passed(void **state)
 {
 	static const struct found *const risks[] = {&moving, &in_ddl, &still_here, &still_elsewhere};
@@ -509,7 +553,7 @@ static void a_drain_begins_just_after_the_changefeeds_have_passed_its_moment(voi
 			script_delete(&s);
 		script_pass(&s, 6500);
 		assert_int_equal(s.asked[TD_REQUEST_DRAIN], 0);
-		assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 0);
+		assert_in_range(s.asked[TD_REQUEST_INVENTORY], 0, is_request ? 0 : 10);
 		s.found = healthy;
 		script_pass(&s, 600);
 		assert_true(s.asked[TD_REQUEST_DRAIN]);
@@ -588,6 +632,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_drain_or_hand_off_begins_until_the_risk_has_passed),
+		cmocka_unit_test(the_maintainers_are_read_only_briefly_and_while_that_is_cheap),
+		cmocka_unit_test(the_end_of_a_refill_is_seen_at_once),
 		cmocka_unit_test(a_queued_request_is_guarded_each_time),
 		cmocka_unit_test(neither_a_stall_elsewhere_nor_old_metrics_end_a_drain_that_has_begun),
 		cmocka_unit_test(a_classic_drain_and_a_drain_that_has_begun_go_on),

@@ -100,13 +100,29 @@ static void an_emptied_pod_sees_the_checkpoints_advance(void **state)
 		script_until(&s, TD_STATE_PROVING, 1000);
 		script_pass(&s, 5000);
 		assert_int_equal(s.core.proof.proven_ms, 0);
-		/* Only the lists are polled meanwhile. */
+		s.asked[TD_REQUEST_INVENTORY] = 0;
+		/* Only the checkpoints are polled meanwhile. */
 		assert_true(s.now_ms - s.asked_ms[TD_REQUEST_DRAIN] > 3000);
 		s.found.by[TD_RULE_YOUNG_HOLD] = advances ? "" : "default/orders";
 		assert_in_range(script_until(&s, TD_STATE_EMPTY, 7000), advances ? 0 : 5000, advances ? 700 : 6200);
 		/* If the lists have not decided, the resolved times get the last word. */
 		assert_int_equal(s.asked[TD_REQUEST_INVENTORY], !advances);
 	}
+}
+
+static void an_early_inventory_that_ends_late_does_not_end_the_look(void **)
+{
+	struct script s;
+
+	script_begin(&s, TD_FAMILY_NATIVE);
+	script_drain(&s);
+	script_leave_nothing(&s);
+	s.found.by[TD_RULE_YOUNG_HOLD] = "default/orders";
+	s.health.emptied_ms = s.now_ms;
+	s.takes_ms[TD_REQUEST_INVENTORY] = 12000;
+	script_pass(&s, 17000);
+	assert_int_equal(s.core.proof.proven_ms, 0);
+	assert_int_equal(s.asked[TD_REQUEST_INVENTORY], 2);
 }
 
 /* TiCDC never confirms this drain, so the proof rests on how long the capture has been empty. */
@@ -271,6 +287,7 @@ int main(void)
 		cmocka_unit_test(the_coordinator_does_not_resign_beside_a_hold),
 		cmocka_unit_test(a_drain_that_has_begun_goes_on_but_its_pod_stays),
 		cmocka_unit_test(an_emptied_pod_sees_the_checkpoints_advance),
+		cmocka_unit_test(an_early_inventory_that_ends_late_does_not_end_the_look),
 		cmocka_unit_test(a_proof_by_duration_awaits_the_checkpoints_too),
 		cmocka_unit_test(an_empty_pod_awaits_its_first_list),
 		cmocka_unit_test(an_ending_waits_for_the_hold),

@@ -3,6 +3,7 @@
 
 #include "base_test.h"
 #include "core/core.h"
+#include "core/sinks.h"
 #include "health/verdicts.h"
 
 #define ORDERS "default/orders"
@@ -125,6 +126,46 @@ static void only_a_maintainer_on_an_old_capture_is_settled(void **)
 	assert_false(is_settled(UNDER_WAY, false));
 	orders()->is_stopped = true;
 	assert_true(is_settled(UNDER_WAY, false));
+}
+
+/* Two captures show these checkpoints of the maintainer. 0 stands for a capture without it. */
+static int64_t reached_after_read(int64_t first_wall_ms, int64_t second_wall_ms)
+{
+	const struct td_changefeed_time times[] = {{ORDERS, first_wall_ms}, {ORDERS, second_wall_ms}};
+	const struct td_capture_load loads[] = {{.maintainer_times = &times[0], .maintainer_time_count = first_wall_ms > 0},
+						{.maintainer_times = &times[1], .maintainer_time_count = second_wall_ms > 0}};
+	struct td_inventory_capture captures[] = {{.load = &loads[0]}, {.load = &loads[1]}};
+	const struct td_inventory inventory = {.began_wall_ms = NOW_MS, .captures = captures, .count = 2};
+
+	(void)td_known_add_inventory(&test.known, &inventory, true);
+	return td_sink_reached_wall_ms(orders());
+}
+
+static void a_maintainer_shows_its_checkpoint_before_the_list(void **)
+{
+	assert_int_equal(reached_after_read(LISTED_MS + 1000, 0), LISTED_MS + 1000);
+	assert_int_equal(reached_after_read(0, 0), LISTED_MS);
+	assert_int_equal(reached_after_read(LISTED_MS + 500, LISTED_MS + 1000), LISTED_MS + 500);
+	assert_int_equal(reached_after_read(NOW_MS + 1, 0), LISTED_MS);
+}
+
+static int64_t reached_after_list(int64_t wall_ms, bool lacks_sink)
+{
+	const struct td_changefeed listed = {.name = ORDERS, .checkpoint_wall_ms = wall_ms, .lacks_sink = lacks_sink};
+
+	assert_true(td_known_add_list(&test.known, "", &listed, 1, &(struct td_error){0}, NOW_MS, NOW_MS));
+	return td_sink_reached_wall_ms(orders());
+}
+
+static void a_resume_outdates_the_maintainers_checkpoint(void **)
+{
+	(void)reached_after_read(LISTED_MS + 1000, 0);
+	assert_int_equal(reached_after_list(LISTED_MS, false), LISTED_MS + 1000);
+	(void)reached_after_list(LISTED_MS, true);
+	assert_int_equal(reached_after_list(LISTED_MS, false), LISTED_MS);
+
+	(void)reached_after_read(LISTED_MS + 1000, 0);
+	assert_int_equal(reached_after_list(BEHIND_MS, false), BEHIND_MS);
 }
 
 static void the_end_of_a_jump_gives_the_pause_another_turn(void **state)
@@ -269,6 +310,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_jump_is_remembered_until_a_complete_read_shows_none),
 		TEST(only_a_maintainer_on_an_old_capture_is_settled),
+		TEST(a_maintainer_shows_its_checkpoint_before_the_list),
+		TEST(a_resume_outdates_the_maintainers_checkpoint),
 		TEST(the_end_of_a_jump_gives_the_pause_another_turn),
 		TEST(a_reported_jump_counts_until_a_complete_read_shows_none),
 		TEST(a_reported_jump_is_a_risk_of_this_stop_only_if_it_prevents_a_pause),

@@ -116,6 +116,31 @@ static void a_resolved_time_counts_once_it_is_set(void **state)
 	peer_run(peer);
 }
 
+#define MAINTAINED(changefeed, wall_ms)                                                                                     \
+	"ticdc_maintainer_checkpoint_ts{changefeed='" changefeed "',keyspace_name='default'} " wall_ms "\n"
+
+static void check_maintainer_times(const struct td_capture_load *load, const struct td_error *err, void *userdata)
+{
+	assert_int_equal(err->code, TD_OK);
+	assert_int_equal(load->maintainer_time_count, 1);
+	assert_string_equal(load->maintainer_times[0].changefeed, "default/elsewhere");
+	assert_int_equal(load->maintainer_times[0].wall_ms, 1800000000123);
+	on_load(load, err, userdata);
+}
+
+static void a_maintainers_checkpoint_counts_once_it_is_set(void **state)
+{
+	static const char metrics[] =
+		NEW MAINTAINED("elsewhere", "1.800000000123e+12") MAINTAINED("orders", "0") MAINTAINED("search", "NaN");
+	const struct rule rules[] = {METRICS_OF(metrics), AFTER(ID, ",'liveness':0"), {0}};
+	struct peer *peer = *state;
+
+	peer->rules = rules;
+	assert_non_null(td_ticdc_get_load(peer->client, &(struct td_ticdc_endpoint){.name = peer->address}, ID,
+					  check_maintainer_times, peer));
+	peer_run(peer);
+}
+
 static void a_process_may_hold_10000_changefeeds(void **state)
 {
 	struct peer *peer = *state;
@@ -308,6 +333,7 @@ int main(void)
 		peer_test(a_process_is_read_whole_or_not_at_all),
 		peer_test(dispatchers_are_counted_for_each_changefeed),
 		peer_test(a_resolved_time_counts_once_it_is_set),
+		peer_test(a_maintainers_checkpoint_counts_once_it_is_set),
 		peer_test(an_absent_metric_is_missing_only_beside_a_witness),
 		peer_test(a_process_may_hold_10000_changefeeds),
 		peer_test(a_dispatcher_manager_counts_until_it_is_removed),

@@ -49,7 +49,7 @@ bool is_listed_as_running(int feed)
 
 uint64_t shown_checkpoint_tso(int feed)
 {
-	return changefeeds[feed].has_lost_checkpoint ? 1 : to_tso(world.checkpoint_ms[feed]);
+	return changefeeds[feed].has_lost_checkpoint ? 1 : to_tso(reported_checkpoint_ms(feed));
 }
 
 bool has_running_maintainer(int feed)

@@ -7,7 +7,7 @@
 #include "ticdc/changefeed.h"
 
 #define TIMEOUT_MS (5 * SECOND)
-#define ARRAYS_MAX (TD_WORK_COUNT + 6) /* a read of the metrics has the most */
+#define ARRAYS_MAX (TD_WORK_COUNT + 7) /* a read of the metrics has the most */
 
 /* How far a request has to get. */
 enum reach { REACH_PROCESS, REACH_COORDINATOR, REACH_COORDINATOR_WITH_PASSWORD };
@@ -83,7 +83,7 @@ struct td_ticdc_call {
 	const char **ddl_changefeeds;
 	const char **manager_changefeeds;
 	struct td_operator_counts *moves;
-	struct td_changefeed_time *resolved_times, *interventions;
+	struct td_changefeed_time *resolved_times, *maintainer_times, *interventions;
 
 	void *arrays[ARRAYS_MAX]; /* of the members above, which the call owns */
 	int array_count;

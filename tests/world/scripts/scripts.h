@@ -61,5 +61,6 @@ extern const struct life scripts_lagging_sinks[];
 extern const struct life scripts_faulty_sidecars[];
 extern const struct life scripts_opening_sinks[];
 extern const struct life scripts_classic_restarts[];
+extern const struct life scripts_timed_stops[];
 
 #endif
