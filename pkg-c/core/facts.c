@@ -148,6 +148,11 @@ bool td_is_unauthorized(enum td_error_cause cause)
 	       cause == TD_ERROR_CAUSE_ACCOUNT_LOCKED || cause == TD_ERROR_CAUSE_LOGIN_UNCHECKED;
 }
 
+bool td_core_knows_architecture(const struct td_core *core)
+{
+	return td_core_has_counts(core) || core->family != TD_FAMILY_UNKNOWN;
+}
+
 bool td_core_can_lose_rows(const struct td_core *core)
 {
 	return core->family != TD_FAMILY_CLASSIC && !core->health.is_classic;

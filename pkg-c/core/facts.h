@@ -72,6 +72,8 @@ bool td_core_awaits_new_pod(const struct td_core *core);
 /* True if the last list of the captures showed versions for which their classic owner stops. */
 bool td_core_has_version_conflict(const struct td_core *core);
 
+bool td_core_knows_architecture(const struct td_core *core);
+
 /* True if the capture is, or may be, of the new architecture, which can lose rows in a restart. */
 bool td_core_can_lose_rows(const struct td_core *core);
 

@@ -90,9 +90,7 @@ bool td_pauses_may_follow_own_election(const struct td_core *core)
 /* True if a list since the termination comes from a TiCDC of the new architecture. */
 static bool has_usable_list(const struct td_core *core)
 {
-	bool knows_architecture = td_core_has_counts(core) || core->family != TD_FAMILY_UNKNOWN;
-
-	if (!knows_architecture || td_state_is_terminal(core->state))
+	if (!td_core_knows_architecture(core) || td_state_is_terminal(core->state))
 		return false;
 	return core->findings.are_of_termination &&
 	       records(core)->listed_ms > core->pauses.termination.since_ms;

@@ -102,6 +102,8 @@ static void read_details(struct td_core *core)
 {
 	bool awaits_pause = td_core_subject(core, TD_RULE_PAUSE_LAG) || td_pauses_await_stops(core);
 
+	if (!td_core_knows_architecture(core))
+		return;
 	if (td_core_needs(core, TD_NEEDS_DETAILS) && !awaits_pause)
 		td_poll_every(core, TD_REQUEST_DETAILS, POLL_MEDIUM_MS);
 }
