@@ -132,8 +132,9 @@ static void only_a_maintainer_on_an_old_capture_is_settled(void **)
 static int64_t reached_after_read(int64_t first_wall_ms, int64_t second_wall_ms)
 {
 	const struct td_changefeed_time times[] = {{ORDERS, first_wall_ms}, {ORDERS, second_wall_ms}};
-	const struct td_capture_load loads[] = {{.maintainer_times = &times[0], .maintainer_time_count = first_wall_ms > 0},
-						{.maintainer_times = &times[1], .maintainer_time_count = second_wall_ms > 0}};
+	const struct td_capture_load loads[] = {
+		{.maintainer_times = &times[0], .maintainer_time_count = first_wall_ms > 0},
+		{.maintainer_times = &times[1], .maintainer_time_count = second_wall_ms > 0}};
 	struct td_inventory_capture captures[] = {{.load = &loads[0]}, {.load = &loads[1]}};
 	const struct td_inventory inventory = {.began_wall_ms = NOW_MS, .captures = captures, .count = 2};
 

@@ -49,6 +49,12 @@ static void observe_request(const struct pod *pod, struct tries *own)
 		own->requested_ms = sim_now_ms();
 }
 
+/* A move ends with the first tick from its time on, so no earlier read can show that. */
+static int64_t landed_ms(const struct piece *table)
+{
+	return table->move_ms == NEVER ? NEVER : (table->move_ms + TICK_MS - 1) / TICK_MS * TICK_MS;
+}
+
 /* True if a table has been in the pod, with its maintainer, since before this time. */
 static bool has_follower(const struct pod *pod, int feed, int64_t since_ms)
 {
@@ -58,7 +64,7 @@ static bool has_follower(const struct pod *pod, int feed, int64_t since_ms)
 		return false;
 	for (int number = 1; number <= TABLES; number++) {
 		const struct piece *table = piece_of(feed, number);
-		int64_t arrived_ms = later(table->move_ms, new_tables[feed].placed_ms[number]);
+		int64_t arrived_ms = later(landed_ms(table), new_tables[feed].placed_ms[number]);
 
 		if (table->at == pod->capture && table->to == NOBODY && arrived_ms < since_ms)
 			return true;

@@ -13,6 +13,12 @@ static const struct cell *cells;
 static size_t cell_count;
 static struct outcome *outcome; /* each side is played in a fork, and leaves its results here */
 
+/* A classic drain can end within two seconds, and so before a fault that was to meet it. */
+static bool may_outrun_fault(const struct side *side)
+{
+	return outcome->cell->arch == CLASSIC && outcome->cell->moment_s > 0 && !side->stops_with_work;
+}
+
 static void play(struct side *side, bool has_ticdc_drain)
 {
 	static char name[2 * NAME_SIZE];
@@ -21,7 +27,7 @@ static void play(struct side *side, bool has_ticdc_drain)
 	sim_name_life(name);
 	cell_set_up(outcome->cell, has_ticdc_drain);
 	side_live(side, stalls_sick_feed(outcome->cell->fault));
-	if (incidents_have_missed() || faults_find_missed())
+	if (faults_find_missed() || (incidents_have_missed() && !may_outrun_fault(side)))
 		sim_fail("the fault has missed its victim");
 }
 

@@ -58,9 +58,11 @@ static void time_stop(void *)
 	sim_trace("world", "waited in vain: %lld ms before the moves, %lld ms after them", (long long)waits.before_moves_ms,
 		  (long long)waits.after_moves_ms);
 	if (waits.before_moves_ms > EXCESS_MAX_MS)
-		sim_fail("no table moves %lld ms after the maintainers have passed the deletion", (long long)waits.before_moves_ms);
+		sim_fail("no table moves %lld ms after the maintainers have passed the deletion",
+			 (long long)waits.before_moves_ms);
 	if (waits.after_moves_ms > EXCESS_MAX_MS)
-		sim_fail("the pod stays %lld ms after the maintainers have passed its last move", (long long)waits.after_moves_ms);
+		sim_fail("the pod stays %lld ms after the maintainers have passed its last move",
+			 (long long)waits.after_moves_ms);
 	if (waits.first_tables)
 		sim_count(TIMED);
 }
@@ -70,8 +72,12 @@ const struct life scripts_timed_stops[] = {
 		.name = "a timed stop does not wait for the maintainers' reports",
 		.shows = TIMED,
 		.forbids = UNDRAINED_STOP,
-		.traits = {.has_late_reports = true, .scan_ms = SECOND, .latency_ms = 5, .kubelet_delay_ms = 1,
-			   .has_no_slow_joins = true, .has_merged_sidecars = true},
+		.traits = {.has_late_reports = true,
+			   .scan_ms = SECOND,
+			   .latency_ms = 5,
+			   .kubelet_delay_ms = 1,
+			   .has_no_slow_joins = true,
+			   .has_merged_sidecars = true},
 		.replicas = 3,
 		.incidents = {{INCIDENT_DELETION, 1, AT(DELETION_S)}},
 		.check = time_stop,
