@@ -279,6 +279,7 @@ void td_forecast_report(const struct td_forecast *forecast, bool has_native_api,
 	ret->may_run = is_calm(snapshot);
 	ret->is_pending = ret->may_run && pods_key_of(snapshot) != forecast->pods_key;
 	ret->finds_drain = forecast->finds_no_plain_stop && !snapshot->is_undrainable;
+	ret->has_no_result = !forecast->finds_no_plain_stop && !forecast->plain_stop[0];
 	ret->plain_stop = forecast->plain_stop[0] ? forecast->plain_stop : NULL;
 	ret->is_lasting = forecast->is_lasting;
 }

@@ -34,7 +34,7 @@ class Close(Stops):
         self.close(*reports)
         self.assertEqual([first["repair"], second["repair"]], [{"closeTime": ago(0), "note": "no loss"}] * 2)
         self.assertRegex(self.said("check"), "^NOTE .* CLOSED.*\nNEXT   there is nothing to do")
-        self.assertRegex(self.said("status"), "^Rows were at risk.* CLOSED")
+        self.assertRegex(self.said("status"), "(?m)^Rows were at risk.* CLOSED")
         said = self.both_ways("explain", "ticdc-0")
         self.assertRegex(said, f': CLOSED\n    It was not replayed.\n  Closed at {ago(0)} with the note "no loss"\n$')
         self.assertNotRegex(said, "AT RISK|garbage|--from| close ")

@@ -150,7 +150,7 @@ class Incidents(Stops):
         self.stop(20, entry(100, None))
         self.assertNotIn("AT RISK", self.both_ways("status"))
         self.stop(50, entry(100, None), phase="Undrained")
-        self.assertRegex(self.both_ways("status"), f"^Rows are AT RISK.*{ago(50)}")
+        self.assertRegex(self.both_ways("status"), f"(?m)^Rows are AT RISK.*{ago(50)}")
         self.stop(40, entry(100, True), entry(100, False, "default/b"), pod="ticdc-9")
         self.assertRegex(self.both_ways("status"), f"{ago(40)}.*garbage collection.*explain ticdc-9\n")
         self.warn(15, "unwritten")

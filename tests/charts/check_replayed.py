@@ -40,7 +40,7 @@ class Replayed(Stops):
         self.risky_stop()
         replay = note(720, commandMs=None, checkpoint=tso(720), reached=tso(720), begun=True, **{"from": tso(1000)})
         HeldPauses.add_lease(self, replay, kind="replay")
-        self.assertRegex(self.said("status"), "^Rows are AT RISK")
+        self.assertRegex(self.said("status"), "(?m)^Rows are AT RISK")
         self.assertIn("hold garbage collection now", self.said("explain", "ticdc-0"))
 
     def test_a_recorded_replay_covers_only_its_changefeed(self):
@@ -57,7 +57,7 @@ class Replayed(Stops):
 
     def test_only_the_other_changefeed_is_offered_a_replay(self):
         self.stop(900, entry(1000, True), entry(950, True, "default/users"), repair=recorded(720, tso(1000)))
-        self.assertRegex(self.said("status"), "^Rows are AT RISK")
+        self.assertRegex(self.said("status"), "(?m)^Rows are AT RISK")
         said = self.said("explain")
         self.assertRegex(said, "default/orders at .*: REPLAYED")
         self.assertEqual(replays(said), [("default/users", tso(950))])
@@ -65,4 +65,4 @@ class Replayed(Stops):
     def test_status_names_the_last_stop_that_is_not_replayed(self):
         self.stop(DAY, entry(DAY + 20, True), pod="ticdc-1")
         self.stop(900, entry(1000, True), repair=recorded(720, tso(1000)))
-        self.assertRegex(self.said("status"), f"^Rows are AT RISK.* ticdc-1 at {ago(DAY)}")
+        self.assertRegex(self.said("status"), f"(?m)^Rows are AT RISK.* ticdc-1 at {ago(DAY)}")

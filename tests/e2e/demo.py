@@ -1,15 +1,16 @@
 """The demo: the three uses of ticdc-drain on one machine, with real sidecars on simulators of TiCDC and Kubernetes.
 
-    python3 tests/e2e/demo.py [native|managed|classic|undrainable]
+    python3 tests/e2e/demo.py [native|later|managed|classic|undrainable]
 
-It shows a DrainRequest, a rolling restart and a node drain, and then a changefeed that is paused and resumed. With a
-family, it shows what applies to that TiCDC. The simulator's own record checks each step. The demo ends with "DEMO OK",
-or with a message and exit status 1.
+It shows a DrainRequest, a rolling restart and a node drain, a changefeed that is paused and resumed, and the
+controller's verdict around the stop of a later version. With a family, it shows what applies to that TiCDC. The
+simulator's own record checks each step. The demo ends with "DEMO OK", or with a message and exit status 1.
 """
 
 import calendar
 import collections
 import contextlib
+import json
 import os
 import re
 import sys
@@ -19,19 +20,22 @@ import time
 import alarms
 from claims import Stop, assert_no_false_alarm, cluster_of, followers, holds
 from harness import FINAL, PODS, ROOT, wait_for
+from rollout import Rollout
 from scenarios_autopause import FIRST, LAG_MS, LIMIT_S, accepted, assert_are_resumed, let_lag
 
-COLUMN = re.compile(r"- {name: (\w+), type: (\w+), jsonPath: ([^,}]+)(.*)}")
+COLUMN = re.compile(r"- {name: ([\w-]+), type: (\w+), jsonPath: '?([^,}']+)(.*)}")
+FILTER = re.compile(r"(.+)\[\?\(@\.(\w+)(==|!=)(.+)\)\](.+)")
 BATCHES_SHOWN = 4
 WIDTH = 110
 CHANGEFEEDS = 12
 TABLES = 120
 
 # The simulator's codes for the families. FAMILY= accepts them as well as the names.
-NATIVE, MANAGED, CLASSIC, UNDRAINABLE = "N1", "M", "C", "N0"
-CODES = {"native": NATIVE, "managed": MANAGED, "classic": CLASSIC, "undrainable": UNDRAINABLE}
+NATIVE, LATER, MANAGED, CLASSIC, UNDRAINABLE = "N1", "N2", "M", "C", "N0"
+CODES = {"native": NATIVE, "later": LATER, "managed": MANAGED, "classic": CLASSIC, "undrainable": UNDRAINABLE}
 TITLES = {
     NATIVE: "TiCDC's new architecture, v8.5.8",
+    LATER: "TiCDC's new architecture after v8.5.8, with the controller",
     CLASSIC: "Classic TiCDC",
     MANAGED: "The original design's TiCDC, whose work the sidecars move",
     UNDRAINABLE: "TiCDC's new architecture in v8.5.4 to v8.5.6, which cannot be drained",
@@ -55,9 +59,20 @@ def amount(truth, family):
     return f"{changefeeds}{truth['dispatchers']} tables"
 
 
-def cell(obj, kind, path):
+def look_up(obj, path):
+    """Follows a column's JSONPath. Of a filter, kubectl shows the first match."""
+    if filtered := FILTER.fullmatch(path):
+        items, key, operator, value, rest = filtered.groups()
+        matches = [item for item in look_up(obj, items) or []
+                   if key in item and (item[key] == json.loads(value)) == (operator == "==")]
+        return look_up(matches[0], rest) if matches else None
     for key in path.strip(".").split("."):
         obj = obj.get(key) if isinstance(obj, dict) else None
+    return obj
+
+
+def cell(obj, kind, path):
+    obj = look_up(obj, path)
     if obj is None or kind != "date":
         return "" if obj is None else str(obj)
     return f"{int(time.time()) - calendar.timegm(time.strptime(obj, '%Y-%m-%dT%H:%M:%SZ'))}s"
@@ -143,7 +158,8 @@ def follow(stop, phase="Drained"):
     assert outcome["phase"] == phase, outcome
 
     left = wait_for(f"{stop.pod} stops", stop.stop)["truth"]
-    assert holds(left) == (phase == "Undrained"), f"{phase}, but the simulator counts {left}"
+    has_work = left["dispatchers"] > 0 if phase == "HandedOff" else holds(left)
+    assert has_work == (phase == "Undrained"), f"{phase}, but the simulator counts {left}"
     say(f"Checked: {stop.pod} stopped with {amount(left, cluster.family)}.")
     cluster.wait_replaced(stop.pod, stop.uid)
     wait_for(f"the new {stop.pod} is ready", lambda: cluster.is_ready(stop.pod))
@@ -236,17 +252,43 @@ def plain_stop(cluster):
     show_reports([stop], "Undrained")
 
 
+def show_verdict(cluster, restart):
+    message = cluster.wait_verdict(restart)
+    say(f"Restart now? {restart}: {message}")
+
+
+def ask_for_verdict(cluster):
+    begin_scene("May I restart a pod now?",
+                "The controller keeps the answer in the SidecarTemplate, and the plugin's status begins with it.",
+                "kubectl ticdc-drain status | head -n 1")
+    show_verdict(cluster, "Yes")
+
+
+def hand_off(cluster):
+    stop = Stop(cluster, busiest_follower(cluster))
+    begin_scene("A pod of a later version hands its tables off",
+                "A drain could skip a new table in this version. So the tables move, and the maintainers fail over.",
+                f"kubectl delete pod {stop.pod} --wait=false; kubectl ticdc-drain status | head -n 1")
+    stop.delete()
+    show_verdict(cluster, "NotYet")
+    follow(stop, "HandedOff")
+    show_reports([stop], "HandedOff")
+
+
 USES = [drain_request, rolling_restart, node_drain]
-SCENES = {NATIVE: [*USES, lagging_changefeed], CLASSIC: USES, MANAGED: USES, UNDRAINABLE: [plain_stop]}
+SCENES = {NATIVE: [*USES, lagging_changefeed], LATER: [ask_for_verdict, hand_off], CLASSIC: USES, MANAGED: USES,
+          UNDRAINABLE: [plain_stop]}
 # Any other Warning, and any changefeed at risk, fails its scene.
 WARNINGS = {lagging_changefeed: ["ChangefeedsPaused"]}
-DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drain, lagging_changefeed])]
+DEFAULT_PLAN = [(CLASSIC, [drain_request, rolling_restart]), (NATIVE, [node_drain, lagging_changefeed]),
+                (LATER, SCENES[LATER])]
 
 
 def play(family, scenes):
     print(f"\n#### {TITLES[family]}: 3 pods, {CHANGEFEEDS} changefeeds, {TABLES} tables")
-    new_cluster = cluster_of(family, early_allowed=family == UNDRAINABLE, changefeeds=CHANGEFEEDS, tables=TABLES,
-                             sim_args=("--move-ms", "250"))
+    release = {"kind": Rollout, "first": {"rollout": "AllPods"}, "grace": 600} if family == LATER else {}
+    new_cluster = cluster_of(family, early_allowed=family in (UNDRAINABLE, LATER), pods=3, changefeeds=CHANGEFEEDS,
+                             tables=TABLES, sim_args=("--move-ms", "250"), **release)
     # A scene's Warnings stay in the cluster, so they are expected until its end.
     with contextlib.ExitStack() as expectations, new_cluster as cluster:
         for scene in scenes:
@@ -258,7 +300,7 @@ def play(family, scenes):
 def main():
     families = [CODES.get(family, family) for family in sys.argv[1:]]
     if not set(families) <= set(SCENES):
-        sys.exit("FAMILY is one of native, managed, classic, undrainable")
+        sys.exit("FAMILY is one of native, later, managed, classic, undrainable")
     plan = [(family, SCENES[family]) for family in families] or DEFAULT_PLAN
 
     sys.stdout.reconfigure(line_buffering=True)

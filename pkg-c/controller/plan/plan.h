@@ -63,14 +63,6 @@ enum td_health td_situation_health(enum td_situation situation);
 void td_plan_message(const struct td_snapshot *snapshot, const struct td_plan *plan,
 		     char into[TD_PLAN_MESSAGE_MAX]);
 
-/* Appends which way a pod's stop would take to `text`, if the forecast tells that. */
-void td_plan_append_way(const struct td_snapshot *snapshot, char *text, size_t size);
-
-/* If a changefeed would block a drain, or has a high lag, or if no list could show that, appends
- * sentences about it to `text`, which has `size` bytes. They begin with `lead_in` and a colon. */
-void td_plan_append_blocking(const struct td_snapshot *snapshot, const char *lead_in, char *text,
-			     size_t size);
-
 /* Writes the message of the Event that says why the plan stops its pod. It is "" for an ordinary
  * eviction, which needs no such Event. */
 void td_plan_justify_stop(const struct td_snapshot *snapshot, const struct td_plan *plan,

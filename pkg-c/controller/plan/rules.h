@@ -75,6 +75,10 @@ const struct td_pod_snapshot *td_find_faulty_sidecar(const struct td_snapshot *s
  * lose. */
 bool td_dry_run_guards(const struct td_pod_snapshot *pod);
 
+/* True if a request or a rollout could have to wait for a changefeed. If TiCDC is not drained, only
+ * a pod without a sidecar waits. */
+bool td_may_await_changefeeds(const struct td_snapshot *snapshot);
+
 /* ---- rule 2: a drain that has begun is finished first ---- */
 
 /* True if the controller has begun to drain this pod. TiCDC gives a drained capture no more work,

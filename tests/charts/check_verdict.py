@@ -1,0 +1,68 @@
+"""status begins with the controller's verdict, and check fails by it."""
+from check_incidents import Stops, entry
+
+WORDS = "the controller's words"
+
+
+class Verdict(Stops):
+    def setUp(self):
+        super().setUp()
+        self.protect_pods()
+        self.api.controller()
+        self.api.controller = lambda: None
+        self.template = self.api.objects["sidecartemplates"][0]
+        self.condition = {"type": "Drainable", "status": "True", "reason": "DryRun", "message": WORDS, "restart": "Yes"}
+        self.template["status"]["conditions"].append(self.condition)
+
+    def first_line(self):
+        return self.run_plugin("status").stdout.splitlines()[0]
+
+    def test_each_answer(self):
+        for restart, finding, last_line in (("Yes", "ok    ", "PASSED no problem"),
+                                            ("Unprotected", "NOTE  ", "PASSED no problem"),
+                                            ("NotYet", "NOTE  ", "PASSED but restart no pod yet"),
+                                            ("No", "WRONG ", "FAILED"),
+                                            ("Unknown", "WRONG ", "FAILED"),
+                                            ("OfALaterVersion", "WRONG ", "FAILED")):
+            self.condition["restart"] = restart
+            line = f"Restart now? {restart}: {WORDS}"
+            self.assertEqual(self.first_line(), line)
+            self.assertRegex(self.said("check", code=int(last_line == "FAILED")),
+                             f"^{finding} Restart now. {restart}: {WORDS}\n.*\n{last_line}")
+
+    def test_an_old_status_is_no_verdict(self):
+        self.own_pod["status"]["conditions"][0]["status"] = "False"
+        self.assertRegex(self.first_line(), r"^Restart now\? Unknown: .* not current")
+        self.assertNotIn("Yes", self.said("check", code=1))
+        self.own_pod["status"]["conditions"][0]["status"] = "True"
+        self.template["metadata"]["generation"] += 1
+        self.assertRegex(self.first_line(), r"^Restart now\? Unknown: .* not current")
+
+    def test_an_older_controller_has_no_verdict_but_its_reason_counts(self):
+        del self.condition["restart"]
+        self.assertRegex(self.first_line(), r"^Restart now\? Unknown: .* no verdict")
+        self.said("check")
+        self.condition["reason"] = "AwaitsChangefeed"
+        self.said("check", code=1)
+
+    def test_a_risk_that_only_a_warning_has_withdraws_the_yes(self):
+        self.warn(60, "unreported")
+        self.assertRegex(self.said("status"), r"^Restart now\? NotYet: .* explain\nRows are AT RISK")
+
+    def test_events_that_cannot_be_listed_fail_the_check_and_hide_no_report(self):
+        self.api.forbidden = {"events"}
+        self.assertRegex(self.said("check", code=1), "^WRONG  Cannot tell whether rows are at risk.*Forbidden")
+        self.assertRegex(self.first_line(), r"^Restart now\? Unknown: .* Events")
+        self.stop(60, entry(100, True))
+        self.assertIn("Rows are AT RISK", self.said("status"))
+
+    def test_risks_are_shown_although_no_release_is_found(self):
+        self.stop(60, entry(100, True))
+        done = self.run_plugin("status", "--release", "nosuch")
+        self.assertEqual(done.returncode, 1, done)
+        self.assertIn("Rows are AT RISK", done.stdout)
+
+    def test_check_says_why_a_raised_grace_period_has_no_exit_timer(self):
+        annotations = self.ticdc_pods()[0]["metadata"].setdefault("annotations", {})
+        annotations["drain.ticdc.dev/former-grace-period-seconds"] = "30"
+        self.assertRegex(self.said("check"), "(?m)^NOTE   Without the exit timer.* sh or bash.*: ticdc-0$")
