@@ -317,12 +317,20 @@ static const char *object_to_pending_checks(const struct facts *facts, struct td
 {
 	const struct td_snapshot *snapshot = facts->snapshot;
 	bool awaits_way = snapshot->dry_run_is_pending || snapshot->forecast.is_pending;
+	/* Only a drain depends on the lags. */
+	bool knows_way = snapshot->forecast.plain_stop || snapshot->is_undrainable;
 	bool awaits_lists = td_may_await_changefeeds(snapshot) &&
 			    (snapshot->stalls_are_unknown || snapshot->is_checking_lag);
 
 	if (!awaits_way && !awaits_lists)
 		return NULL;
-	append(ret, "the controller is checking what a stop would do. Ask again in a moment");
+	if (awaits_way || !knows_way) {
+		append(ret, "the controller is checking what a stop would do");
+	} else {
+		append_way(facts, ret);
+		append(ret, ". The controller is checking whether the changefeeds keep up");
+	}
+	append(ret, ". Ask again in a moment");
 	return NOT_YET;
 }
 
@@ -407,8 +415,8 @@ static const char *approve(const struct facts *facts, struct td_condition *ret)
 	append_way(facts, ret);
 	append_missing_metrics(facts->snapshot, ret);
 	if (td_may_await_changefeeds(facts->snapshot))
-		append(ret, ". No changefeed held it up in the last list, which is at most a "
-			    "minute old");
+		append(ret, ". No changefeed was behind at the last look, which is repeated each "
+			    "minute");
 	else
 		append(ret, ". The controller watches no lags in this version, but the hook pauses "
 			    "each changefeed that lags");
