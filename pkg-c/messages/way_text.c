@@ -6,10 +6,14 @@
 #include "core/status.h"
 #include "core/way.h"
 #include "messages/advice.h"
+#include "messages/drain_types.h"
 
 #include <string.h>
 
 #define SEE_WAYS "See docs/drains.md#the-three-ways"
+#define PAUSE_FIRST                                                                                \
+	"Pause it " TD_WITH_PLUGIN                                                                 \
+	" before you repair its sink or stop another pod (docs/operations.md#the-safe-order)"
 
 struct way_text {
 	/* The reason of the condition PlainStop. Programs read it, so it must not change. */
@@ -52,7 +56,7 @@ static const struct way_text texts[TD_WAY_CAUSE_COUNT] = {
 		"To see whether a metric is missing: kubectl ticdc-drain check"},
 	[TD_WAY_CAUSE_UNPAUSED] = {"Unpaused", OF_CHANGEFEED,
 		"does not keep up, and is not paused",
-		"Check its sink and TiKV, and follow docs/operations.md#the-safe-order"},
+		PAUSE_FIRST},
 	[TD_WAY_CAUSE_NEW_TABLES] = {"NewTables", OF_CHANGEFEED,
 		"is creating tables, whose rows a drain could lose",
 		"If you can, restart pods while no table is being created"},
@@ -71,7 +75,7 @@ static const struct way_text jumped_checkpoint = {"Unpaused", OF_CHANGEFEED,
 	"Follow docs/operations.md#a-checkpoint-has-jumped"};
 static const struct way_text pause_is_off = {"Unpaused", OF_CHANGEFEED,
 	"does not keep up, and the automatic pause is switched off",
-	"Check its sink and TiKV, and follow docs/operations.md#the-safe-order"};
+	PAUSE_FIRST};
 /* clang-format on */
 
 static const struct way_text *text_of(const struct td_core *core)

@@ -317,7 +317,7 @@ static void advise_more_time(const struct td_outcome_input *input, struct td_dra
 	else if (input->pod->is_grace_cut)
 		append(status,
 		       ". The pod was deleted with a grace period of %lld s, less than in its "
-		       "spec. If that was intended, there is nothing to change",
+		       "spec. To give later drains more time, delete pods without that limit",
 		       grace_s);
 	else if (input->termination->grace_ms < input->pod->grace_ms)
 		append(status,
@@ -402,9 +402,26 @@ static bool is_slow_owner(const struct td_outcome_input *input)
 	       td_core_time_in_state_ms(core, input->now_ms) >= TD_NO_PROGRESS_MS;
 }
 
+/* A short grace period skips the waits and the pause that protect rows. */
+static void advise_unhurried_stop(const struct td_outcome_input *input,
+				  struct td_drain_status *status)
+{
+	if (is_terminating(input)) {
+		append(status, ". %s",
+		       "Do not shorten the stop, which can lose rows. The pod stops by itself");
+		return;
+	}
+	td_drain_append_safe_order(input->core, status);
+	append(status, ". If you cannot wait, restart the pod: kubectl delete pod %s",
+	       td_message_argument(input->pod_name, "POD"));
+}
+
 static void advise_way_out(const struct td_outcome_input *input, struct td_drain_status *status)
 {
-	td_drain_append_safe_order(input->core, status);
+	if (td_core_can_lose_rows(input->core)) {
+		advise_unhurried_stop(input, status);
+		return;
+	}
 	append(status,
 	       ". If you cannot wait, let the pod stop undrained: kubectl delete pod %s "
 	       "--grace-period=5",
@@ -427,6 +444,9 @@ static void advise_on_remaining_work(const struct td_outcome_input *input,
 	append(status, ". %s", facts);
 	if (remaining->in_ddl.count)
 		append(status, ", %s", "which a restart interrupts");
+	else if (remaining->still.count && td_core_can_lose_rows(input->core))
+		append(status, ". If a changefeed stays still, %s",
+		       td_drain_pause_advice(input->core));
 	else if (remaining->still.count)
 		append(status, ": check TiKV and %s",
 		       remaining->still.count == 1 ? "its sink" : "their sinks");

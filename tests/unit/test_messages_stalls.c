@@ -77,7 +77,7 @@ static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **
 		struct found found;
 		const char *says;
 	} cases[] = {
-		{{.by[TD_RULE_MOVES] = ORDERS}, ORDERS " has unfinished moves"},
+		{{.by[TD_RULE_MOVES] = ORDERS, .by[TD_RULE_LAG] = ORDERS}, ORDERS " has unfinished moves"},
 		{{OWN_STILL(ORDERS)}, ORDERS " stands still in this pod"},
 		{{STILL(ORDERS)}, ORDERS " stands still, so"},
 		{{OWN_STILL("default/search"), STALL(ORDERS)}, ORDERS " stands still, so"},
@@ -98,6 +98,21 @@ static void a_guarded_drain_names_the_changefeed_and_advises_no_deletion(void **
 		assert_string_equal(read_report(&s).awaited_changefeed, ORDERS);
 		assert_int_equal(reports_stall(&s), s.found.by[TD_RULE_STALL] != NULL);
 	}
+}
+
+static void a_short_wait_for_moves_that_keep_up_is_no_alarm(void **)
+{
+	struct script s;
+
+	script_begin(&s, TD_FAMILY_NATIVE);
+	s.found = (struct found){.by[TD_RULE_MOVES] = ORDERS};
+	delete_pod(&s, 5000);
+	expect("waits for TiCDC to finish moving tables of changefeed " ORDERS);
+	assert_null(strstr(status.message, "lose rows"));
+	assert_string_equal(read_report(&s).awaited_changefeed, ORDERS);
+	script_pass(&s, 26000);
+	compute_status(&s);
+	expect(ORDERS " has unfinished moves");
 }
 
 static void a_release_names_the_changefeed_and_the_safe_order_before_the_abort(void **state)
@@ -366,6 +381,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_guarded_drain_names_the_changefeed_and_advises_no_deletion),
+		cmocka_unit_test(a_short_wait_for_moves_that_keep_up_is_no_alarm),
 		cmocka_unit_test(a_release_names_the_changefeed_and_the_safe_order_before_the_abort),
 		cmocka_unit_test(failing_lists_are_named_and_classic_needs_no_safe_order),
 		cmocka_unit_test(a_waiting_pod_names_the_pod_that_must_stop_first),

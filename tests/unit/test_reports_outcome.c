@@ -234,7 +234,7 @@ static void the_advice_names_the_limit_that_ended_the_drain(void **state)
 				"shutdownGracePeriod and the Helm value nodeShutdownSeconds");
 	test.pod.is_grace_cut = true;
 	assert_ends_with(&test, "were not moved. The pod was deleted with a grace period of 30 s, less than in its spec. "
-				"If that was intended, there is nothing to change");
+				"To give later drains more time, delete pods without that limit");
 	test.core.desired.pod_terminating = false;
 	assert_ends_with(&test, "were not moved. Create a new DrainRequest with a longer timeoutSeconds");
 }
@@ -253,6 +253,7 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 
 	(void)state;
 	start(&test, TD_STATE_MOVING);
+	test.core.family = TD_FAMILY_CLASSIC;
 	stand_still(&test, 59999);
 	assert_ends_with(&test, "40 tables)");
 	stand_still(&test, 60000);
@@ -267,12 +268,28 @@ static void a_standstill_is_reported_after_a_minute(void **state)
 	assert_string_equal(summary(&test)->reason, "MovingTables");
 }
 
+static void no_short_grace_period_is_offered_where_rows_can_be_lost(void **)
+{
+	struct test test;
+
+	start(&test, TD_STATE_MOVING);
+	test.core.family = TD_FAMILY_NATIVE;
+	stand_still(&test, 60000);
+	test.input.remaining.still = (struct td_name_list){.count = 1, .text = "b"};
+	assert_ends_with(&test, "before you repair anything or stop another pod. Do not shorten the stop, which can "
+				"lose rows. The pod stops by itself");
+	test.core.desired.pod_terminating = false;
+	test.ending.is_terminating = false;
+	assert_null(strstr(summary(&test)->message, "--grace-period"));
+}
+
 static void a_ddl_that_holds_a_drain_is_named_after_20_s(void **state)
 {
 	struct test test;
 
 	(void)state;
 	start(&test, TD_STATE_MOVING);
+	test.core.family = TD_FAMILY_CLASSIC;
 	stand_still(&test, 20000);
 	test.input.remaining.still = (struct td_name_list){.count = 1, .text = "b"};
 	assert_ends_with(&test, "40 tables)");
@@ -531,6 +548,7 @@ int main(void)
 		cmocka_unit_test(a_pod_that_is_held_says_that_its_time_is_over),
 		cmocka_unit_test(the_advice_names_the_limit_that_ended_the_drain),
 		cmocka_unit_test(a_standstill_is_reported_after_a_minute),
+		cmocka_unit_test(no_short_grace_period_is_offered_where_rows_can_be_lost),
 		cmocka_unit_test(a_ddl_that_holds_a_drain_is_named_after_20_s),
 		cmocka_unit_test(more_time_is_advised_only_if_it_could_have_helped),
 		cmocka_unit_test(a_blocking_pod_is_to_be_deleted_only_if_that_stops_no_work),
