@@ -51,6 +51,25 @@ class Close(Stops):
         self.close(f"uid-{DAY}")
         self.assertEqual(set(replayed["repair"]), {"replays", "closeTime", "note"})
 
+    def test_a_later_risk_shows_no_note_of_a_closed_incident(self):
+        self.stop(520, entry(560, False), pod="ticdc-1")
+        self.stop(500, entry(530, True), repair={"closeTime": ago(210), "note": "no difference"})
+        for seconds_ago, start in (30, 60), (300, 560):  # the second stop began before the close
+            self.stop(seconds_ago, entry(seconds_ago + 30, True))
+            said = self.said("explain")
+            later, closed = re.split("(?m)^Incident ", said)[1:]
+            self.assertRegex(later, "^.*AT RISK")
+            self.assertNotIn("no difference", later)
+            self.assertRegex(closed, "^.*CLOSED(?s:.*)no difference")
+            self.assertEqual(replays(said), [("default/orders", tso(start))])
+
+    def test_the_name_may_have_its_kind(self):
+        for number, kind in enumerate(("drain", "drains", "DrainRequest", "drainrequest.drain.ticdc.dev"), 1):
+            self.stop(number, entry(100, True))
+            self.assertEqual(self.close(f"{kind}/uid-{number}"), f"uid-{number} is closed.\n")
+        self.assert_refuses("pod/ticdc-0 is no DrainRequest", "pod/ticdc-0", "--note=no loss")
+        self.assert_refuses("not the name of a report", "drain/", "--note=no loss")
+
     def test_a_risk_that_only_a_warning_has_is_closed_in_its_report(self):
         self.stop(60)
         self.warn(50, "uid-60")

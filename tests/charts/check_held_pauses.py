@@ -110,6 +110,7 @@ class HeldPauses(AtOneMoment):
 
     def test_explain_advises_no_takeover(self):
         self.pod["metadata"].update(deletionTimestamp=ago(-590), deletionGracePeriodSeconds=600)
+        self.pod["status"]["containerStatuses"][-1].update(ready=False, state={"terminated": {"exitCode": 1}})
         self.assertRegex(self.call("explain ticdc-0"), "#the-safe-order.* pause --lagging\n")
         add_report(self.api, entry())
         for forbidden in set(), {"drainrequests"}:

@@ -107,11 +107,31 @@ class Incidents(Stops):
         self.stop(90, *entries, uid=metadata["uid"], completionTime=None, startTime=ago(90), **status)
         return self.both_ways("explain", "ticdc-0")
 
-    def test_the_pause_is_advised_once_and_before_the_way_out(self):
-        said = self.terminate(entry(100, True), phase="Draining")
-        self.assertEqual(said.count("#the-safe-order"), 1, said)
+    def test_the_steps_have_the_safe_order(self):
+        self.stop(30, entry(60, True), phase="Undrained")
+        self.assertRegex(self.said("explain"), "(?s)garbage collection.*stop no pod and repair no sink.* pause --lagging\n"
+                                               ".*has jumped.*Repair the sink.* resume NAME.*compare the data.* replay ")
+
+    def test_a_risk_that_only_a_warning_has_gets_the_safe_order(self):
+        self.warn(60, "unwritten")
+        self.assertRegex(self.said("explain"), "garbage collection.*repair no sink.* pause --lagging\n")
+
+    def test_the_pause_is_advised_before_the_way_out_of_an_overdue_drain(self):
+        said = self.terminate(phase="Draining", reason="TimedOut")
         self.assertRegex(said, "pause --lagging\n.*--grace-period")
-        self.assertNotIn(" close ", said)
+
+    def test_a_stop_that_is_under_way_cannot_be_closed(self):
+        self.assertNotIn(" close ", self.terminate(entry(100, True), phase="Draining"))
+
+    def test_beside_a_wait_for_a_sink_the_advice_is_to_wait(self):
+        said = self.terminate(entry(100, None), phase="Pending", reason="WaitingForTiCDC")
+        self.assertRegex(said, "\nWait, and do not shorten.*\nUntil .* paused, stop no other pod and repair no sink")
+        self.assertNotRegex(said, "--lagging|--grace-period")
+
+    def test_beside_a_jump_the_sink_may_be_repaired(self):
+        said = self.terminate({**entry(100, True), "reason": "CheckpointJumped"}, phase="Pending")
+        self.assertRegex(said, "\nA checkpoint has jumped, so pause nothing.*Repair the sink")
+        self.assertNotIn("Until the lagging", said)
 
     def test_beside_a_wait_for_tikv_the_advice_is_to_wait(self):
         said = self.terminate(entry(100, None), phase="Draining", reason="WaitingForTiCDC", tables="0/40",
@@ -119,8 +139,12 @@ class Incidents(Stops):
         self.assertRegex(said, "\nWait, and neither pause .*TiKV")
         self.assertNotRegex(said, "--lagging|--grace-period|--from|Incident|stuck")
 
-    def test_another_wait_has_a_way_out(self):
-        self.assertIn("--grace-period", self.terminate(phase="Pending", reason="WaitingForTiCDC"))
+    def test_no_other_wait_is_cut_short(self):
+        for reason in "WaitingForTiCDC", "WaitingForSlot", "MovingOwnership", "MovingTables", "HandingOff", "Verifying":
+            self.api.objects.update(drainrequests=[], sidecartemplates=[])
+            said = self.terminate(phase="Pending", reason=reason)
+            self.assertIn("\nWait, and do not shorten", said)
+            self.assertNotRegex(said, "--grace-period| exec ")
 
     def test_check_fails_for_an_hour_after_the_end_of_a_risky_stop(self):
         self.protect_pods()

@@ -3,12 +3,14 @@ import json
 import pathlib
 import re
 
+from check_changefeed_commands import HANG, KUBECTL
 from check_held_pauses import note
 from check_incidents import Stops, entry
 
 # Each text that must stay in the cluster has this word.
 HIDDEN = "HIDDEN"
 SINK = f"mysql://root:{HIDDEN}@{HIDDEN}:3306/"
+LISTED = "default/orders   normal"
 
 
 class Report(Stops):
@@ -23,6 +25,21 @@ class Report(Stops):
         self.api.logs = {pod["metadata"]["name"]: f"a line of {pod['metadata']['name']}\n"
                          for pod in self.api.objects["pods"]}
         self.file = pathlib.Path(self.path("report.txt"))
+        self.own_pod["spec"]["containers"][0]["args"] = ["--preflight"]
+        for pod in self.api.objects["pods"]:
+            pod["spec"]["volumes"] = self.text["spec"]["volumes"]
+        for shell, _ in self.ways:
+            kubectl = pathlib.Path(self.path(f"{shell}/kubectl"))
+            script = KUBECTL.format(kubectl=kubectl.resolve())
+            kubectl.unlink()
+            kubectl.write_text(script)
+            kubectl.chmod(0o755)
+        self.list_with(f"echo '{LISTED}'")
+
+    def list_with(self, script):
+        """Sets what the program's command changefeeds does."""
+        for pod in self.api.logs:
+            pathlib.Path(self.path(f"{pod}.command")).write_text(script)
 
     def report(self, way=1):
         """Returns what the command prints, and its file."""
@@ -37,7 +54,7 @@ class Report(Stops):
         self.ticdc_pods()[1]["status"]["containerStatuses"][-1]["lastState"] = {"terminated": {"exitCode": 1}}
         parts = ["kubectl-ticdc_drain 0.", "v1.37.0", "rollout: AllPods", '"checkpointTs"', "note-pause-1: {",
                  "pod-selector:", "switched-off: no", "a message of ours", "the log of ticdc-1 before its restart",
-                 *self.api.logs.values()]
+                 "as ticdc-0 lists them\n" + LISTED, *self.api.logs.values()]
         for way in 0, 1:
             said, text = self.report(way)
             self.assertEqual([part for part in parts if part not in text], [])
@@ -62,6 +79,30 @@ class Report(Stops):
         for way in 0, 1:
             self.assertIn("FailedPreStopHook", self.report(way)[1])
         self.assertNotIn("secrets", str(self.api.asked))
+
+    def test_a_monitoring_agent_hides_no_name_and_leaks_no_key(self):
+        injected = {"DD_SERVICE": "orders", "DD_ENV": "staging", "AGENT_APP": "ticdc", "AGENT_TAG": "v8.5.8",
+                    "AGENT_TRACES": "false", "DD_API_KEY": f"key-{HIDDEN}"}
+        for pod in self.ticdc_pods():
+            pod["spec"]["containers"][0]["image"] = "pingcap/ticdc:v8.5.8"
+            pod["spec"]["containers"][1]["env"] += [{"name": name, "value": value} for name, value in injected.items()]
+        closing = "equal on staging, see https://jira.example/A-1 or ask @bob"
+        self.stop(50, entry(100, False), repair={"note": closing})
+        self.api.logs["ticdc-0"] = f"it quotes key-{HIDDEN}"
+        parts = ["the log of ticdc-0", "pingcap/ticdc:v8.5.8", '"atRisk": false', LISTED, closing]
+        for way in 0, 1:
+            text = self.report(way)[1]
+            self.assertEqual([part for part in parts if part not in text], [])
+
+    def test_it_ends_without_the_changefeeds(self):
+        self.list_with(f"echo 'no answer from {SINK}' >&2; finish 1")
+        self.assertRegex(self.report()[0], "the changefeeds, as ticdc-0 lists them: no answer from .removed")
+        self.list_with(HANG.replace("sleep", "/bin/sleep"))
+        clock = "#!/bin/sh\necho >>looks\nwc -l <looks\n"  # each look is a second later
+        pathlib.Path(self.path("dash/date")).write_text(clock)
+        said, text = self.report(way=0)
+        self.assertIn("lists them: no response within 20 s", said)
+        self.assertIn("a line of ticdc-1", text)
 
     def test_it_goes_on_past_what_it_may_not_read_and_lists_that(self):
         self.api.forbidden = {"leases", "sidecartemplates", "pods/log"}

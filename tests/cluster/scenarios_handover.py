@@ -82,7 +82,7 @@ def expect_report(world):
     file = FOLDER / "logs" / f"{world.namespace}.report"
     assert "could not be read" not in plugin(world, f"report {file}")
     text = file.read_text()
-    for words in "Server Version", '"closeTime"', '"replays"', "RowsAtRisk", "pause-lagging-seconds: 0":
+    for words in "Server Version", '"closeTime"', '"replays"', "RowsAtRisk", "pause-lagging-seconds: 0", "HELD-BACK-BY":
         assert words in text, words
     assert text.count("==== the log of ") == world.count + 1
     assert PRIVATE not in text and "mysql://" not in text and "eyJ" not in text

@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 
+import guide
 from machine import ENVIRONMENT, FOLDER, HERE
 from scenarios_requests import apply, wait_phase
 from scenarios_stops import delete
@@ -102,22 +103,25 @@ def lose_sidecar(world, name):
 
 @alarms.expect_risk()  # The pods stop amid moves that never end.
 def scenario_plugin_way_out(name):
-    """A pod hangs, with its sidecar alive or dead: the command that `explain` ends with lets it go."""
+    """A pod hangs, with its sidecar alive or dead. `explain` says to wait, and the manual's way out lets it go."""
     with World(name, grace=300) as world:
         world.freeze_drains()
         world.early_allowed = True
         world.stop_controller()
         lose_sidecar(world, "ticdc-1")
-        for pod in (world.pod("ticdc-2"), world.pod("ticdc-1")):
-            pod_name = pod["metadata"]["name"]
+        ways_out = {"ticdc-2": guide.block_with("docs/operations.md", "--grace-period=5"),
+                    "ticdc-1": guide.blocks(guide.PLAIN)["End the hook"][0]}
+        for pod_name, block in ways_out.items():
+            pod = world.pod(pod_name)
             delete(world, pod)
             said = plugin(world, "explain", pod_name)
-            command = re.search("(?m)kubectl .* (delete pod|exec) .*$", said)[0]
+            assert re.search("(?m)^Wait", said) and "--grace-period" not in said, said
+            command = f"NS={name} POD={pod_name}\n{block}"
             wait_for(f"{command} works", lambda: subprocess.run(  # the hook may not have begun yet
                 ["sh", "-c", command], env=ENVIRONMENT, capture_output=True, timeout=100, check=False).returncode == 0, 30)  # noqa: B023 (called here)
             began = time.time()
             world.wait_stopped(pod, 10)
-            world.row(command.split(name)[1], pod, began)
+            world.row(f"the way out for {pod_name}", pod, began)
         return world.finish()
 
 

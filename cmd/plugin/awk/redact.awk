@@ -1,5 +1,6 @@
 # Removes from the text of a report what could be a credential or the address of a sink, and the
-# control characters. The file $secrets has a line for each further text to remove.
+# control characters. The file $secrets has a line for each further text to remove, then the line
+# $boundary, and then the names, labels and images of the pods.
 #
 # The patterns are matched against the text in lower case.
 
@@ -10,22 +11,45 @@ BEGIN {
   # The rest of a JSON string or of the line, and the rest of a word.
   STRING = "([^\"\\\\]|\\\\.)*"
   WORD = "([^ \"\\\\]|\\\\.)*"
-  # A password in front of the @ may have spaces.
-  URI = "[a-z][a-z0-9+.-]*(://|:\\\\/\\\\/|%3a%2f%2f)(" STRING "@)?" WORD
-  # The requests to TiCDC and Kubernetes are worth keeping.
-  PLAIN_URL = "^https?://[^@]*$"
+  SCHEME = "[a-z][a-z0-9+.-]*(://|:\\\\/\\\\/|%3a%2f%2f)"
+  HOST = "([a-z0-9._-]+|[[][0-9a-f:]+[]])(:[0-9]+)?"
+  HOSTS = HOST "(," HOST ")*"
   MYSQL_DSN = "[^ \"]*@(tcp|unix)[(]" WORD
   NAME = "(passw(or)?d|secret|(access|account|api|secret)[_-]?key|token)"
   # These are NAME=VALUE, a member of JSON, a line of YAML, an option, and an HTTP header.
   CREDENTIAL = "(" NAME "(=|\\\\*\": *\\\\*\")|^[ a-z_-]*" NAME ": |passw(or)?d: " \
     "|[\" ]--[a-z-]*" NAME "( |\",\")|authorization\\\\*\"?: *\\\\*\"?)" STRING
-  while ((getline line < ENVIRON["secrets"]) > 0)
-    add_spellings(line)
+  # In a link, the value ends with the link.
+  PARAMETER = "([?&]|\\\\u0026)[a-z_-]*" NAME "=" WORD
+  # Every report has these words, and a monitoring agent often has them as values.
+  public = " false default debug error warning normal stopped localhost 127.0.0.1 "
+  read_secrets(ENVIRON["secrets"])
+}
+
+function read_secrets(file,    line, values, value) {
+  while ((getline line < file) > 0 && line != ENVIRON["boundary"])
+    values[line] = 1
+  while ((getline line < file) > 0)
+    public = public line " "
+  for (value in values)
+    if (length(value) >= MIN_SECRET_LENGTH && !is_public(value))
+      add_spellings(value)
+}
+
+# True if the value is a whole part of a name, a label or an image. Its removal would then only make
+# the report unreadable, and the gaps would give it away.
+function is_public(value,    rest, start, neighbours) {
+  for (rest = public; (start = index(substr(rest, 2), value)); rest = substr(rest, start + 1)) {
+    neighbours = substr(rest, start, 1) substr(rest, start + 1 + length(value), 1)
+    if (neighbours !~ /[A-Za-z0-9]/)
+      return 1
+  }
+  return 0
 }
 
 # This keeps the longest secrets first, so that no part of one stays because another is inside it.
 function add_secret(secret,    i) {
-  if (length(secret) < MIN_SECRET_LENGTH || is_known[secret]++)
+  if (is_known[secret]++)
     return
   for (i = ++secret_count; i > 1 && length(secrets[i - 1]) < length(secret); i--)
     secrets[i] = secrets[i - 1]
@@ -49,25 +73,63 @@ function add_spellings(secret) {
   add_secret(replace(replace(replace(secret, "&", "\\u0026"), "<", "\\u003c"), ">", "\\u003e"))
 }
 
-# Removes each match of the pattern, unless it also matches the exception.
-function without(text, pattern, exception,    result, found) {
+function without(text, pattern,    result) {
   while (match(tolower(text), pattern)) {
-    found = substr(text, RSTART, RLENGTH)
-    result = result substr(text, 1, RSTART - 1)
+    result = result substr(text, 1, RSTART - 1) REMOVED
     text = substr(text, RSTART + RLENGTH)
-    result = result (exception != "" && found ~ exception ? found : REMOVED)
   }
   return result text
 }
 
+# True if the word after a scheme begins with its hosts, and so has no user and no password.
+function begins_with_host(word) {
+  if (word ~ /^[^\/]*:.*@/)
+    return 0 # what looks like a port may begin a password
+  return word ~ ("^" HOSTS "[/?#]") || (word ~ /[.:]/ && word ~ ("^" HOSTS "([.,;)]*|\\\\n.*)$"))
+}
+
+# Returns the length of a URI after its scheme. A password may have spaces, so a URI whose first
+# word does not reach its host runs on to the last @.
+function address_length(rest, word) {
+  if (begins_with_host(word) || word ~ ("@" HOSTS "/"))
+    return length(word)
+  match(rest, "^(" STRING "@)?" WORD)
+  return RLENGTH
+}
+
+# The requests to TiCDC and Kubernetes are worth keeping, and so are the links in a note.
+function without_uris(text,    result, scheme, word) {
+  while (match(tolower(text), SCHEME)) {
+    result = result substr(text, 1, RSTART - 1)
+    scheme = substr(text, RSTART, RLENGTH)
+    text = substr(text, RSTART + RLENGTH)
+    match(text, "^" WORD)
+    word = tolower(substr(text, 1, RLENGTH))
+    if (scheme ~ /^https?:\/\/$/ && (text !~ /@/ || begins_with_host(word))) {
+      result = result scheme
+    } else {
+      result = result REMOVED
+      text = substr(text, address_length(text, word) + 1)
+    }
+  }
+  return result text
+}
+
+# Most lines of a log have a single plain URL, and this spares them the search for its end.
+function may_have_other_uri(lower) {
+  if (!index(lower, "@"))
+    sub(/[" ]https?:\/\//, " ", lower)
+  return lower ~ /\/\/|\\\/|%2f/
+}
+
 function without_credentials(text,    lower) {
   lower = tolower(text)
-  if (lower ~ /\/\/|\\\/|%2f/)
-    text = without(text, URI, PLAIN_URL)
+  if (may_have_other_uri(lower))
+    text = without_uris(text)
   if (index(text, "@"))
     text = without(text, MYSQL_DSN)
   if (lower ~ /passw|secret|key|token|authorization/)
-    text = without(text, CREDENTIAL)
+    text = without(without(text, PARAMETER), CREDENTIAL)
   return text
 }
 

@@ -3,12 +3,13 @@
 # The file leaves the cluster, so it gets only chosen fields of the objects that can have a user's
 # values. Errors can quote anything, so redact.awk then filters all of it.
 #
-# Sets these shared variables: background, problem.
+# Sets these shared variables: background, deadline, problem, programs.
 
 REDACT=$(cat awk/redact.awk)
 
 LOG_LINES=2000
 LOG_READERS=8
+READ_SECONDS=20
 
 # The hook and the values of the variables are left out, because they can have passwords.
 TEMPLATE_FIELDS='jsonpath={range .items[*]}name: {.metadata.name}
@@ -34,17 +35,25 @@ POD_FIELDS='jsonpath={range .items[*]}{.metadata.name} {.status.phase} on {.spec
   restarts: {.status.containerStatuses[*].restartCount}
 {end}'
 
-# Prints the values that a user has given the program's container. The chart sets the others.
+# Prints the values of the variables of the program's container, and after the line $boundary what
+# names the pods. The chart sets the first three variables that are left out. A monitoring agent's
+# webhook injects the others, which only tag a service.
 USER_VALUES='go-template=
 {{- define "values"}}{{range .}}
 {{- if not (eq .name "TICDC_DRAIN_SETTINGS" "TICDC_DRAIN_TEMPLATE" "TICDC_DRAIN_SIDECAR_TOKEN")}}
+{{- if not (eq .name "DD_ENV" "DD_SERVICE" "DD_VERSION" "OTEL_SERVICE_NAME" "NEW_RELIC_APP_NAME")}}
 {{- or .value ""}}
-{{end}}{{end}}{{end}}
+{{end}}{{end}}{{end}}{{end}}
 {{- define "containers"}}{{range .}}
 {{- if eq .name "ticdc-drain"}}{{template "values" .env}}{{end}}{{end}}{{end}}
+{{- define "images"}}{{range .}} {{.name}} {{.image}}{{end}}{{end}}
 {{- range .items}}{{template "values" .spec.sidecar.env}}
 {{- template "containers" .spec.containers}}{{template "containers" .spec.initContainers}}
-{{- end}}'
+{{- end}}'$boundary'
+{{range .items}}{{if eq .kind "Pod"}}{{.metadata.name}} {{.metadata.namespace}} {{.spec.nodeName}}
+{{- range .metadata.labels}} {{.}}{{end}}
+{{- template "images" .spec.containers}}{{template "images" .spec.initContainers}}
+{{end}}{{end}}'
 
 LEASE_FIELDS='go-template=
 {{- range .items}}{{if eq (printf "%.12s" .metadata.name) "ticdc-drain-"}}name: {{.metadata.name}}
@@ -78,25 +87,76 @@ run_report() {
   make_scratch
   : >"$scratch/unread"
   section_count=0
+  listings=''
+  listing_pids=''
+  if pod_rows=$(query "$PROGRAM_QUERY" get pods 2>&1); then
+    start_listings
+  else
+    note_unread 'the pods that have a log and can list the changefeeds' "$pod_rows"
+  fi
   collect_objects
-  if problem=$(read_user_values 2>&1) && load pods; then
+  if problem=$(read_user_values 2>&1); then
     collect_logs
   else
-    note_unread 'the events and the logs, which could quote a value of the pods' \
-      "${problem:-$load_errors}"
+    note_unread 'the events and the logs, which could quote a value of the pods' "$problem"
   fi
   await_sections
-  write_sections | LC_ALL=C secrets=$scratch/secrets awk "$REDACT" >>"$file" ||
-    die "The file $(quoted "$file") could not be written."
+  await_listings
+  write_sections | redact >>"$file" || die "The file $(quoted "$file") could not be written."
   say "The report is in $(quoted "$file"). It has no Secret, and no URI of a sink. Look through" \
     "it before you share it, because it names your pods, nodes, images and changefeeds."
+  say "Kubernetes keeps no log of a pod that has gone. If your log store has that of the stopped" \
+    "pod's container ticdc-drain, add it."
   [ ! -s "$scratch/unread" ] || say "It lacks what could not be read:" "$(list_unread)"
 }
 
-# Writes the values that redact.awk removes. The sidecar alone has no SidecarTemplate.
+redact() {
+  LC_ALL=C secrets=$scratch/secrets boundary=$boundary awk "$REDACT"
+}
+
+# Writes the file that redact.awk reads. The sidecar alone has no SidecarTemplate.
 read_user_values() {
-  document get sidecartemplates -o "$USER_VALUES" >"$scratch/secrets" 2>/dev/null
-  document get pods -o "$USER_VALUES" >>"$scratch/secrets"
+  document get pods,sidecartemplates -o "$USER_VALUES" >"$scratch/secrets" 2>/dev/null && return
+  former=$(cat "$scratch/secrets")
+  document get pods -o "$USER_VALUES" >"$scratch/secrets" && return
+  say "$former" >"$scratch/secrets" # it may have the values of the SidecarTemplates
+  return 1
+}
+
+# Lets the best pod of each TiCDC cluster list the changefeeds. That takes longest, so it begins
+# first, and ends last.
+start_listings() {
+  programs=$(rank_programs "$pod_rows" | grep '|running$')
+  [ -n "$programs" ] || note_unread 'the changefeeds' 'no sidecar and no controller runs'
+  deadline=$(($(date +%s) + READ_SECONDS))
+  for name in $(first_of_each_cluster "$programs"); do
+    for_cluster become_kubectl exec "$name" -c ticdc-drain -- "$PROGRAM" changefeeds \
+      >"$scratch/changefeeds-$name" 2>"$scratch/complaints-$name" </dev/null &
+    listings="$listings $name|$!"
+    listing_pids="$listing_pids $!"
+  done
+  background=$listing_pids
+}
+
+# kubectl's own timeout does not cover an exec.
+await_listings() {
+  for listing in $listings; do
+    read_row "$listing" name pid
+    title="the changefeeds, as $name lists them"
+    while is_running "$pid" && [ "$(seconds_left)" -gt 0 ]; do
+      sleep 0.02 2>/dev/null || sleep 1
+    done
+    if is_running "$pid"; then
+      kill "$pid" 2>/dev/null
+      note_unread "$title" "no response within $READ_SECONDS s"
+    elif ! wait "$pid" || [ -s "$scratch/complaints-$name" ]; then
+      note_unread "$title" "$(cat "$scratch/complaints-$name")"
+    fi
+    section_count=$((section_count + 1))
+    say "$title" >"$scratch/title-$section_count"
+    mv "$scratch/changefeeds-$name" "$scratch/text-$section_count"
+  done
+  background=''
 }
 
 collect_objects() {
@@ -110,22 +170,23 @@ collect_objects() {
 }
 
 collect_logs() {
-  if [ -n "$(pods_of_sidecar_alone)" ]; then
+  if say "$pod_rows" | grep -q '|program .*uninjected'; then
     collect 'the settings of the sidecar alone' get configmaps \
       --field-selector metadata.name=ticdc-drain -o "$SETTINGS_FIELDS"
   fi
   collect 'the events' get events --sort-by=.metadata.creationTimestamp -o "$EVENT_FIELDS"
-  for_each_pod "$(pods_where "$(rows pod)" pod_has_sidecar)" print_log_source >"$scratch/logs"
+  list_logs >"$scratch/logs"
   while read -r name previous; do
     collect "the log of $name${previous:+ before its restart}" \
       logs "$name" -c ticdc-drain "--tail=$LOG_LINES" $previous
   done <"$scratch/logs"
 }
 
-# Prints the arguments of each log of the pod. A log from before a restart shows a crash.
-print_log_source() {
-  say "$pod_name"
-  [ -z "$(rows restarted "$pod_name")" ] || say "$pod_name --previous"
+# Prints the arguments of each log. A log from before a restart shows a crash.
+list_logs() {
+  say "$pod_rows" | awk -F '|' '
+    $5 ~ /program/ { print $1 }
+    $5 ~ /restarted/ { print $1, "--previous" }'
 }
 
 # collect TITLE ARGUMENT...: begins a section, for which kubectl runs in the background.
@@ -133,7 +194,7 @@ collect() {
   section_count=$((section_count + 1))
   say "$1" >"$scratch/title-$section_count"
   shift
-  for_cluster become_kubectl --request-timeout=20s "$@" \
+  for_cluster become_kubectl "--request-timeout=${READ_SECONDS}s" "$@" \
     >"$scratch/text-$section_count" 2>"$scratch/error-$section_count" </dev/null &
   background="$background $!"
   say "$!" >"$scratch/pid-$section_count"
@@ -148,7 +209,7 @@ await_sections() {
     wait "$pid" ||
       note_unread "$(cat "$scratch/title-$awaited_count")" "$(cat "$scratch/error-$awaited_count")"
   done
-  background=''
+  background=$listing_pids
 }
 
 # note_unread TITLE ERROR
@@ -158,7 +219,7 @@ note_unread() {
 
 list_unread() {
   printf '\n'
-  LC_ALL=C secrets=$scratch/secrets awk "$REDACT" "$scratch/unread"
+  redact <"$scratch/unread"
 }
 
 write_sections() {

@@ -22,11 +22,16 @@ describe_missing_release() (
   elif read_release "$(rows owner | head -n 1)"; then
     say "The Helm release's ConfigMap $release is gone, so the sidecars have lost their settings." \
       "To restore it: $(how_to_reapply)"
+  elif [ -n "$orphans" ] && contains "$load_errors" 'Forbidden): sidecartemplates'; then
+    say "The Helm release's ConfigMap is gone. Whether the release is still installed is not" \
+      "known: $load_errors"
   elif [ -n "$orphans" ]; then
     describe_uninstalled_release "$orphans"
   elif [ -n "$(pods_of_sidecar_alone)" ]; then
+    page=docs/sidecar-alone.md
+    ! has_word "$command" 'off on' || page=$page#switch-the-drains-off
     say "\"$command\" needs a Helm release, and these pods run the sidecar alone" \
-      "(docs/sidecar-alone.md): $(names_of "$(pods_of_sidecar_alone)")${BREAK}To see their" \
+      "($page): $(names_of "$(pods_of_sidecar_alone)")${BREAK}To see their" \
       "state: $plugin status"
   else
     say "There is no release of ticdc-drain in this namespace. For another namespace, add" \

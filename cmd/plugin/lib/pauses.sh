@@ -3,9 +3,11 @@
 # A pause is open until its report says Ended. All reports of the namespace count, because a pause
 # can outlast its pod, its release, and the selector that would tell whose it is.
 #
-# Sets no shared variable.
+# Sets these shared variables: JUMP_RUNBOOK, SAFE_ORDER.
 
 PAUSE_RUNBOOK=docs/operations.md#ticdcchangefeedleftpaused
+SAFE_ORDER=docs/operations.md#the-safe-order
+JUMP_RUNBOOK=docs/operations.md#a-checkpoint-has-jumped
 
 # The alert TicdcChangefeedLeftPaused has the same limit.
 RESUME_OVERDUE_SECONDS=300
@@ -77,8 +79,8 @@ advise_pause() (
   selection=--lagging
   # With --lagging, the command would take the automatic pauses over, which then never end.
   [ -z "$(report_open_pauses)" ] || selection=NAME
-  say "If a running changefeed lags, pause it before a pod stops, or TiCDC's new architecture can" \
-    "lose rows (docs/operations.md#the-safe-order): $plugin pause $selection"
+  say "If a running changefeed lags, pause it before a pod stops or its sink is repaired, or" \
+    "TiCDC's new architecture can lose rows ($SAFE_ORDER): $plugin pause $selection"
 )
 
 # Like report_open_pauses, but reads the reports again. With pods in its list, load accepts a
