@@ -31,18 +31,18 @@ spec:
       storage: true
       subresources:
         status: {}
-      additionalPrinterColumns: # without -o wide they fit a line of 120 characters
+      additionalPrinterColumns: # without -o wide they fit a line of 100 characters
         - {name: Pod, type: string, jsonPath: .status.podName}
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Reason, type: string, jsonPath: .status.reason}
-        - {name: Changefeeds, type: string, jsonPath: .status.changefeeds, description: "changefeeds moved/total; in a dry run, the total"}
         - {name: Tables, type: string, jsonPath: .status.tables, description: "tables moved/total; in a dry run, the total"}
-        - {name: TiCDC, type: string, jsonPath: .status.family, description: the kind of TiCDC}
         # These three read the fields themselves, so they are right for a report of any version. Each shows its first match.
-        - {name: At-Risk, type: boolean, jsonPath: '.status.laggingChangefeeds[?(@.atRisk==true)].atRisk', description: whether the stop has put rows at risk}
+        - {name: Risk, type: boolean, jsonPath: '.status.laggingChangefeeds[?(@.atRisk==true)].atRisk', description: whether the stop has put rows at risk}
         - {name: Closed, type: date, jsonPath: .status.repair.closeTime, description: when that incident was closed}
         - {name: Pause, type: string, jsonPath: '.status.pause.changefeeds[?(@.state!="Ended")].state', description: the state of an open pause}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Changefeeds, type: string, jsonPath: .status.changefeeds, description: "changefeeds moved/total; in a dry run, the total", priority: 1}
+        - {name: TiCDC, type: string, jsonPath: .status.family, description: the kind of TiCDC, priority: 1}
         # A string: of a date kubectl prints how long ago it was, and "<invalid>" for one to come.
         - {name: Deadline, type: string, jsonPath: .status.deadline, priority: 1}
         - {name: Message, type: string, jsonPath: .status.message, priority: 1}

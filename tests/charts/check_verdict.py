@@ -1,4 +1,8 @@
 """status begins with the controller's verdict, and check fails by it."""
+import re
+import subprocess
+
+import rendering
 from check_incidents import Stops, entry
 
 WORDS = "the controller's words"
@@ -66,3 +70,19 @@ class Verdict(Stops):
         annotations = self.ticdc_pods()[0]["metadata"].setdefault("annotations", {})
         annotations["drain.ticdc.dev/former-grace-period-seconds"] = "30"
         self.assertRegex(self.said("check"), "(?m)^NOTE   Without the exit timer.* sh or bash.*: ticdc-0$")
+
+    def column(self, resource, name):
+        """Returns a column of the CRD for each object, by kubectl's JSONPath, which is the API server's."""
+        crd = rendering.read("charts", "ticdc-drain-system", "files", f"{resource}.yaml")
+        path = re.search(f"name: {name}, type: \\w+, jsonPath: '(.*?)'", crd)[1]
+        command = [self.path("dash/kubectl"), "get", resource, "-n", rendering.NAMESPACE, "--kubeconfig",
+                   self.path("config"), "-o", "jsonpath={range .items[*]}{" + path + "};{end}"]
+        return subprocess.check_output(command, env={"HOME": self.folder.name}, text=True).split(";")[:-1]
+
+    def test_the_columns(self):
+        self.stop(30)
+        self.stop(60, entry(100, False), entry(100, None), pause={"changefeeds": [{"state": "Ended"}]})
+        self.stop(90, entry(100, True), pause={"changefeeds": [{"state": "Ended"}, {"state": "Paused"}]})
+        self.assertEqual(self.column("drainrequests", "Risk"), ["", "", "true"])
+        self.assertEqual(self.column("drainrequests", "Pause"), ["", "", "Paused"])
+        self.assertEqual(self.column("sidecartemplates", "Restart"), ["Yes"])

@@ -45,6 +45,8 @@ def stop_a_pod_beside_a_hang(world):
     entry, = world.report(pod)["laggingChangefeeds"]
     assert entry["atRisk"], entry
     wait_for("the alert fires", lambda: alert_has_a_risk(world), 30)
+    assert " true " in (table := world.kubectl("get", "drains")), table
+    wait_for("the verdict is No", lambda: " No " in world.kubectl("get", "sidecartemplates"), 120)
     assert "WRONG  Rows are AT RISK" in plugin(world, "check", status=1)
     return pod
 

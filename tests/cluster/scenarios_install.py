@@ -25,7 +25,7 @@ def scenario_install_guide(name):
                 wait_for("nothing is in the way", lambda: world.get("sidecartemplates", "ticdc-drain").get("status", {}).get("reason") == "Looking", 60)
                 said += guide.run(plugin, name)
             said += guide.run(commands, name, VALUES=str(FOLDER / f"{name}.values.yaml"))
-        assert said.count("DryRun") >= 3 and " native " in said and " Looking " in said and "WRONG" not in said, said
+        assert said.count("DryRun") >= 3 and " Looking " in said and "WRONG" not in said, said
         world.wait_settled()
         pods, deleted = world.kubectl("get", "pods"), guide.run(deletion, name)
         assert pods.count("2/2") == 3, pods

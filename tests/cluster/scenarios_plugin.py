@@ -53,6 +53,13 @@ def next_image():
     return "next"
 
 
+def expect_nothing_to_do(world):
+    """check passes at once, and the verdict follows when the controller has looked at the new pods."""
+    wait_for("the verdict is Yes", lambda: "ok     Restart now? Yes" in plugin(world, "check"), 120)
+    assert "there is nothing to do" in (said := plugin(world, "check")), said
+    assert " Yes " in (table := world.kubectl("get", "sidecartemplates")), table
+
+
 def upgrade_in_place(world):
     """A new image in all sidecars: no pod is replaced, and TiCDC does not notice."""
     def containers(name):
@@ -67,8 +74,7 @@ def upgrade_in_place(world):
     assert [old[0] for old in before] == [new[0] for new in after] and not {old[1:] for old in before} & {new[1:] for new in after}, (before, after)
     specs = str([pod["spec"] for pod in world.pods()])
     assert specs.count("ticdc-drain:next") == world.count, specs
-    said = plugin(world, "check")
-    assert "there is nothing to do" in said, said
+    expect_nothing_to_do(world)
 
 
 def scenario_plugin_rollout(name):
@@ -83,8 +89,7 @@ def scenario_plugin_rollout(name):
         interrupted_rollout(world, before)
         plugin(world, "rollout")
         expect_replaced(world, "plugin: rollout", before, began)
-        said = plugin(world, "check")
-        assert "WRONG" not in said and "there is nothing to do" in said, said
+        expect_nothing_to_do(world)
         assert plugin(world, "status").count(" true ") == world.count
         upgrade_in_place(world)
         return world.finish()

@@ -96,7 +96,7 @@ def scenario_pods_of_a_tenant(name):
         jane = f"--kubeconfig={FOLDER}/jane.kubeconfig"
         world.kubectl(jane, "install", "ticdc-drain", str(CHART), "--wait", "--set=sidecarTemplate.rollout=Look,image.tag=latest,image.pullPolicy=Never",
                       program="helm")
-        wait_for("she sees what would move", lambda: world.kubectl(jane, "get", "drains", check=False).count(" native ") == world.count, 60)
+        wait_for("she sees what would move", lambda: world.kubectl(jane, "get", "drains", "-o", "wide", check=False).count(" native ") == world.count, 60)
         world.wait_reason("Looking")
         plugin(world, "check", jane)
         roll_out(world, jane)
