@@ -3,7 +3,7 @@
 # The file leaves the cluster, so it gets only chosen fields of the objects that can have a user's
 # values. Errors can quote anything, so redact.awk then filters all of it.
 #
-# Sets these shared variables: background, deadline, problem, programs.
+# Sets these shared variables: background, deadline, pod_rows, problem, programs.
 
 REDACT=$(cat awk/redact.awk)
 
@@ -28,17 +28,10 @@ resources: {.spec.sidecar.resources}
 status: {.status}
 {end}'
 
-POD_FIELDS='jsonpath={range .items[*]}{.metadata.name} {.status.phase} on {.spec.nodeName}
-  created: {.metadata.creationTimestamp}, deadline: {.metadata.deletionTimestamp}
-  images: {.spec.initContainers[*].image} {.spec.containers[*].image}
-  restarts of init containers: {.status.initContainerStatuses[*].restartCount}
-  restarts: {.status.containerStatuses[*].restartCount}
-{end}'
-
-# Prints the values of the variables of the program's container, and after the line $boundary what
-# names the pods. The chart sets the first three variables that are left out. A monitoring agent's
-# webhook injects the others, which only tag a service.
-USER_VALUES='go-template=
+# Prints the values of the variables of the program's container, and after the line $boundary the
+# pods. The chart sets the first three variables that are left out. A monitoring agent's webhook
+# injects the others, which only tag a service.
+VALUES_AND_PODS='go-template=
 {{- define "values"}}{{range .}}
 {{- if not (eq .name "TICDC_DRAIN_SETTINGS" "TICDC_DRAIN_TEMPLATE" "TICDC_DRAIN_SIDECAR_TOKEN")}}
 {{- if not (eq .name "DD_ENV" "DD_SERVICE" "DD_VERSION" "OTEL_SERVICE_NAME" "NEW_RELIC_APP_NAME")}}
@@ -46,13 +39,18 @@ USER_VALUES='go-template=
 {{end}}{{end}}{{end}}{{end}}
 {{- define "containers"}}{{range .}}
 {{- if eq .name "ticdc-drain"}}{{template "values" .env}}{{end}}{{end}}{{end}}
-{{- define "images"}}{{range .}} {{.name}} {{.image}}{{end}}{{end}}
+{{- define "images"}}{{range .}} {{.image}}{{end}}{{end}}
+{{- define "restarts"}}{{range .}} {{.name}}={{or .restartCount 0}}{{end}}{{end}}
 {{- range .items}}{{template "values" .spec.sidecar.env}}
 {{- template "containers" .spec.containers}}{{template "containers" .spec.initContainers}}
 {{- end}}'$boundary'
-{{range .items}}{{if eq .kind "Pod"}}{{.metadata.name}} {{.metadata.namespace}} {{.spec.nodeName}}
-{{- range .metadata.labels}} {{.}}{{end}}
-{{- template "images" .spec.containers}}{{template "images" .spec.initContainers}}
+{{range .items}}{{if eq .kind "Pod"}}{{.metadata.name}} {{.status.phase}}
+{{- " on "}}{{or .spec.nodeName "no node"}} in {{.metadata.namespace}}
+  created: {{.metadata.creationTimestamp}}, deadline: {{or .metadata.deletionTimestamp "none"}}
+  labels:{{range .metadata.labels}} {{.}}{{end}}
+  images:{{template "images" .spec.initContainers}}{{template "images" .spec.containers}}
+  restarts of init containers:{{template "restarts" .status.initContainerStatuses}}
+  restarts:{{template "restarts" .status.containerStatuses}}
 {{end}}{{end}}'
 
 LEASE_FIELDS='go-template=
@@ -95,7 +93,7 @@ run_report() {
     note_unread 'the pods that have a log and can list the changefeeds' "$pod_rows"
   fi
   collect_objects
-  if problem=$(read_user_values 2>&1); then
+  if problem=$(read_values_and_pods 2>&1); then
     collect_logs
   else
     note_unread 'the events and the logs, which could quote a value of the pods' "$problem"
@@ -115,10 +113,10 @@ redact() {
 }
 
 # Writes the file that redact.awk reads. The sidecar alone has no SidecarTemplate.
-read_user_values() {
-  document get pods,sidecartemplates -o "$USER_VALUES" >"$scratch/secrets" 2>/dev/null && return
+read_values_and_pods() {
+  document get pods,sidecartemplates -o "$VALUES_AND_PODS" >"$scratch/secrets" 2>/dev/null && return
   former=$(cat "$scratch/secrets")
-  document get pods -o "$USER_VALUES" >"$scratch/secrets" && return
+  document get pods -o "$VALUES_AND_PODS" >"$scratch/secrets" && return
   say "$former" >"$scratch/secrets" # it may have the values of the SidecarTemplates
   return 1
 }
@@ -161,7 +159,6 @@ await_listings() {
 
 collect_objects() {
   collect 'the versions of kubectl and Kubernetes' version
-  collect 'the pods of the namespace' get pods -o "$POD_FIELDS"
   collect 'the SidecarTemplates' get sidecartemplates -o "$TEMPLATE_FIELDS"
   collect 'the DrainRequests' get drainrequests -o json
   collect 'the Leases' get leases.coordination.k8s.io -o "$LEASE_FIELDS"
@@ -228,6 +225,8 @@ write_sections() {
     printf '\n==== what could not be read\n'
     cat "$scratch/unread"
   fi
+  printf '\n==== the pods of the namespace\n'
+  sed -n "/^$boundary\$/,\$p" "$scratch/secrets" | sed -e 1d -e '/^  labels:/d'
   number=0
   while [ "$number" -lt "$section_count" ]; do
     number=$((number + 1))

@@ -29,7 +29,7 @@ describe_missing_release() (
     describe_uninstalled_release "$orphans"
   elif [ -n "$(pods_of_sidecar_alone)" ]; then
     page=docs/sidecar-alone.md
-    ! has_word "$command" 'off on' || page=$page#switch-the-drains-off
+    ! has_word "$command" 'off on' || page="$page#switch-the-drains-off"
     say "\"$command\" needs a Helm release, and these pods run the sidecar alone" \
       "($page): $(names_of "$(pods_of_sidecar_alone)")${BREAK}To see their" \
       "state: $plugin status"
