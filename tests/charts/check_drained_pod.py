@@ -192,6 +192,6 @@ class DrainedPod(Managed):
         self.api.forbidden = {"events"}
         for done in self.run_commands():
             self.assertRegex(done.stdout, "drained pod .* Events cannot be read.*forbidden")
-            self.assertEqual((done.returncode, done.stderr), (0, ""), done)
+            self.assertEqual((done.returncode, done.stderr), (int("check" in done.args), ""), done)
         self.request()
         self.assert_named()
