@@ -137,8 +137,8 @@ static const char *object_to_incident(const struct grounds *grounds, struct td_c
 	if (!incident->pod)
 		return NULL;
 	append(ret,
-	       "the stop of %s has put rows at risk, and they have not been replayed. See to that "
-	       "first: " PLUGIN "explain %s",
+	       "the stop of %s has put rows at risk, and they have not been replayed. Stop no pod "
+	       "and repair no sink before you have followed these steps: " PLUGIN "explain %s",
 	       incident->pod, td_name_for_command(incident->pod));
 	return incident->is_recent ? NO : NOT_YET;
 }
