@@ -45,6 +45,8 @@ def stop_a_pod_beside_a_hang(world):
     entry, = world.report(pod)["laggingChangefeeds"]
     assert entry["atRisk"], entry
     wait_for("the alert fires", lambda: alert_has_a_risk(world), 30)
+    assert " true " in (table := world.kubectl("get", "drains")), table
+    wait_for("the verdict is No", lambda: " No " in world.kubectl("get", "sidecartemplates"), 120)
     assert "WRONG  Rows are AT RISK" in plugin(world, "check", status=1)
     return pod
 
@@ -82,7 +84,7 @@ def expect_report(world):
     file = FOLDER / "logs" / f"{world.namespace}.report"
     assert "could not be read" not in plugin(world, f"report {file}")
     text = file.read_text()
-    for words in "Server Version", '"closeTime"', '"replays"', "RowsAtRisk", "pause-lagging-seconds: 0":
+    for words in "Server Version", '"closeTime"', '"replays"', "RowsAtRisk", "pause-lagging-seconds: 0", "HELD-BACK-BY":
         assert words in text, words
     assert text.count("==== the log of ") == world.count + 1
     assert PRIVATE not in text and "mysql://" not in text and "eyJ" not in text
