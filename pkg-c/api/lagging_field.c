@@ -65,6 +65,7 @@ struct td_lagging_summary td_lagging_field_summarize(const json_t *object)
 		summary.has_undecided |= !json_is_boolean(verdict);
 	}
 	summary.is_settled = summary.has_entries && is_settled(object);
+	summary.is_closed = td_repair_is_closed(object);
 	return summary;
 }
 

@@ -6,7 +6,8 @@
 
 #include <jansson.h>
 
-/* What the cache keeps of the list, which is too large for it. */
+/* What the cache keeps of the list, which is too large for it. Each byte here lowers the number
+ * of reports that the cache can hold. */
 struct td_lagging_summary {
 	bool has_entries;
 	bool has_risk;
@@ -14,7 +15,9 @@ struct td_lagging_summary {
 	 * was stored without that field. */
 	bool has_undecided;
 	/* True if a repair (repair_field.h) has dealt with each entry that may have lost rows. */
-	bool is_settled;
+	bool is_settled : 1;
+	/* True if a person has closed the incident, which settles it too. */
+	bool is_closed : 1;
 };
 
 struct td_lagging_summary td_lagging_field_summarize(const json_t *object);

@@ -29,6 +29,9 @@ def scenario_verdict_follows_an_incident_until_it_is_closed():
         assert "explain ticdc-7" in cluster.wait_verdict("No")
         report_risk(cluster, 3601)
         assert "rows at risk" in cluster.wait_verdict("NotYet")
+        replay = {"changefeed": "default/changefeed-000", "fromTs": "1", "time": "2027-01-01T00:00:00Z"}
+        patch_report(cluster, repair={"replays": [replay]})
+        wait_for("the verdict names the replay", lambda: "a replay has begun" in cluster.wait_verdict("NotYet"))
         patch_report(cluster, repair={"closeTime": "2027-01-01T00:00:00Z", "note": "no difference"})
         cluster.wait_verdict("Yes")
 

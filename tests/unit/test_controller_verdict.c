@@ -51,6 +51,20 @@ static void an_announced_way_is_no_alarm(void **)
 	expect(&cluster, "Yes", "the dry run's words. The controller watches no lags");
 }
 
+static void a_yes_claims_only_what_was_watched(void **)
+{
+	struct cluster cluster;
+
+	start(&cluster);
+	expect(&cluster, "Yes", "No changefeed was behind");
+	cluster.snapshot.is_classic = true;
+	expect(&cluster, "Yes", "No changefeed was stalled");
+	cluster.snapshot.heeds_lag = false;
+	expect(&cluster, "Yes", "No changefeed was stalled");
+	cluster.snapshot.is_undrainable = true;
+	expect(&cluster, "Yes", "only if all changefeeds keep up: kubectl ticdc-drain changefeeds");
+}
+
 static void an_error_or_silence_is_never_yes(void **)
 {
 	struct cluster cluster;
@@ -122,6 +136,8 @@ static void what_must_end_first_is_not_yet(void **)
 	start(&cluster);
 	cluster.snapshot.incident.pod = "ticdc-1";
 	expect(&cluster, "NotYet", "rows at risk");
+	cluster.snapshot.incident.replayed_pod = "ticdc-1";
+	expect(&cluster, "NotYet", "Stop no pod until it has caught up");
 	cluster.pods[1].terminating = true;
 	expect(&cluster, "NotYet", "ticdc-1 is terminating");
 	cluster.snapshot.pausing_report = "ticdc-1-abc";
@@ -156,6 +172,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_announced_way_is_no_alarm),
+		cmocka_unit_test(a_yes_claims_only_what_was_watched),
 		cmocka_unit_test(an_error_or_silence_is_never_yes),
 		cmocka_unit_test(a_lag_says_what_a_stop_would_wait_for_and_pause),
 		cmocka_unit_test(a_fault_is_no),

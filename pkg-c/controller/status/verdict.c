@@ -274,6 +274,20 @@ static const char *object_to_lag(const struct grounds *grounds, struct td_condit
 	return lag->is_behind ? NO : NOT_YET;
 }
 
+/* A replay takes a checkpoint back, which the watch sees a minute later, or not at all. */
+static const char *object_to_replay(const struct grounds *grounds, struct td_condition *ret)
+{
+	const char *pod = grounds->snapshot->incident.replayed_pod;
+
+	if (!pod)
+		return NULL;
+	append(ret,
+	       "a replay has begun after the stop of %s. Stop no pod until it has caught up. Then "
+	       "compare the data, and close the incident: " PLUGIN "explain %s",
+	       pod, td_name_for_command(pod));
+	return NOT_YET;
+}
+
 static bool is_out_of_work(const struct td_pod_snapshot *pod)
 {
 	return pod->drain.is_open || pod->is_taken_out || pod->process == TD_PROCESS_DRAINED;
@@ -401,6 +415,7 @@ static objection_fn *const objections[] = {
 	object_to_awaited_changefeed,
 	object_to_failing_lists,
 	object_to_lag,
+	object_to_replay,
 	object_to_drained_pod,
 	object_to_unready_pod,
 	object_to_untested_pods,
@@ -414,18 +429,28 @@ static objection_fn *const objections[] = {
 
 /* ---- the condition ---- */
 
+/* Otherwise, only a stall is sure to be an objection (td_lag_deserves_warning()). */
+static bool warns_of_short_lags(const struct td_snapshot *snapshot)
+{
+	return snapshot->heeds_lag && !snapshot->is_classic;
+}
+
 /* The message says how old its evidence can be, because a time in it would cost writes. */
 static const char *approve(const struct grounds *grounds, struct td_condition *ret)
 {
 	append_way(grounds, ret);
 	append_missing_metrics(grounds->snapshot, ret);
-	if (td_may_await_changefeeds(grounds->snapshot))
-		append(ret, ". No changefeed was behind at the last look, which is repeated each "
-			    "minute");
-	else
-		append(ret, ". The controller watches no lags in this version, but the hook pauses "
-			    "each changefeed that lags");
-	append(ret, ". Restart one pod at a time");
+	if (!td_may_await_changefeeds(grounds->snapshot)) {
+		append(ret,
+		       ". The controller watches no lags in this version, so a hung sink would "
+		       "not show here. The hook would try to pause its changefeed. Restart one "
+		       "pod at a time, and only if all changefeeds keep up: " PLUGIN "changefeeds");
+		return YES;
+	}
+	append(ret,
+	       ". No changefeed was %s at the last look, which is repeated each minute. "
+	       "Restart one pod at a time",
+	       warns_of_short_lags(grounds->snapshot) ? "behind" : "stalled");
 	return YES;
 }
 
