@@ -420,6 +420,12 @@ static const char *open_message_of(const struct pod *pod)
 	return NULL;
 }
 
+/* A shorter grace period can lose rows, so waiting is the way out of a stop that will end. */
+static bool advises_bounded_wait(const struct pod *pod, const char *message)
+{
+	return pod_is_terminating(pod) && strstr(message, "The pod stops by itself");
+}
+
 static void judge_standstill(const struct pod *pod)
 {
 	bool is_stalled = is_spared_owner(pod) || holds_only(pod, is_surely_stalled);
@@ -431,7 +437,7 @@ static void judge_standstill(const struct pod *pod)
 	/* Beside a jump, the way out is to stop no pod. */
 	if (strstr(message, "#a-checkpoint-has-jumped"))
 		return;
-	if (!advises_deletion(pod, message))
+	if (!advises_deletion(pod, message) && !advises_bounded_wait(pod, message))
 		sim_object("the drain of %s stands still, and shows no way out: %s", pod->name, message);
 	if (is_stalled && !pod_is_terminating(pod) && !state_of(pod)->has_warning)
 		sim_object("the drain of %s stands still, and no Warning shows a way out", pod->name);
