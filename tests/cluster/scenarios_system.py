@@ -30,9 +30,9 @@ def package(tree=ROOT, tag="latest"):
     return next(folder.glob(f"{SYSTEM}-*.tgz"))
 
 
-def run_documented(words):
-    """Runs the only block of commands in docs/install.md that has these words."""
-    commands = guide.block_with("docs/install.md", words)
+def run_documented(words, page="install.md"):
+    """Runs the page's only block of commands that has these words."""
+    commands = guide.block_with(f"docs/{page}", words)
     done = subprocess.run(["sh", "-ec", guide.with_function(commands)], cwd=FOLDER,
                           env={**ENVIRONMENT, "SYSTEM": str(package())},
                           capture_output=True, text=True, timeout=400, check=False)
@@ -150,7 +150,7 @@ def change_to_webhook_and_back():
 def remove_and_install_again(world):
     """The CRDs and their objects stay."""
     before = user_objects(world)
-    run_documented("helm uninstall ticdc-drain-system")
+    run_documented("helm uninstall ticdc-drain-system", "tasks.md")
     assert "ticdc-drain" not in kubectl("get", "clusterroles,validatingadmissionpolicies", "-o", "name")
     install_as_readme()
     assert user_objects(world) == before
@@ -187,6 +187,6 @@ def scenario_system_chart(name):
         remove_and_install_again(world)
         assert ticdc(world.pods()) == running
         rows = world.finish()
-    run_documented("helm uninstall ticdc-drain-system")
-    run_documented("kubectl delete crd")
+    run_documented("helm uninstall ticdc-drain-system", "tasks.md")
+    run_documented("kubectl delete crd", "tasks.md")
     return rows

@@ -26,6 +26,8 @@ _TIMED_CASES = ("first-pod-hangs-2s", "last-pod-hangs-2s", "held-first")
 # Only the rows of these cases count, so their runs can share a machine.
 _LOSS_CASES = ("backlogs-20s-two-pods", "crash", "hangs-3s-two-pods", "hangs-two-pods", "locks-3s-long", "locks-20s",
                "tables-at-joins", "tables-at-moves", "tables-throughout")
+# The first cells of the README's rows whose figures come from these runs.
+_README_ROWS = {"classic": "classic TiCDC", "new": "new architecture, v8.5.8"}
 _QUIET_S = 5  # at the start of a series. Later writes can still be under way at the first stop.
 
 
@@ -159,13 +161,23 @@ def _compare(runs: list[Run], architecture: str, column: str) -> str:
     return f"{drained} s instead of {plain} s"
 
 
-def headline(runs: list[Run]) -> str:
-    """Returns the README's figures. The words claim no gain, so they stay true whatever the runs show."""
-    return ("In [our rolling restarts](docs/evaluate.md#what-it-saves) with ticdc-drain, the worst delay of rows was "
-            f"**{_compare(runs, 'classic', 'worst delay')}** in classic TiCDC, and "
-            f"**{_compare(runs, 'new', 'worst delay')}** in the new architecture. "
-            f"A restart took {_compare(runs, 'classic', 'the restart takes')} in classic TiCDC, and "
-            f"{_compare(runs, 'new', 'the restart takes')} in the new architecture.")
+def gain(runs: list[Run], architecture: str) -> str:
+    """Returns a cell of the README's table. The words claim no gain, so they stay true whatever the runs show."""
+    run = _select(runs, architecture, TICDC_DRAIN)[0]
+    return (f"The worst delay is **{_compare(runs, architecture, 'worst delay')}**. "
+            f"A restart takes {_compare(runs, architecture, 'the restart takes')} "
+            f"(TiCDC {run.ticdc}, ticdc-drain {_release(run)}).")
+
+
+def _with_gains(path: pathlib.Path, runs: list[Run]) -> str:
+    """Returns the README's text, with each architecture's figures in the third cell of its row."""
+    text = path.read_text(encoding="utf-8")
+    for architecture, title in _README_ROWS.items():
+        pattern = rf"(?m)^(\| {re.escape(title)} \|[^|\n]*\|)[^|\n]*"
+        text, count = re.subn(pattern, rf"\1 {gain(runs, architecture)} ", text)
+        if count != 1:
+            raise ValueError(f"{path.name} has {count} rows that begin with {title!r}. Give it exactly one")
+    return text
 
 
 def _with_figures(path: pathlib.Path, figures: str) -> str:
@@ -184,7 +196,7 @@ def outdated_files(root: pathlib.Path) -> dict[pathlib.Path, str]:
     runs = main_runs(all_runs)
     readme, manual, benchmarks = root / "README.md", root / "docs/evaluate.md", root / "docs/internals/benchmarks.md"
     texts = {
-        readme: _with_figures(readme, headline(runs)),
+        readme: _with_gains(readme, runs),
         manual: _with_figures(manual, main_table(runs)),
         benchmarks: _with_figures(benchmarks, f"{case_table(all_runs)}\n\n{loss_table(all_runs)}"),
         root / "docs/restart.svg": draw(pictured_runs(runs)) + "\n",

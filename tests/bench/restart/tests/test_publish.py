@@ -5,7 +5,7 @@ import shutil
 
 from cases import CURL_LOOP, NO_HOOK, NO_PAUSE, TICDC_DRAIN
 from command import ROOT
-from publish import case_table, headline, loss_table, main_runs, main_table, outdated_files
+from publish import case_table, gain, loss_table, main_runs, main_table, outdated_files
 from results import append_run
 from test_results import UNMEASURED, measured
 from waiting import expect
@@ -24,15 +24,17 @@ def test_the_main_table_says_when_the_return_has_ended():
     assert "The return ended 170 s after" in main_table(RUNS)
 
 
-def test_the_headline_gives_each_side_its_figures_even_if_the_drain_is_worse():
-    text = headline([measured(architecture="classic", side=NO_HOOK, worst_delay_s=6, restart_s=31),
-                     measured(architecture="classic", side=CURL_LOOP, worst_delay_s=99, restart_s=99),
-                     measured(architecture="classic", side=TICDC_DRAIN, worst_delay_s=1, restart_s=44),
-                     measured(architecture="new", side=NO_HOOK, worst_delay_s=8, restart_s=32),
-                     measured(architecture="new", side=TICDC_DRAIN, worst_delay_s=3, restart_s=55),
-                     measured(architecture="new", side=TICDC_DRAIN, worst_delay_s=9, restart_s=55)])
-    assert "**1.0 s instead of 6.0 s** in classic TiCDC, and **3.0–9.0 s instead of 8.0 s** in the new" in text, text
-    assert "took 44 s instead of 31 s in classic TiCDC, and 55 s instead of 32 s in the new" in text, text
+def test_the_readme_gives_each_side_its_figures_even_if_the_drain_is_worse():
+    runs = [measured(architecture="classic", side=NO_HOOK, worst_delay_s=6, restart_s=31),
+            measured(architecture="classic", side=CURL_LOOP, worst_delay_s=99, restart_s=99),
+            measured(architecture="classic", side=TICDC_DRAIN, worst_delay_s=1, restart_s=44, ticdc="v8.5.7"),
+            measured(architecture="new", side=NO_HOOK, worst_delay_s=8, restart_s=32),
+            measured(architecture="new", side=TICDC_DRAIN, worst_delay_s=3, restart_s=55),
+            measured(architecture="new", side=TICDC_DRAIN, worst_delay_s=9, restart_s=55)]
+    expect("the classic cell", gain(runs, "classic"),
+           "The worst delay is **1.0 s instead of 6.0 s**. A restart takes 44 s instead of 31 s "
+           "(TiCDC v8.5.7, ticdc-drain 0.14.0).")
+    assert "**3.0–9.0 s instead of 8.0 s**. A restart takes 55 s instead of 32 s" in gain(runs, "new")
 
 
 def test_the_other_cases_have_a_line_for_each_side():
