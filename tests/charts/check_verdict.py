@@ -4,6 +4,7 @@ import subprocess
 
 import rendering
 from check_incidents import Stops, entry
+from check_lost_rows import ago, tso
 
 WORDS = "the controller's words"
 
@@ -52,6 +53,17 @@ class Verdict(Stops):
     def test_a_risk_that_only_a_warning_has_withdraws_the_yes(self):
         self.warn(60, "unreported")
         self.assertRegex(self.said("status"), r"^Restart now\? NotYet: .* explain\nRows are AT RISK")
+
+    def test_a_replay_withdraws_the_yes_until_its_incident_is_closed(self):
+        replay = {"changefeed": "default/orders", "fromTs": str(tso(100)), "time": ago(5)}
+        status = self.stop(60, entry(100, True), repair={"replays": [replay]})
+        self.assertRegex(self.first_line(), r"^Restart now\? NotYet: .* Stop no pod until it has caught up")
+        status["repair"]["closeTime"] = ago(1)
+        self.assertRegex(self.first_line(), r"^Restart now\? Yes")
+
+    def test_an_earlier_objection_hides_no_stall_from_check(self):
+        self.condition.update(restart="NotYet", reason="AwaitsChangefeed")
+        self.assertRegex(self.said("check", code=1), "(?m)^WRONG .* would wait for a changefeed")
 
     def test_events_that_cannot_be_listed_fail_the_check_and_hide_no_report(self):
         self.api.forbidden = {"events"}

@@ -88,28 +88,46 @@ function begins_with_host(word) {
   return word ~ ("^" HOSTS "[/?#]") || (word ~ /[.:]/ && word ~ ("^" HOSTS "([.,;)]*|\\\\n.*)$"))
 }
 
-# Returns the length of a URI after its scheme. A password may have spaces, so a URI whose first
-# word does not reach its host runs on to the last @.
-function address_length(rest, word) {
-  if (begins_with_host(word) || word ~ ("@" HOSTS "/"))
+# True if the words after the first may be the rest of a user or a password, which can have
+# spaces. Only a mention such as @bob, and a mail address after a link with a path, are no sign.
+function may_continue(rest, word, is_link,    tail) {
+  if (!index(rest, "@"))
+    return 0
+  match(rest, "^" STRING)
+  tail = tolower(substr(rest, length(word) + 1, RLENGTH - length(word)))
+  if (match(tail, SCHEME))
+    tail = substr(tail, 1, RSTART - 1)
+  if (tail ~ ("@" HOSTS "([/?]|:[0-9])") || tail ~ /:[^ ]+@/)
+    return 1
+  if (is_link && word ~ /[\/?#]/ && word !~ /@/)
+    return 0
+  return word ~ /:/ && tail ~ /[^ ]@/
+}
+
+# Returns the length of a URI after its scheme. Unless its first word is all of it, it runs on to
+# the last @.
+function address_length(rest, word, is_continued) {
+  if (!is_continued && (begins_with_host(word) || word ~ ("@" HOSTS "/")))
     return length(word)
   match(rest, "^(" STRING "@)?" WORD)
   return RLENGTH
 }
 
 # The requests to TiCDC and Kubernetes are worth keeping, and so are the links in a note.
-function without_uris(text,    result, scheme, word) {
+function without_uris(text,    result, scheme, word, is_link, is_continued) {
   while (match(tolower(text), SCHEME)) {
     result = result substr(text, 1, RSTART - 1)
     scheme = substr(text, RSTART, RLENGTH)
     text = substr(text, RSTART + RLENGTH)
     match(text, "^" WORD)
     word = tolower(substr(text, 1, RLENGTH))
-    if (scheme ~ /^https?:\/\/$/ && (text !~ /@/ || begins_with_host(word))) {
+    is_link = scheme ~ /^https?:\/\/$/
+    is_continued = may_continue(text, word, is_link)
+    if (is_link && !is_continued && (text !~ /@/ || begins_with_host(word))) {
       result = result scheme
     } else {
       result = result REMOVED
-      text = substr(text, address_length(text, word) + 1)
+      text = substr(text, address_length(text, word, is_continued) + 1)
     }
   }
   return result text

@@ -26,6 +26,10 @@ heed_risks() {
   elif contains "$1" "$UNREAD_RISKS"; then
     verdict=Unknown
     verdict_message="an incident could go unseen. Ask again with an account that may list Events"
+  elif contains "$1" 'have been REPLAYED'; then
+    verdict=NotYet
+    verdict_message="a replay has begun. Stop no pod until it has caught up. Then compare the \
+data, and close the incident: $plugin explain"
   fi
 }
 
