@@ -43,6 +43,10 @@ class Verdict(Stops):
         self.template["metadata"]["generation"] += 1
         self.assertRegex(self.first_line(), r"^Restart now\? Unknown: .* not current")
 
+    def test_a_controller_that_cannot_be_seen_gives_no_yes(self):
+        self.api.forbidden = {"deployments"}
+        self.assertRegex(self.first_line(), r"^Restart now\? Unknown: .* Deployments")
+
     def test_an_older_controller_has_no_verdict_but_its_reason_counts(self):
         del self.condition["restart"]
         self.assertRegex(self.first_line(), r"^Restart now\? Unknown: .* no verdict")

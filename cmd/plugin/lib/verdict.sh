@@ -13,7 +13,12 @@ read_verdict() {
     return 1
   fi
   verdict_message=$(with_options "$verdict_message")
-  if has_word "$verdict" 'Yes Unprotected'; then
+  has_word "$verdict" 'Yes Unprotected' || return 0
+  if contains "$load_errors" 'Forbidden): deployments'; then
+    verdict=Unknown
+    verdict_message="the controller may be down, and its verdict old. Ask again with an account \
+that may list Deployments"
+  else
     heed_risks "$2"
   fi
 }
