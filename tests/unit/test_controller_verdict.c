@@ -96,7 +96,8 @@ static void a_lag_says_what_a_stop_would_wait_for_and_pause(void **)
 
 	start(&cluster);
 	cluster.snapshot.high_lag = behind;
-	expect(&cluster, "No", "default/a lags by 45 s. A deleted pod would wait, pause what still lags, and then be drained");
+	expect(&cluster, "No",
+	       "default/a lags by 45 s. A deleted pod would wait, pause what still lags, and then be drained");
 	cluster.snapshot.high_lag = behind;
 	cluster.snapshot.heeds_lag = false;
 	expect(&cluster, "No", "without a pause");
