@@ -109,8 +109,9 @@ class Incidents(Stops):
 
     def test_the_steps_have_the_safe_order(self):
         self.stop(30, entry(60, True), phase="Undrained")
-        self.assertRegex(self.said("explain"), "(?s)garbage collection.*stop no pod and repair no sink.* pause --lagging\n"
-                                               ".*has jumped.*Repair the sink.* resume NAME.*compare the data.* replay ")
+        self.assertRegex(self.said("explain"),
+                         "(?s)garbage collection.*stop no pod and repair no sink.* pause --lagging\n"
+                         ".*has jumped.*Repair the sink.* resume NAME.*compare the data.* replay ")
 
     def test_a_risk_that_only_a_warning_has_gets_the_safe_order(self):
         self.warn(60, "unwritten")

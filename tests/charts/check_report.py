@@ -53,7 +53,8 @@ class Report(Stops):
     def test_it_has_each_part(self):
         self.ticdc_pods()[1]["status"]["containerStatuses"][-1]["lastState"] = {"terminated": {"exitCode": 1}}
         parts = ["kubectl-ticdc_drain 0.", "v1.37.0", "rollout: AllPods", '"checkpointTs"', "note-pause-1: {",
-                 "images: ", "pod-selector:", "switched-off: no", "a message of ours", "the log of ticdc-1 before its restart",
+                 "images: ", "pod-selector:", "switched-off: no", "a message of ours",
+                 "the log of ticdc-1 before its restart",
                  "as ticdc-0 lists them\n" + LISTED, *self.api.logs.values()]
         for way in 0, 1:
             said, text = self.report(way)

@@ -12,7 +12,8 @@ class SidecarAlone(Plugin):
         self.api.add("drainrequests", "report", spec={"podName": "ticdc-1", "podUID": "earlier"}, status={
             "phase": "Drained", "reason": "ProvenEmpty", "podName": "ticdc-1", "podUID": "earlier"})
         said = self.both_ways("status")
-        self.assertRegex(said, r"(?m)^POD +READY +SIDECAR +LAST DRAIN\nticdc-0 +True +true +-\nticdc-1 .* Drained, Proven")
+        self.assertRegex(said,
+                         r"(?m)^POD +READY +SIDECAR +LAST DRAIN\nticdc-0 +True +true +-\nticdc-1 .* Drained, Proven")
         self.assertNotIn("tidb-0", said)
         self.assertRegex(said, r"^Restart now\? Unknown: the sidecar alone .* changefeeds\n")
 
@@ -24,7 +25,8 @@ class SidecarAlone(Plugin):
 
     def test_status_shows_the_off_switch(self):
         self.api.add("configmaps", "ticdc-drain", data={"settings.yaml": "max-drain-seconds: 0\n"})
-        self.assertRegex(self.both_ways("status"), "^Restart now. No: the drains are switched off.*docs/sidecar-alone.md#")
+        self.assertRegex(self.both_ways("status"),
+                         "^Restart now. No: the drains are switched off.*docs/sidecar-alone.md#")
 
     def test_the_commands_of_a_release_do_not_advise_to_install_one(self):
         for command in "check", "rollout":
