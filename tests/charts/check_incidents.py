@@ -129,6 +129,12 @@ class Incidents(Stops):
         self.assertRegex(said, "\nWait, and do not shorten.*\nUntil .* paused, stop no other pod and repair no sink")
         self.assertNotRegex(said, "--lagging|--grace-period")
 
+    def test_a_routine_wait_for_moves_is_no_lag(self):
+        wait = [{"type": "AwaitsChangefeed", "status": "True", "message": "default/a"}]
+        routine = "it waits for TiCDC to finish moving tables of default/a, which usually takes a few seconds"
+        self.assertNotIn("Until the lagging", self.terminate(phase="Pending", conditions=wait, message=routine))
+        self.assertIn("Until the lagging", self.terminate(phase="Pending", conditions=wait, message="it lags"))
+
     def test_beside_a_jump_the_sink_may_be_repaired(self):
         said = self.terminate({**entry(100, True), "reason": "CheckpointJumped"}, phase="Pending")
         self.assertRegex(said, "\nA checkpoint has jumped, so pause nothing.*Repair the sink")
