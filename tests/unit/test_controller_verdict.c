@@ -33,8 +33,9 @@ static void expect(struct cluster *cluster, const char *restart, const char *wor
 	const struct td_condition *verdict = &cluster->verdict;
 
 	td_verdict_describe(&cluster->snapshot, cluster->health, &cluster->pods_found, &cluster->verdict);
-	if (strcmp(verdict->restart, restart) != 0 || !strstr(verdict->message, words))
-		fail_msg("expected %s with \"%s\", but got %s: %s", restart, words, verdict->restart, verdict->message);
+	if (!verdict->restart || strcmp(verdict->restart, restart) != 0 || !strstr(verdict->message, words))
+		fail_msg("expected %s with \"%s\", but got %s: %s", restart, words,
+			 verdict->restart ? verdict->restart : "nothing", verdict->message);
 	start(cluster);
 }
 

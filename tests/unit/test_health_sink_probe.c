@@ -117,9 +117,9 @@ static void only_a_running_kafka_changefeed_that_lags_is_blocked(void **state)
 
 static void no_sink_is_read_in_the_new_architecture(void **state)
 {
-	for (int is_classic = 0; is_classic <= 1; is_classic++) {
-		struct test test;
+	static struct test test;
 
+	for (int is_classic = 0; is_classic <= 1; is_classic++) {
 		start_test(&test, *state, KAFKA);
 		set_list(&test, "normal", 11000, 0);
 		test.listed.drain.has_load = true;
