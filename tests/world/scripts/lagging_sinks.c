@@ -61,9 +61,20 @@ static void await_end(void *)
 	}
 }
 
+/* A storage sink that has just flushed does not lag, so the last sidecar can stop without a pause. No sidecar is then left
+ * when the balancers meet the next flush (exceptions.md, "A quick restart without drains"). */
+static bool is_left_to_balancers(void)
+{
+	bool has_removal_ended = began_ms && world.release.mode == MODE_REMOVE && has_rollout_ended();
+
+	return has_removal_ended && world.traits.flush_ms;
+}
+
 /* Runs until the life ends, and so also covers the resume and the balancers' moves after it. */
 static void forbid_risks(void *)
 {
+	if (is_left_to_balancers())
+		return;
 	if (world.risky_restarts > earlier_risks)
 		sim_fail("this must not happen: " ROWS_AT_RISK);
 	else

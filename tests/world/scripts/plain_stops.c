@@ -44,9 +44,25 @@ static void expect_first_look_at_storage_sink(void *)
 		sim_after(TICK_MS, expect_first_look_at_storage_sink, NULL);
 }
 
+static bool has_split_table_beside_maintainer(void)
+{
+	for (int feed = 0; feed < FEEDS; feed++)
+		for (int number = 1; number <= TABLES; number++) {
+			const struct piece *maintainer = piece_of(feed, 0), *part = piece_of(feed, number);
+			bool have_stayed = later(maintainer->move_ms, part->move_ms) < SETUP_MS;
+
+			if (part->at == maintainer->at && have_stayed && is_split_piece(&world.ticdc.feeds[feed], number))
+				return true;
+		}
+	return false;
+}
+
+/* Only a part that would follow its maintainer rules out a drain, and the controller's forecast does not follow the
+ * balancers' later moves. So a try counts only if such a part has been there since the installation. */
 static void expect_split_table(void *)
 {
-	expect_way("PlainStop", "has a split table");
+	if (has_split_table_beside_maintainer())
+		expect_way("PlainStop", "has a split table");
 }
 
 static void expect_drain(void *)
