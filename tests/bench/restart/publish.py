@@ -124,7 +124,7 @@ def _format_table(columns: _Columns, groups: list[list[Run]]) -> str:
 def _describe_return(runs: list[Run]) -> str:
     plain, drained = (_select(runs, "new", side) for side in (NO_HOOK, TICDC_DRAIN))
     return ("After a restart, the new architecture moves tables back to the last pod. Its delays, duplicates and lost "
-            "rows include that return, and the restart's time does not. The return ended "
+            "rows include that return, but for the curl loop's, and the restart's time does not. The return ended "
             f"{span(run.return_s for run in plain)} s after the first deletion without a hook, and "
             f"{span(run.return_s for run in drained)} s after it with ticdc-drain.")
 
