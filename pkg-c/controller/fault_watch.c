@@ -131,8 +131,8 @@ static void remove_sidecar(struct watched_sidecar *sidecar)
 	free(sidecar);
 }
 
-/* True if the result still describes the pod's sidecar. One that restarts begins its checks anew.
- */
+/* True if the result still describes the pod's sidecar. A sidecar that restarts repeats its
+ * checks. */
 static bool is_current(const struct watched_sidecar *sidecar)
 {
 	const struct td_kube_object *pod = find_pod(sidecar);

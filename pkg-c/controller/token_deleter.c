@@ -44,7 +44,7 @@ static void on_response(json_t *, const struct td_error *err, void *userdata)
 	deleter->due_ms = now_ms + td_backoff_ms(deleter->failures, RETRY_FIRST_MS, RETRY_MAX_MS);
 }
 
-/* Starts anew for another SidecarTemplate, or another generation. */
+/* Resets the deleter when the SidecarTemplate or its generation has changed. */
 static void follow(struct td_token_deleter *deleter, const struct td_kube_object *template)
 {
 	int64_t generation = td_sidecartemplate_of(template)->generation;

@@ -28,7 +28,7 @@ enum td_failure {
 	TD_FAILURE_WRONG_VALUES,
 };
 
-/* It starts zeroed, and belongs in the memory that survives a restart of the daemon. */
+/* The struct starts zeroed, and belongs in the memory that survives a restart of the daemon. */
 struct td_fault {
 	/* The check that fails, and since when. since_ms is 0 if none does. */
 	unsigned check;

@@ -33,7 +33,7 @@ struct td_opening_sinks {
 };
 
 /* Begins the wait for the local capture, which has joined its cluster at joined_ms. The wait ends
- * by itself, and then frees all that it has. A further call begins it anew. */
+ * by itself, and then frees all that it has. A further call restarts the wait. */
 void td_opening_sinks_start(struct td_opening_sinks *sinks, const struct td_context *context,
 			    const char *capture, int64_t joined_ms);
 

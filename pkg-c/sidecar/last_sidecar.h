@@ -1,7 +1,7 @@
 /* Keeps the sidecar of a terminating pod alive while it has to end the open pauses itself.
  *
  * A pause stays open while pod follows pod. If the new pods have no sidecar, or none that works,
- * nobody would be left to resume the changefeeds. So a sidecar stops beside an open pause only if
+ * no sidecar would be left to resume the changefeeds. So one stops beside an open pause only if
  * it has an "heir": a working sidecar in a pod that stays, or the controller. An heir can wait for
  * the replacement, whose arrival sets TiCDC's balancers off. Without one it is the "last sidecar".
  * It holds its own preStop hook, and resumes through another pod's TiCDC when its own has stopped.
